@@ -19,8 +19,8 @@ internal sealed class ResultsFile(string path, TimeProvider time)
 
     public async Task WriteAsync(string benchmark, IReadOnlyList<Figure> figures, CancellationToken ct)
     {
-        var kept = File.Exists(path) ? await File.ReadAllLinesAsync(path, ct) : [];
-        var rows = kept.Where(IsRow).Where(row => !row.StartsWith($"| {benchmark} |", StringComparison.Ordinal)).ToList();
+        var retained = File.Exists(path) ? await File.ReadAllLinesAsync(path, ct) : [];
+        var rows = retained.Where(IsRow).Where(row => !row.StartsWith($"| {benchmark} |", StringComparison.Ordinal)).ToList();
         var date = time.GetUtcNow().ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
         var machine = Machine.Describe();
         rows.AddRange(figures.Select(f =>

@@ -11,48 +11,48 @@ internal static class CommandLineErrorReporter
     private const int MaxTypoDistance = 2;
 
     /// <summary>Detects unknown options, which the parser would accept as arguments: a stack called <c>--ys</c>.</summary>
-    public static CliException? DetectUnknownOption(ParseResult parsed)
+    public static CliException? DetectUnknownOption(ParseResult parseResult)
     {
         // Arguments after -- belong to the command in the container.
-        var own = parsed.Tokens.TakeWhile(t => t.Type != TokenType.DoubleDash).ToHashSet();
-        var arguments = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(a => a.Tokens);
+        var own = parseResult.Tokens.TakeWhile(t => t.Type != TokenType.DoubleDash).ToHashSet();
+        var arguments = parseResult.CommandResult.Children.OfType<ArgumentResult>().SelectMany(a => a.Tokens);
         var unknown = arguments.FirstOrDefault(t => t.Value.Length > 1 && t.Value[0] == '-' && own.Contains(t));
         if (unknown is null)
             return null;
-        var path = parsed.CommandResult.Command.GetFullName();
+        var path = parseResult.CommandResult.Command.GetFullName();
         return CliException.CreateUsageError(
             $"Unknown option {unknown.Value} for '{path}'.",
-            FindNearest(parsed.CommandResult.Command, unknown.Value) is { } meant
-                ? $"Did you mean '{meant}'? See {path} --help."
+            FindNearest(parseResult.CommandResult.Command, unknown.Value) is { } suggestion
+                ? $"Did you mean '{suggestion}'? See {path} --help."
                 : $"See {path} --help.");
     }
 
-    public static CliException ToException(ParseResult parsed)
+    public static CliException ToException(ParseResult parseResult)
     {
-        var command = parsed.CommandResult.Command;
-        var path = parsed.CommandResult.Command.GetFullName();
-        var wrong = parsed.UnmatchedTokens.Count > 0 ? parsed.UnmatchedTokens[0] : null;
-        if (wrong is not null && FindNearest(command, wrong) is { } meant)
-            return CliException.CreateUsageError($"Unknown command or argument '{wrong}' for '{path}'.", $"Did you mean '{meant}'? See {path} --help.");
+        var command = parseResult.CommandResult.Command;
+        var path = parseResult.CommandResult.Command.GetFullName();
+        var invalid = parseResult.UnmatchedTokens.Count > 0 ? parseResult.UnmatchedTokens[0] : null;
+        if (invalid is not null && FindNearest(command, invalid) is { } suggestion)
+            return CliException.CreateUsageError($"Unknown command or argument '{invalid}' for '{path}'.", $"Did you mean '{suggestion}'? See {path} --help.");
 
-        if (wrong?.Contains('=') == true && command.Options.Any(o => o.Name == "--follow") && command.Options.Any(o => o.Name == "--filter"))
-            return CliException.CreateUsageError($"Unknown argument '{wrong}' for '{path}'.", $"-f means --follow here. To filter, use --filter {wrong}.");
+        if (invalid?.Contains('=') == true && command.Options.Any(o => o.Name == "--follow") && command.Options.Any(o => o.Name == "--filter"))
+            return CliException.CreateUsageError($"Unknown argument '{invalid}' for '{path}'.", $"-f means --follow here. To filter, use --filter {invalid}.");
 
-        var message = command.Subcommands.Count > 0 && command.Action is null && wrong is null
+        var message = command.Subcommands.Count > 0 && command.Action is null && invalid is null
             ? $"'{path}' needs a subcommand: {string.Join(", ", command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name))}."
-            : wrong is not null ? $"Unknown argument '{wrong}' for '{path}'." : parsed.Errors[0].Message;
+            : invalid is not null ? $"Unknown argument '{invalid}' for '{path}'." : parseResult.Errors[0].Message;
         return CliException.CreateUsageError(message, $"See {path} --help.");
     }
 
-    private static string? FindNearest(Command command, string typed)
+    private static string? FindNearest(Command command, string input)
     {
-        var isOption = typed.StartsWith('-');
+        var isOption = input.StartsWith('-');
         var candidates = isOption
             ? command.Options.Where(o => !o.Hidden).Select(o => o.Name)
             : command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name);
         return candidates
-            .Select(name => (Name: name, Distance: GetEditDistance(name, typed)))
-            .Where(c => c.Distance <= MaxTypoDistance || (typed.Length > 2 && c.Name.StartsWith(typed, StringComparison.Ordinal)))
+            .Select(name => (Name: name, Distance: GetEditDistance(name, input)))
+            .Where(c => c.Distance <= MaxTypoDistance || (input.Length > 2 && c.Name.StartsWith(input, StringComparison.Ordinal)))
             .OrderBy(c => c.Distance)
             .Select(c => c.Name)
             .FirstOrDefault();

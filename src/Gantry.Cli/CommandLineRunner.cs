@@ -19,20 +19,20 @@ internal static class CommandLineRunner
     }
 
     private static async Task<int> RunAndReportErrorsAsync(
-        Func<Task<int>> act, IReadOnlyList<string> args, CliEnvironment environment, CancellationToken ct)
+        Func<Task<int>> action, IReadOnlyList<string> args, CliEnvironment environment, CancellationToken ct)
     {
         var printer = new Printer(environment);
         var isDebug = args.Contains("--debug");
         try
         {
-            return await act();
+            return await action();
         }
-        catch (CliException e)
+        catch (CliException ex)
         {
-            printer.WriteError(e);
+            printer.WriteError(ex);
             if (isDebug)
-                printer.WriteNote(e.ToString());
-            return e.ExitCode;
+                printer.WriteNote(ex.ToString());
+            return ex.ExitCode;
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
@@ -43,12 +43,12 @@ internal static class CommandLineRunner
             // `gantry ps | head -1`: the reader closed the output, which is not an error.
             return ExitCode.Ok;
         }
-        catch (Exception e)
+        catch (Exception ex)
         {
             // The last boundary: a bug must end in an error message, not in a crash dump.
-            printer.WriteError(new CliException(ExitCode.Error, $"Unexpected error: {e.Message}", "Run the command again with --debug and report the stack trace."));
+            printer.WriteError(new CliException(ExitCode.Error, $"Unexpected error: {ex.Message}", "Run the command again with --debug and report the stack trace."));
             if (isDebug)
-                printer.WriteNote(e.ToString());
+                printer.WriteNote(ex.ToString());
             return ExitCode.Error;
         }
     }
@@ -60,11 +60,11 @@ internal static class CommandLineRunner
         if (args is ["--version"])
             args = ["version", "--client"];
         var root = CommandTree.Create(environment, extension, new CompletionNameProvider());
-        var parsed = root.Parse(ExecArgumentSplitter.InsertSeparator(args), new ParserConfiguration { ResponseFileTokenReplacer = null });
-        if (CommandLineErrorReporter.DetectUnknownOption(parsed) is { } unknown)
+        var parseResult = root.Parse(ExecArgumentSplitter.InsertSeparator(args), new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (CommandLineErrorReporter.DetectUnknownOption(parseResult) is { } unknown)
             throw unknown;
-        if (parsed.Errors.Count > 0)
-            throw CommandLineErrorReporter.ToException(parsed);
+        if (parseResult.Errors.Count > 0)
+            throw CommandLineErrorReporter.ToException(parseResult);
 
         var configuration = new InvocationConfiguration
         {
@@ -73,7 +73,7 @@ internal static class CommandLineRunner
             EnableDefaultExceptionHandler = false,
             ProcessTerminationTimeout = null,
         };
-        return await parsed.InvokeAsync(configuration, ct);
+        return await parseResult.InvokeAsync(configuration, ct);
     }
 
     private static async Task<int> FlushAsync(CliEnvironment environment)

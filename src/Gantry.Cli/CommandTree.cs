@@ -27,12 +27,12 @@ internal static class CommandTree
 {
     public static RootCommand Create(CliEnvironment environment, CommandTreeExtension extension, CompletionNameProvider names)
     {
-        var parts = new SharedArguments(environment, names);
-        var root = new RootCommand("Run Docker Compose stacks on one or more machines") { parts.Common.Host, parts.Common.Context, parts.Common.Debug };
-        var groups = CreateGroups(parts);
-        root.With([.. groups.SelectMany(group => group.Commands), CompletionCandidatesCommand.Create(parts, extension)]);
+        var shared = new SharedArguments(environment, names);
+        var root = new RootCommand("Run Docker Compose stacks on one or more machines") { shared.Common.Host, shared.Common.Context, shared.Common.Debug };
+        var groups = CreateGroups(shared);
+        root.With([.. groups.SelectMany(group => group.Commands), CompletionCandidatesCommand.Create(shared, extension)]);
         var builtInCount = root.Subcommands.Count;
-        extension(root, parts, environment);
+        extension(root, shared, environment);
         groups.Add(new CommandGroup("This machine", [.. root.Subcommands.Skip(builtInCount)]));
 
         // `gantry version` shows more than the parser's own --version, and the parser's own help also accepts /h and
@@ -43,15 +43,15 @@ internal static class CommandTree
         return root;
     }
 
-    private static List<CommandGroup> CreateGroups(SharedArguments parts) =>
+    private static List<CommandGroup> CreateGroups(SharedArguments shared) =>
     [
-        new("Common commands", [DeployCommand.Create(parts), PlanCommand.Create(parts), ValidateCommand.Create(parts), TaskListCommands.CreatePs(parts), LogsCommand.Create(parts, isOfTask: false), ExecCommand.Create(parts, isOfTask: false), RunCommand.Create(parts), ExplainCommand.Create(parts), LoginCommands.CreateUi(parts)]),
-        new("Applications", [StackCommands.Create(parts), ServiceCommands.Create(parts), TaskCommands.Create(parts), JobCommands.Create(parts), CronCommands.Create(parts), DeploymentCommands.Create(parts)]),
-        new("Resources", [VolumeCommands.Create(parts), NetworkCommands.Create(parts), IngressCommands.Create(parts), CertificateCommands.Create(parts), SecretCommands.Create(parts), SecretCommands.CreateConfig(parts), ImageCommands.Create(parts), RegistryCommands.Create(parts)]),
-        new("Cluster", [NodeCommands.Create(parts), ClusterCommands.Create(parts), CaCommands.Create(parts), RebalanceCommand.Create(parts), UnlockCommand.Create(parts)]),
-        new("Monitoring", [EventsCommand.Create(parts), TopCommand.Create(parts), StatsCommand.Create(parts), HealthCommand.Create(parts)]),
-        new("Access", [LoginCommands.CreateLogin(parts), LoginCommands.CreateLogout(parts), UserCommands.CreateUser(parts), UserCommands.CreateGroup(parts), RoleCommands.Create(parts), CredentialCommands.Create(parts), CredentialCommands.CreateKey(parts)]),
-        new("Command line", [CliContextCommands.Create(parts), CompletionScriptCommand.Create(parts), VersionCommand.Create(parts)]),
+        new("Common commands", [DeployCommand.Create(shared), PlanCommand.Create(shared), ValidateCommand.Create(shared), TaskListCommands.CreatePs(shared), LogsCommand.Create(shared, isOfTask: false), ExecCommand.Create(shared, isOfTask: false), RunCommand.Create(shared), ExplainCommand.Create(shared), LoginCommands.CreateUi(shared)]),
+        new("Applications", [StackCommands.Create(shared), ServiceCommands.Create(shared), TaskCommands.Create(shared), JobCommands.Create(shared), CronCommands.Create(shared), DeploymentCommands.Create(shared)]),
+        new("Resources", [VolumeCommands.Create(shared), NetworkCommands.Create(shared), IngressCommands.Create(shared), CertificateCommands.Create(shared), SecretCommands.Create(shared), SecretCommands.CreateConfig(shared), ImageCommands.Create(shared), RegistryCommands.Create(shared)]),
+        new("Cluster", [NodeCommands.Create(shared), ClusterCommands.Create(shared), CaCommands.Create(shared), RebalanceCommand.Create(shared), UnlockCommand.Create(shared)]),
+        new("Monitoring", [EventsCommand.Create(shared), TopCommand.Create(shared), StatsCommand.Create(shared), HealthCommand.Create(shared)]),
+        new("Access", [LoginCommands.CreateLogin(shared), LoginCommands.CreateLogout(shared), UserCommands.CreateUser(shared), UserCommands.CreateGroup(shared), RoleCommands.Create(shared), CredentialCommands.Create(shared), CredentialCommands.CreateKey(shared)]),
+        new("Command line", [CliContextCommands.Create(shared), CompletionScriptCommand.Create(shared), VersionCommand.Create(shared)]),
     ];
 }
 

@@ -9,27 +9,27 @@ namespace Gantry.Cli;
 /// <summary><c>gantry __complete -- WORD…</c>: prints the candidates for the last word. For completion scripts.</summary>
 internal static class CompletionCandidatesCommand
 {
-    public static Command Create(SharedArguments parts, CommandTreeExtension extension)
+    public static Command Create(SharedArguments shared, CommandTreeExtension extension)
     {
         var words = new Argument<string[]>("WORD") { Arity = ArgumentArity.ZeroOrMore };
         return new Command("__complete", "Print the completions that the completion scripts request") { Hidden = true }.With(words)
-            .WithAction(parts, async (session, ct) =>
+            .WithAction(shared, async (context, ct) =>
             {
-                foreach (var candidate in await GetCandidatesAsync(session, session.Get(words), extension, ct))
-                    session.Printer.WriteLine(TerminalTextSanitizer.Sanitize(candidate));
+                foreach (var candidate in await GetCandidatesAsync(context, context.Get(words), extension, ct))
+                    context.Printer.WriteLine(TerminalTextSanitizer.Sanitize(candidate));
                 return ExitCode.Ok;
             });
     }
 
     private static async Task<IReadOnlyList<string>> GetCandidatesAsync(
-        CommandContext session, IReadOnlyList<string> words, CommandTreeExtension extension, CancellationToken ct)
+        CommandContext context, IReadOnlyList<string> words, CommandTreeExtension extension, CancellationToken ct)
     {
         var names = new CompletionNameProvider();
-        var root = CommandTree.Create(session.Environment, extension, names);
+        var root = CommandTree.Create(context.Environment, extension, names);
         var candidates = GetCandidates(root, words);
         if (names.Wanted.Count == 0)
             return candidates;
-        await new CompletionNameCache(session.Environment, root.Parse(words)).FetchAsync(names, ct);
+        await new CompletionNameCache(context.Environment, root.Parse(words)).FetchAsync(names, ct);
         return GetCandidates(root, words);
     }
 
@@ -47,22 +47,22 @@ internal static class CompletionCandidatesCommand
     // as the end of the previous one.
     private static IEnumerable<CompletionItem> GetCompletions(RootCommand root, IReadOnlyList<string> words, string last)
     {
-        var parsed = root.Parse(words);
-        if (!last.StartsWith('-') && FindOwner(parsed) is { } owner)
-            return owner.GetCompletions(parsed.GetCompletionContext());
+        var parseResult = root.Parse(words);
+        if (!last.StartsWith('-') && FindOwner(parseResult) is { } owner)
+            return owner.GetCompletions(parseResult.GetCompletionContext());
         if (last.Length > 0)
-            return parsed.GetCompletions(null);
+            return parseResult.GetCompletions(null);
         var before = root.Parse([.. words.SkipLast(1)]);
         return before.Tokens is [.., { Type: TokenType.Argument }] ? [] : before.GetCompletions(null);
     }
 
     /// <returns>The argument or option to which the last word belongs; null if there is none.</returns>
-    private static Symbol? FindOwner(ParseResult parsed)
+    private static Symbol? FindOwner(ParseResult parseResult)
     {
-        if (parsed.Tokens.Count == 0)
+        if (parseResult.Tokens.Count == 0)
             return null;
-        var last = parsed.Tokens[^1];
-        for (var command = parsed.CommandResult; command is not null; command = command.Parent as CommandResult)
+        var last = parseResult.Tokens[^1];
+        for (var command = parseResult.CommandResult; command is not null; command = command.Parent as CommandResult)
         {
             if (command.Children.LastOrDefault(c => c is not CommandResult && c.Tokens is [.., var token] && token == last) is { } owner)
                 return owner is ArgumentResult argument ? argument.Argument : (owner as OptionResult)?.Option;

@@ -7,14 +7,14 @@ namespace Gantry.Cli;
 /// <summary><c>gantry completion SHELL</c>: prints the completion script for a shell.</summary>
 internal static class CompletionScriptCommand
 {
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
         var shell = new Argument<string>("SHELL") { Description = "Shell: bash, zsh, fish or pwsh" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish", "pwsh");
         return new Command("completion", "Print the completion script for a shell, for example: source <(gantry completion bash)").With(shell)
-            .WithAction(parts, (session, _) =>
+            .WithAction(shared, (context, _) =>
             {
-                session.Printer.WriteRaw(CompletionScripts.Read(session.Get(shell)));
+                context.Printer.WriteRaw(CompletionScripts.Read(context.Get(shell)));
                 return Task.FromResult(ExitCode.Ok);
             });
     }

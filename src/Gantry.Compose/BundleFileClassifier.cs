@@ -23,12 +23,12 @@ public static class BundleFileClassifier
 
     /// <summary>Returns the paths of the files that compose files name, other than for secrets, and of the env file.</summary>
     /// <param name="stack">As read from the bundle.</param>
-    /// <param name="texts">Cache of parsed files.</param>
-    public static IReadOnlyCollection<string> GetReferencedFiles(StackSpec stack, Bundle bundle, ParsedYamlCache texts)
+    /// <param name="yamlCache">Cache of parsed files.</param>
+    public static IReadOnlyCollection<string> GetReferencedFiles(StackSpec stack, Bundle bundle, ParsedYamlCache yamlCache)
     {
-        var needs = ComposeFileReferences.Collect(bundle.ComposeFiles, bundle.Variables, texts);
-        var named = needs.Files.Select(f => f.Path)
-            .Concat(needs.Includes.SelectMany(i => i.Paths))
+        var references = ComposeFileReferences.Collect(bundle.ComposeFiles, bundle.Variables, yamlCache);
+        var named = references.Files.Select(f => f.Path)
+            .Concat(references.Includes.SelectMany(i => i.Paths))
             .Concat(stack.Configs.Select(c => c.File))
             .Append(bundle.EnvFile);
         var secrets = NormalizePaths(stack.Secrets.Select(s => s.File));

@@ -58,7 +58,7 @@ internal sealed class ComposeExpansionLimits
     }
 
     // Stops counting once the limit is exceeded.
-    private static int Count(YamlNode node, int most)
+    private static int Count(YamlNode node, int max)
     {
         var count = 1;
         var children = node switch
@@ -69,9 +69,9 @@ internal sealed class ComposeExpansionLimits
         };
         foreach (var child in children)
         {
-            if (count >= most)
+            if (count >= max)
                 break;
-            count += Count(child, most - count);
+            count += Count(child, max - count);
         }
 
         return count;

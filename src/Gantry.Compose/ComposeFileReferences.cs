@@ -20,9 +20,9 @@ namespace Gantry.Compose;
 public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables, IReadOnlyList<ReferencedFile> Files, IReadOnlyList<ReferencedInclude> Includes)
 {
     // Paths in compose files are relative to the project folder, wherever the files themselves are.
-    /// <param name="texts">Cache of parsed files.</param>
-    public static ComposeFileReferences Collect(IReadOnlyList<BundleFile> composeFiles, IReadOnlyDictionary<string, string> variables, ParsedYamlCache? texts = null) =>
-        Collect(composeFiles, ".", variables, texts);
+    /// <param name="yamlCache">Cache of parsed files.</param>
+    public static ComposeFileReferences Collect(IReadOnlyList<BundleFile> composeFiles, IReadOnlyDictionary<string, string> variables, ParsedYamlCache? yamlCache = null) =>
+        Collect(composeFiles, ".", variables, yamlCache);
 
     /// <summary>Lists the needs of a file of <c>extends</c>, whose paths are relative to its own folder.</summary>
     /// <param name="file">Its path as in <see cref="ReferencedFile"/>.</param>
@@ -37,24 +37,24 @@ public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables
     /// <summary>Lists the external variables that an env file uses: in its values, and as names without a value. Sorted.</summary>
     public static IReadOnlyCollection<string> FindEnvFileVariables(string text) => DotenvParser.FindVariableNames(text);
 
-    private static ComposeFileReferences Collect(IReadOnlyList<BundleFile> composeFiles, string folder, IReadOnlyDictionary<string, string> variables, ParsedYamlCache? texts = null)
+    private static ComposeFileReferences Collect(IReadOnlyList<BundleFile> composeFiles, string folder, IReadOnlyDictionary<string, string> variables, ParsedYamlCache? yamlCache = null)
     {
-        texts ??= new ParsedYamlCache();
+        yamlCache ??= new ParsedYamlCache();
         var names = new SortedSet<string>(StringComparer.Ordinal);
         var files = new List<ReferencedFile>();
         var includes = new List<ReferencedInclude>();
 
         // Problems are reported when the bundle is read; ignore them here.
-        var log = new ComposeProblemCollector();
+        var problems = new ComposeProblemCollector();
         foreach (var file in composeFiles)
         {
-            foreach (var document in texts.Read(file, log) ?? [])
+            foreach (var document in yamlCache.Read(file, problems) ?? [])
             {
                 ReferencedVariableFinder.Collect(document, names);
                 if (document is not YamlNode.Mapping map)
                     continue;
-                files.AddRange(FindFiles(map, folder, variables, log));
-                includes.AddRange(FindIncludes(map, folder, variables, log));
+                files.AddRange(FindFiles(map, folder, variables, problems));
+                includes.AddRange(FindIncludes(map, folder, variables, problems));
             }
 
             // A bind mount may start with ~ after its variables are replaced.
@@ -65,36 +65,36 @@ public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables
         return new ComposeFileReferences(names, [.. files.DistinctBy(f => f.Path)], includes);
     }
 
-    private static IEnumerable<ReferencedInclude> FindIncludes(YamlNode.Mapping document, string folder, IReadOnlyDictionary<string, string> variables, ComposeProblemCollector log)
+    private static IEnumerable<ReferencedInclude> FindIncludes(YamlNode.Mapping document, string folder, IReadOnlyDictionary<string, string> variables, ComposeProblemCollector problems)
     {
-        if (document["include"] is not { } written || ListNormalizer.ToIncludes(new YamlValue(new InterpolationStage(variables, log).Expand(written), "", log)) is not YamlNode.Sequence items)
+        if (document["include"] is not { } declared || ListNormalizer.ToIncludes(new YamlValue(new InterpolationStage(variables, problems).Expand(declared), "", problems)) is not YamlNode.Sequence items)
             yield break;
         foreach (var item in items.Items)
         {
-            var draft = new IncludeDeclaration();
-            ExtendsAndIncludeMapper.IncludeTable.Read(new YamlValue(item, "", log), draft);
-            if (draft.Paths.Count > 0 && !draft.Paths.Any(RemoteComposePathDetector.Is))
-                yield return ReferencedInclude.FromDeclaration(draft, folder);
+            var declaration = new IncludeDeclaration();
+            ExtendsAndIncludeMapper.IncludeTable.Read(new YamlValue(item, "", problems), declaration);
+            if (declaration.Paths.Count > 0 && !declaration.Paths.Any(RemoteComposePathDetector.Is))
+                yield return ReferencedInclude.FromDeclaration(declaration, folder);
         }
     }
 
-    private static IEnumerable<ReferencedFile> FindFiles(YamlNode.Mapping document, string folder, IReadOnlyDictionary<string, string> variables, ComposeProblemCollector log)
+    private static IEnumerable<ReferencedFile> FindFiles(YamlNode.Mapping document, string folder, IReadOnlyDictionary<string, string> variables, ComposeProblemCollector problems)
     {
         if (document["services"] is not YamlNode.Mapping services)
             return [];
-        var interpolation = new InterpolationStage(variables, log);
+        var interpolation = new InterpolationStage(variables, problems);
         return services.Entries
             .Select(e => e.Value)
             .OfType<YamlNode.Mapping>()
-            .SelectMany(s => FindEnvFiles(s, interpolation, log).Concat(FindLabelFiles(s, interpolation, log)).Concat(FindBaseFile(s, interpolation)))
+            .SelectMany(s => FindEnvFiles(s, interpolation, problems).Concat(FindLabelFiles(s, interpolation, problems)).Concat(FindBaseFile(s, interpolation)))
             .Where(f => !RemoteComposePathDetector.Is(f.Path))
             .Select(f => f with { Path = PathNormalizer.Join(folder, f.Path) })
             .Concat(services.Entries.Select(e => e.Value).OfType<YamlNode.Mapping>().SelectMany(s => FindProfiles(s, interpolation)));
     }
 
-    private static IEnumerable<ReferencedFile> FindEnvFiles(YamlNode.Mapping service, InterpolationStage interpolation, ComposeProblemCollector log)
+    private static IEnumerable<ReferencedFile> FindEnvFiles(YamlNode.Mapping service, InterpolationStage interpolation, ComposeProblemCollector problems)
     {
-        if (service["env_file"] is not { } written || ListNormalizer.ToPaths(new YamlValue(interpolation.Expand(written), "", log)) is not YamlNode.Sequence files)
+        if (service["env_file"] is not { } declared || ListNormalizer.ToPaths(new YamlValue(interpolation.Expand(declared), "", problems)) is not YamlNode.Sequence files)
             yield break;
         foreach (var file in files.Items.OfType<YamlNode.Mapping>())
         {
@@ -103,13 +103,13 @@ public sealed record ComposeFileReferences(IReadOnlyCollection<string> Variables
         }
     }
 
-    private static IEnumerable<ReferencedFile> FindLabelFiles(YamlNode.Mapping service, InterpolationStage interpolation, ComposeProblemCollector log) =>
-        service["label_file"] is { } written && ListNormalizer.ToList(new YamlValue(interpolation.Expand(written), "", log)) is YamlNode.Sequence files
+    private static IEnumerable<ReferencedFile> FindLabelFiles(YamlNode.Mapping service, InterpolationStage interpolation, ComposeProblemCollector problems) =>
+        service["label_file"] is { } declared && ListNormalizer.ToList(new YamlValue(interpolation.Expand(declared), "", problems)) is YamlNode.Sequence files
             ? files.Items.OfType<YamlNode.Scalar>().Where(f => f.Text.Length > 0).Select(f => new ReferencedFile(f.Text, true, ReferencedFileKind.LabelFile))
             : [];
 
     private static IEnumerable<ReferencedFile> FindProfiles(YamlNode.Mapping service, InterpolationStage interpolation) =>
-        service["security_opt"] is { } written && interpolation.Expand(written) is YamlNode.Sequence options
+        service["security_opt"] is { } declared && interpolation.Expand(declared) is YamlNode.Sequence options
             ? options.Items.OfType<YamlNode.Scalar>().Select(o => SecurityOptionMapper.GetProfilePath(o.Text)).OfType<string>().Select(p => new ReferencedFile(p, true, ReferencedFileKind.SeccompProfile))
             : [];
 
@@ -146,14 +146,14 @@ public enum ReferencedFileKind
 public sealed record ReferencedInclude(IReadOnlyList<string> Paths, string Folder, IReadOnlyList<ReferencedFile> EnvFiles)
 {
     /// <param name="from">The folder to which the including file's paths are relative.</param>
-    internal static ReferencedInclude FromDeclaration(IncludeDeclaration draft, string from)
+    internal static ReferencedInclude FromDeclaration(IncludeDeclaration declaration, string from)
     {
-        var paths = draft.Paths.Select(p => ResolvePath(from, p)).ToList();
-        var folder = draft.ProjectDirectory is { } given ? ResolvePath(from, given) : PathNormalizer.GetFolder(paths[0]);
+        var paths = declaration.Paths.Select(p => ResolvePath(from, p)).ToList();
+        var folder = declaration.ProjectDirectory is { } specified ? ResolvePath(from, specified) : PathNormalizer.GetFolder(paths[0]);
         if (folder.Length == 0)
             folder = ".";
-        IReadOnlyList<ReferencedFile> envFiles = draft.EnvFiles.Count > 0
-            ? [.. draft.EnvFiles.Where(f => f is not "/dev/null").Select(f => new ReferencedFile(ResolvePath(from, f), true, ReferencedFileKind.EnvFile))]
+        IReadOnlyList<ReferencedFile> envFiles = declaration.EnvFiles.Count > 0
+            ? [.. declaration.EnvFiles.Where(f => f is not "/dev/null").Select(f => new ReferencedFile(ResolvePath(from, f), true, ReferencedFileKind.EnvFile))]
             : [new ReferencedFile(PathNormalizer.Clean($"{folder}/.env"), false, ReferencedFileKind.EnvFile)];
         return new ReferencedInclude(paths, folder, envFiles);
     }

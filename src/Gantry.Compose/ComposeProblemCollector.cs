@@ -29,8 +29,8 @@ internal sealed class ComposeProblemCollector
             .ThenBy(p => p.Message, StringComparer.Ordinal),
     ];
 
-    public void AddError(SourcePosition at, string code, string message, string? hint = null) =>
-        Add(ProblemSeverity.Error, at, code, message, hint);
+    public void AddError(SourcePosition position, string code, string message, string? hint = null) =>
+        Add(ProblemSeverity.Error, position, code, message, hint);
 
     /// <summary>Adds the problems of another file.</summary>
     public void AddErrors(IEnumerable<ComposeProblem> found)
@@ -39,36 +39,36 @@ internal sealed class ComposeProblemCollector
             AddError(new SourcePosition(problem.File, problem.Line, problem.Column), problem.Code, problem.Message, problem.Hint);
     }
 
-    public void Warn(SourcePosition at, string code, string message, string? hint = null) =>
-        Add(ProblemSeverity.Warning, at, code, message, hint);
+    public void Warn(SourcePosition position, string code, string message, string? hint = null) =>
+        Add(ProblemSeverity.Warning, position, code, message, hint);
 
-    public void AddNotice(SourcePosition at, string code, string message, string? hint = null) =>
-        Add(ProblemSeverity.Notice, at, code, message, hint);
+    public void AddNotice(SourcePosition position, string code, string message, string? hint = null) =>
+        Add(ProblemSeverity.Notice, position, code, message, hint);
 
     /// <summary>Reports an error after which this place is no longer checked, because further errors would only be consequences.</summary>
-    public void AddFatalError(SourcePosition at, string code, string message, string? hint = null)
+    public void AddFatalError(SourcePosition position, string code, string message, string? hint = null)
     {
-        AddError(at, code, message, hint);
-        _broken.Add(at);
+        AddError(position, code, message, hint);
+        _broken.Add(position);
     }
 
     /// <summary>Formats a text from the file for a message: short, on one line.</summary>
     public static string Quote(string text)
     {
-        var shown = text.Length > MaxQuoted ? text[..MaxQuoted] + "…" : text;
-        return $"'{string.Concat(shown.Select(c => char.IsControl(c) || char.IsSurrogate(c) ? '?' : c))}'";
+        var displayText = text.Length > MaxQuoted ? text[..MaxQuoted] + "…" : text;
+        return $"'{string.Concat(displayText.Select(c => char.IsControl(c) || char.IsSurrogate(c) ? '?' : c))}'";
     }
 
-    private void Add(ProblemSeverity severity, SourcePosition at, string code, string message, string? hint)
+    private void Add(ProblemSeverity severity, SourcePosition position, string code, string message, string? hint)
     {
         HasErrors |= severity is ProblemSeverity.Error;
 
-        if (_broken.Contains(at))
+        if (_broken.Contains(position))
             return;
 
         // An error in an anchor that is used ten times is reported once.
-        if (!IsFull && _seen.Add((at, message)))
-            _problems.Add(new ComposeProblem(severity, code, message, at.File, at.Line, at.Column, hint));
+        if (!IsFull && _seen.Add((position, message)))
+            _problems.Add(new ComposeProblem(severity, code, message, position.File, position.Line, position.Column, hint));
     }
 
     private static int GetFileIndex(IReadOnlyList<string> files, string file)

@@ -49,12 +49,12 @@ public static class ComposeProblemFormatter
     {
         var column = Math.Clamp(problem.Column - 1, 0, line.Length);
         var from = Math.Max(0, column - (ShownWidth / 2));
-        var shown = line.Substring(from, Math.Min(ShownWidth, line.Length - from));
+        var displayText = line.Substring(from, Math.Min(ShownWidth, line.Length - from));
         var number = problem.Line.ToString(CultureInfo.InvariantCulture);
 
         // Keep tabs before the caret, so that both lines have the same width; other control characters could move the cursor.
         var gap = string.Concat(line.AsSpan(from, column - from).ToArray().Select(c => c is '\t' ? '\t' : ' '));
-        text.Append("  ").Append(number).Append(" | ").Append(ReplaceControlCharacters(shown)).Append('\n');
+        text.Append("  ").Append(number).Append(" | ").Append(ReplaceControlCharacters(displayText)).Append('\n');
         text.Append("  ").Append(' ', number.Length).Append(" | ").Append(gap).Append("^\n");
     }
 

@@ -11,12 +11,12 @@ namespace Gantry.Compose;
 /// Runs the stages in the specification's order: parse, interpolate each file, long forms, include, extends, merge the
 /// files, map, check. A stage that finds an error reports it and continues, so that one run shows all problems.
 /// </summary>
-internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector log, ParsedYamlCache? texts = null)
+internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector problems, ParsedYamlCache? yamlCache = null)
 {
     private const string ProjectNameVariable = "COMPOSE_PROJECT_NAME";
 
     public StackSpec? Run(string? stackName) =>
-        Merge(stackName, interpolates: true, out var name) is { } merged ? new StackSpecMapper(name, bundle, log).Map(merged) : null;
+        Merge(stackName, interpolates: true, out var name) is { } merged ? new StackSpecMapper(name, bundle, problems).Map(merged) : null;
 
     /// <summary>Runs the stages up to the merged document, which includes the stack's name.</summary>
     public YamlNode.Mapping? RunToModel(string? stackName, bool interpolates) =>
@@ -30,7 +30,7 @@ internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector
 
         name = ResolveStackName(stackName, documents);
         var variables = new Dictionary<string, string>(bundle.Variables, StringComparer.Ordinal) { [ProjectNameVariable] = name };
-        return new ComposeProjectMerger(bundle, interpolates, log).Read(documents, new ComposeReadSettings(".", variables, new Dictionary<string, string>(), [], IsIncluded: false));
+        return new ComposeProjectMerger(bundle, interpolates, problems).Read(documents, new ComposeReadSettings(".", variables, new Dictionary<string, string>(), [], IsIncluded: false));
     }
 
     /// <summary>
@@ -43,37 +43,37 @@ internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector
         var isWhole = true;
         foreach (var file in bundle.ComposeFiles)
         {
-            var read = ComposeDocumentReader.Read(file, log, texts);
+            var read = ComposeDocumentReader.Read(file, problems, yamlCache);
             isWhole &= read is not null;
             documents.AddRange(read ?? []);
         }
 
         if (documents.Count > 0 || !isWhole)
             return isWhole ? documents : null;
-        var at = new SourcePosition(bundle.ComposeFiles.Count > 0 ? bundle.ComposeFiles[0].Path : "", 1, 1);
-        log.AddError(at, "empty_file", "The compose file is empty.", "Add `services:` with at least one service.");
+        var position = new SourcePosition(bundle.ComposeFiles.Count > 0 ? bundle.ComposeFiles[0].Path : "", 1, 1);
+        problems.AddError(position, "empty_file", "The compose file is empty.", "Add `services:` with at least one service.");
         return null;
     }
 
-    private string ResolveStackName(string? given, List<YamlNode.Mapping> documents)
+    private string ResolveStackName(string? specified, List<YamlNode.Mapping> documents)
     {
-        var written = documents.Select(d => d.Find("name")).LastOrDefault(e => e is { Value: YamlNode.Scalar { Kind: not ScalarKind.Null } });
-        if (written is { Value: not YamlNode.Scalar { Kind: ScalarKind.Text } })
-            new YamlValue(written.Value, "name", log).ReportTypeMismatch("text");
+        var declared = documents.Select(d => d.Find("name")).LastOrDefault(e => e is { Value: YamlNode.Scalar { Kind: not ScalarKind.Null } });
+        if (declared is { Value: not YamlNode.Scalar { Kind: ScalarKind.Text } })
+            new YamlValue(declared.Value, "name", problems).ReportTypeMismatch("text");
 
-        var (name, at) = (given, new SourcePosition(bundle.ComposeFiles[0].Path, 1, 1));
-        if (name is null && written?.Value is YamlNode.Scalar scalar)
+        var (name, position) = (specified, new SourcePosition(bundle.ComposeFiles[0].Path, 1, 1));
+        if (name is null && declared?.Value is YamlNode.Scalar scalar)
         {
             // Problems of the interpolation are reported when the whole file is interpolated.
             var expanded = new InterpolationStage(bundle.Variables, new ComposeProblemCollector()).Expand(scalar);
-            (name, at) = (((YamlNode.Scalar)expanded).Text, scalar.Position);
+            (name, position) = (((YamlNode.Scalar)expanded).Text, scalar.Position);
         }
 
         name ??= ResourceNameValidator.FromFolder(bundle.ProjectDirectory?.TrimEnd('/').Split('/')[^1] ?? "");
         if (name.Length == 0)
-            log.AddError(at, "no_stack_name", "The stack has no name.", "Pass a name on the command line, or set `name:` in the file.");
+            problems.AddError(position, "no_stack_name", "The stack has no name.", "Pass a name on the command line, or set `name:` in the file.");
         else if (!ResourceNameValidator.IsStackName(name))
-            log.AddError(at, "bad_name", $"{ComposeProblemCollector.Quote(name)} is not a valid stack name: use up to 63 lower-case letters, digits, _ and -, starting with a letter or digit.");
+            problems.AddError(position, "bad_name", $"{ComposeProblemCollector.Quote(name)} is not a valid stack name: use up to 63 lower-case letters, digits, _ and -, starting with a letter or digit.");
         return name;
     }
 }

@@ -6,12 +6,12 @@ namespace Gantry.Compose;
 public static class ComposeReader
 {
     /// <param name="stackName">Null uses <c>name:</c> of the file, else the name of the project folder.</param>
-    /// <param name="texts">Cache of the bundle's parsed files.</param>
-    public static ComposeReadResult Read(string? stackName, Bundle bundle, ParsedYamlCache? texts = null)
+    /// <param name="yamlCache">Cache of the bundle's parsed files.</param>
+    public static ComposeReadResult Read(string? stackName, Bundle bundle, ParsedYamlCache? yamlCache = null)
     {
-        var log = new ComposeProblemCollector();
-        var stack = new ComposeReadPipeline(bundle, log, texts).Run(stackName);
-        var problems = log.ToSortedList([.. bundle.ComposeFiles.Select(f => f.Path)]);
-        return stack is null || log.HasErrors ? new ComposeReadResult.ValidationFailure(problems) : new ComposeReadResult.ValidStack(stack, problems);
+        var collector = new ComposeProblemCollector();
+        var stack = new ComposeReadPipeline(bundle, collector, yamlCache).Run(stackName);
+        var problems = collector.ToSortedList([.. bundle.ComposeFiles.Select(f => f.Path)]);
+        return stack is null || collector.HasErrors ? new ComposeReadResult.ValidationFailure(problems) : new ComposeReadResult.ValidStack(stack, problems);
     }
 }

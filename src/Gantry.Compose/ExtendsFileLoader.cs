@@ -8,7 +8,7 @@ using Gantry.Model.Stacks;
 namespace Gantry.Compose;
 
 /// <summary>Loads the files of the bundle that <c>extends</c> refers to, each once.</summary>
-internal sealed class ExtendsFileLoader(Bundle bundle, InterpolationStage interpolation, LongSyntaxStage longForms, YamlDocumentMerger merge, ComposeProblemCollector log)
+internal sealed class ExtendsFileLoader(Bundle bundle, InterpolationStage interpolation, LongSyntaxStage longForms, YamlDocumentMerger merge, ComposeProblemCollector problems)
 {
     private readonly Dictionary<string, YamlNode.Mapping?> _read = new(StringComparer.Ordinal);
 
@@ -29,7 +29,7 @@ internal sealed class ExtendsFileLoader(Bundle bundle, InterpolationStage interp
     private YamlNode.Mapping? Read(BundleFile file, string folder)
     {
         YamlNode.Mapping? merged = null;
-        foreach (var document in (YamlParser.Read(file.Path, file.Content, log) ?? []).OfType<YamlNode.Mapping>())
+        foreach (var document in (YamlParser.Read(file.Path, file.Content, problems) ?? []).OfType<YamlNode.Mapping>())
         {
             var whole = RelativePathRewriter.FromProject(longForms.Apply((YamlNode.Mapping)interpolation.Expand(document)), folder);
 

@@ -32,10 +32,10 @@ public sealed class MergedComposeProject
     /// <returns>Null if there is an error.</returns>
     public static MergedComposeProject? Read(string? stackName, Bundle bundle, bool interpolates, out IReadOnlyList<ComposeProblem> problems)
     {
-        var log = new ComposeProblemCollector();
-        var merged = new ComposeReadPipeline(bundle, log).RunToModel(stackName, interpolates);
-        problems = log.ToSortedList([.. bundle.ComposeFiles.Select(f => f.Path)]);
-        return merged is null || log.HasErrors ? null : new MergedComposeProject(merged);
+        var collector = new ComposeProblemCollector();
+        var merged = new ComposeReadPipeline(bundle, collector).RunToModel(stackName, interpolates);
+        problems = collector.ToSortedList([.. bundle.ComposeFiles.Select(f => f.Path)]);
+        return merged is null || collector.HasErrors ? null : new MergedComposeProject(merged);
     }
 
     /// <summary>Writes it as a compose file with sorted keys. Relative paths stay relative to the project folder.</summary>

@@ -12,11 +12,11 @@ public sealed class ParsedYamlCache
     private readonly Dictionary<BundleFile, IReadOnlyList<YamlNode>> _documents = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Returns the documents of the file; null if it is not valid YAML, and the reason is then logged on each call.</summary>
-    internal IReadOnlyList<YamlNode>? Read(BundleFile file, ComposeProblemCollector log)
+    internal IReadOnlyList<YamlNode>? Read(BundleFile file, ComposeProblemCollector problems)
     {
         if (_documents.TryGetValue(file, out var known))
             return known;
-        if (YamlParser.Read(file.Path, file.Content, log) is not { } documents)
+        if (YamlParser.Read(file.Path, file.Content, problems) is not { } documents)
             return null;
         return _documents[file] = documents;
     }

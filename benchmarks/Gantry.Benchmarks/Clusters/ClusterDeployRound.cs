@@ -16,14 +16,14 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
     {
         var name = $"bench-{Path.GetRandomFileName()[..6]}";
         Func<string, int, CancellationToken, Task<TimeSpan>>[] ways = [StraightAsync, OursAsync, SwarmAsync];
-        var took = new TimeSpan[ways.Length];
+        var elapsed = new TimeSpan[ways.Length];
         for (var i = 0; i < ways.Length; i++)
         {
             var which = (turn + i) % ways.Length;
-            took[which] = await ways[which](name, replicas, ct);
+            elapsed[which] = await ways[which](name, replicas, ct);
         }
 
-        return new ClusterDeployTimes(took[0], took[1], took[2]);
+        return new ClusterDeployTimes(elapsed[0], elapsed[1], elapsed[2]);
     }
 
     private async Task<TimeSpan> StraightAsync(string name, int replicas, CancellationToken ct) =>
@@ -31,20 +31,20 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
 
     private async Task<TimeSpan> OursAsync(string name, int replicas, CancellationToken ct)
     {
-        var took = await TimeAsync(
+        var elapsed = await TimeAsync(
             $"{GantryObjectLabels.Cluster}={(await cluster.Server.Api.SystemAsync(ct)).ClusterId}", replicas,
             () => cluster.Server.Api.DeployAsync(name, Sleeper.Compose(replicas, MachineRegistries.Image), ct), ct);
         await cluster.Server.Api.TryRemoveAsync(name, ct);
         while ((await cluster.Server.Api.StacksAsync(ct)).Items.Any(s => s.Name == name))
             await Task.Delay(Pause, time, ct);
-        return took;
+        return elapsed;
     }
 
     private async Task<TimeSpan> SwarmAsync(string name, int replicas, CancellationToken ct)
     {
-        var took = await TimeAsync(Swarm.GetLabel(name), replicas, () => swarm.CreateAsync(name, MachineRegistries.Image, replicas, ct), ct);
+        var elapsed = await TimeAsync(Swarm.GetLabel(name), replicas, () => swarm.CreateAsync(name, MachineRegistries.Image, replicas, ct), ct);
         await swarm.RemoveAsync(name, ct);
-        return took;
+        return elapsed;
     }
 
     /// <param name="label">Of the containers.</param>

@@ -13,7 +13,7 @@ internal sealed class EndpointWatch : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
 
-    private readonly CancellationTokenSource _ended = new();
+    private readonly CancellationTokenSource _endedCts = new();
     private readonly Thread _thread;
     private readonly string _network;
     private readonly Func<bool> _leadsToSecond;
@@ -48,9 +48,9 @@ internal sealed class EndpointWatch : IDisposable
 
     public void Dispose()
     {
-        _ended.Cancel();
+        _endedCts.Cancel();
         _thread.Join();
-        _ended.Dispose();
+        _endedCts.Dispose();
     }
 
     /// <returns>The addresses of a name, in the order of the answer. Asked as a container asks.</returns>
@@ -67,20 +67,20 @@ internal sealed class EndpointWatch : IDisposable
 
         // Each record ends with type A, class IN, four bytes of time to live, and the address behind its length.
         var addresses = new List<IPAddress>();
-        for (var at = question.Length; at + 14 <= length && addresses.Count < answer[7]; at++)
+        for (var index = question.Length; index + 14 <= length && addresses.Count < answer[7]; index++)
         {
-            if (answer[at..(at + 4)] is [0, 1, 0, 1] && answer[(at + 8)..(at + 10)] is [0, 4])
-                addresses.Add(new IPAddress(answer[(at + 10)..(at + 14)]));
+            if (answer[index..(index + 4)] is [0, 1, 0, 1] && answer[(index + 8)..(index + 10)] is [0, 4])
+                addresses.Add(new IPAddress(answer[(index + 10)..(index + 14)]));
         }
 
         return addresses;
     }
 
     /// <returns>The body of <c>/hostname</c>, over a connection of its own.</returns>
-    public static string AskHostname(IPEndPoint at, string host)
+    public static string AskHostname(IPEndPoint endpoint, string host)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = 1000 };
-        socket.Connect(at);
+        socket.Connect(endpoint);
         socket.Send(Encoding.ASCII.GetBytes($"GET /hostname HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n"));
         using var reader = new StreamReader(new NetworkStream(socket), Encoding.ASCII);
         var answer = reader.ReadToEnd();
@@ -104,12 +104,12 @@ internal sealed class EndpointWatch : IDisposable
                 else
                     Interlocked.Increment(ref _without);
             }
-            catch (Exception unanswered) when (unanswered is SocketException or IOException)
+            catch (Exception ex) when (ex is SocketException or IOException)
             {
                 // Neither proves anything.
             }
         }
-        while (!_ended.Token.WaitHandle.WaitOne(Pause));
+        while (!_endedCts.Token.WaitHandle.WaitOne(Pause));
     }
 
     private void See(long now)

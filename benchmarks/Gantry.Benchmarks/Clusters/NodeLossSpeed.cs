@@ -114,9 +114,9 @@ internal static class NodeLossSpeed
         var file = Path.Combine(worker.DataDirectory, "routes.json");
         if (!File.Exists(file))
             return false;
-        var written = File.ReadAllText(file);
+        var rawText = File.ReadAllText(file);
         return all ? addresses.TrueForAll(Has) : addresses.Exists(Has);
 
-        bool Has(string address) => written.Contains($"{address} ", StringComparison.Ordinal) || written.Contains($"{address}\"", StringComparison.Ordinal);
+        bool Has(string address) => rawText.Contains($"{address} ", StringComparison.Ordinal) || rawText.Contains($"{address}\"", StringComparison.Ordinal);
     }
 }

@@ -42,19 +42,19 @@ internal static class RollingUpdateSpeed
         async Task<TimeSpan> OursAsync()
         {
             await TimeAsync(own, () => cluster.Server.Api.DeployAsync("rolling", Compose(version: 1), ct));
-            var took = await TimeAsync(own, () => cluster.Server.Api.DeployAsync("rolling", Compose(version: 2), ct));
+            var elapsed = await TimeAsync(own, () => cluster.Server.Api.DeployAsync("rolling", Compose(version: 2), ct));
             await cluster.Server.Api.TryRemoveAsync("rolling", ct);
             while ((await cluster.Server.Api.StacksAsync(ct)).Items.Any(s => s.Name == "rolling"))
                 await Task.Delay(Pause, run.Time, ct);
-            return took;
+            return elapsed;
         }
 
         async Task<TimeSpan> SwarmAsync(string service)
         {
             await TimeAsync(Swarm.GetLabel(service), () => swarm.CreateAsync(service, MachineRegistries.Image, Replicas, ct, Parallelism));
-            var took = await TimeAsync(Swarm.GetLabel(service), () => swarm.ReplaceAsync(service, ct));
+            var elapsed = await TimeAsync(Swarm.GetLabel(service), () => swarm.ReplaceAsync(service, ct));
             await swarm.RemoveAsync(service, ct);
-            return took;
+            return elapsed;
         }
 
         // Both spread evenly, and keep to it.

@@ -70,8 +70,8 @@ internal sealed class Swarm : IDisposable
     /// <summary>Returns when none of its containers is left.</summary>
     public async Task RemoveAsync(string service, CancellationToken ct)
     {
-        using (var answer = await _http.DeleteAsync(new Uri($"services/{service}", UriKind.Relative), ct))
-            answer.EnsureSuccessStatusCode();
+        using (var response = await _http.DeleteAsync(new Uri($"services/{service}", UriKind.Relative), ct))
+            response.EnsureSuccessStatusCode();
         foreach (var machine in _machines)
             await GoneAsync(machine, ct, "ps", "-aq", "--filter", $"label={GetLabel(service)}");
         await _machines[0].Engine.DockerAsync(ct, "network", "rm", service);
@@ -90,8 +90,8 @@ internal sealed class Swarm : IDisposable
     private async Task PostAsync(string path, string body, CancellationToken ct)
     {
         using var content = new StringContent(body, Encoding.UTF8, "application/json");
-        using var answer = await _http.PostAsync(new Uri(path, UriKind.Relative), content, ct);
-        if (!answer.IsSuccessStatusCode)
-            throw new InvalidOperationException($"Swarm refused {path}: {await answer.Content.ReadAsStringAsync(ct)}");
+        using var response = await _http.PostAsync(new Uri(path, UriKind.Relative), content, ct);
+        if (!response.IsSuccessStatusCode)
+            throw new InvalidOperationException($"Swarm refused {path}: {await response.Content.ReadAsStringAsync(ct)}");
     }
 }

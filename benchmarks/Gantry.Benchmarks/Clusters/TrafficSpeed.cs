@@ -85,11 +85,11 @@ internal static class TrafficSpeed
         }
 
         // Pair by pair: a machine whose speed drifts drifts for both.
-        Figure CreateFigure(string what, string unit, List<(double Ours, double Theirs)> pairs)
+        Figure CreateFigure(string description, string unit, List<(double Ours, double Theirs)> pairs)
         {
             var (one, two) = (Samples.Median(pairs.Select(p => p.Ours)), Samples.Median(pairs.Select(p => p.Theirs)));
-            Console.WriteLine($"   {what}: {one:#,0} {unit}, {other} {two:#,0} {unit}");
-            return new Figure($"{what} over {other} ({two:#,0} {unit})", Samples.Median(pairs.Select(p => p.Ours / p.Theirs)), Bound.AtLeast, 0.95, "×");
+            Console.WriteLine($"   {description}: {one:#,0} {unit}, {other} {two:#,0} {unit}");
+            return new Figure($"{description} over {other} ({two:#,0} {unit})", Samples.Median(pairs.Select(p => p.Ours / p.Theirs)), Bound.AtLeast, 0.95, "×");
         }
     }
 

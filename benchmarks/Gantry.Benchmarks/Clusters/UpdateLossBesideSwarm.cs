@@ -50,12 +50,12 @@ internal static class UpdateLossBesideSwarm
         {
             await UpdateAsync(0);
             var client = await engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", (await ListAsync("label=part=client")).Single());
-            var (asked, lost) = (0, 0);
+            var (requested, lost) = (0, 0);
             var clients = Enumerable.Range(0, Clients).Select(_ => new EndpointWatch($"/proc/{client.Trim()}/ns/net", SendRequest, run.Time)).ToList();
             for (var version = 1; version <= Updates; version++)
                 await UpdateAsync(version);
             clients.ForEach(c => c.Dispose());
-            return (asked, lost);
+            return (requested, lost);
 
             async Task UpdateAsync(int version)
             {
@@ -66,7 +66,7 @@ internal static class UpdateLossBesideSwarm
 
             bool SendRequest()
             {
-                Interlocked.Increment(ref asked);
+                Interlocked.Increment(ref requested);
                 var isAnswered = false;
                 try
                 {

@@ -80,9 +80,9 @@ internal static class VolumeMoveSpeed
 
         async Task<List<double>> WaitForWritesAsync()
         {
-            var wanted = (await ReadWritesAsync()).Count + 10;
+            var desired = (await ReadWritesAsync()).Count + 10;
             return (await Eventually.FindAsync(
-                async _ => await ReadWritesAsync() is var times && times.Count >= wanted ? times : null, Deadline, () => cluster.StoryAsync("the client writes"), ct)).Found;
+                async _ => await ReadWritesAsync() is var times && times.Count >= desired ? times : null, Deadline, () => cluster.StoryAsync("the client writes"), ct)).Found;
         }
 
         async Task<List<double>> ReadWritesAsync()

@@ -64,7 +64,7 @@ internal static class CronBench
     {
         private readonly TaskPlacerCache _placer = new();
         private readonly ReconcileSchedule _schedule = new();
-        private ReconcileScope _look = ReconcileScope.Everything;
+        private ReconcileScope _scope = ReconcileScope.Everything;
         private DateTimeOffset _now = Start;
         private DateTimeOffset _fullPassAt = Start + FullPass;
 
@@ -74,17 +74,17 @@ internal static class CronBench
         {
             while (true)
             {
-                var seen = store.Current.Revision;
+                var seenRevision = store.Current.Revision;
                 var isFull = false;
                 _schedule.Add(await store.UpdateAsync(
                     tx =>
                     {
-                        var schedule = ReconcileRound.Advance(tx, _look, _now, ids, Start, _placer);
+                        var schedule = ReconcileRound.Advance(tx, _scope, _now, ids, Start, _placer);
                         isFull = tx.IsFull;
                         return schedule;
                     },
                     ct));
-                var changed = store.GetChangesAfter(seen).SelectMany(s => s.Changes).OfType<ObjectChange.Of<Model.Tasks.ServiceTask>>().Select(c => c.New).OfType<Model.Tasks.ServiceTask>().ToList();
+                var changed = store.GetChangesAfter(seenRevision).SelectMany(s => s.Changes).OfType<ObjectChange.Of<Model.Tasks.ServiceTask>>().Select(c => c.New).OfType<Model.Tasks.ServiceTask>().ToList();
                 await store.UpdateAsync(
                     tx =>
                     {
@@ -93,14 +93,14 @@ internal static class CronBench
                     },
                     ct);
                 Rounds++;
-                var heard = ReconcileScope.FromChanges(store.GetChangesAfter(seen).SelectMany(s => s.Changes));
-                _look = isFull ? heard.With(_look) : heard;
-                if (store.Current.Revision != seen)
+                var changedScope = ReconcileScope.FromChanges(store.GetChangesAfter(seenRevision).SelectMany(s => s.Changes));
+                _scope = isFull ? changedScope.With(_scope) : changedScope;
+                if (store.Current.Revision != seenRevision)
                     continue;
                 if (Next() is var next && next >= end)
                     return;
                 _now = next;
-                _look = _now >= _fullPassAt ? ReconcileScope.Everything : ReconcileScope.TakeDue(_schedule, _now);
+                _scope = _now >= _fullPassAt ? ReconcileScope.Everything : ReconcileScope.TakeDue(_schedule, _now);
                 _fullPassAt = _now >= _fullPassAt ? _now + FullPass : _fullPassAt;
             }
         }

@@ -22,11 +22,11 @@ internal static class PlanBench
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         var some = await MedianAsync(run.Time, Replicas, ct);
-        var twice = await MedianAsync(run.Time, 2 * Replicas, ct);
+        var duplicate = await MedianAsync(run.Time, 2 * Replicas, ct);
         return
         [
-            new Figure("create 20,000 replicas over 10,000", twice.Create / some.Create, Bound.AtMost, 2.2, "×"),
-            new Figure("replace 20,000 replicas over 10,000", twice.Replace / some.Replace, Bound.AtMost, 2.2, "×"),
+            new Figure("create 20,000 replicas over 10,000", duplicate.Create / some.Create, Bound.AtMost, 2.2, "×"),
+            new Figure("replace 20,000 replicas over 10,000", duplicate.Replace / some.Replace, Bound.AtMost, 2.2, "×"),
             new Figure("replace 10,000 replicas", some.Replace, Bound.AtMost, 1.1, "s"),
         ];
     }

@@ -82,10 +82,10 @@ internal sealed class ScheduleBench(TimeProvider time)
     {
         var updates = new TransactionPipeline(store);
         await PutAsync(Enumerable.Range(0, nodes).Select(i => BenchCluster.Node(ids, i)), static (tx, node) => tx.Put(node));
-        var made = Enumerable.Range(0, services).Select(i => Service(ids, i)).ToList();
-        await PutAsync(made, static (tx, service) => tx.Put(service));
-        await PutAsync(made, static (tx, service) => tx.Put(new ServiceRevision(service.Id, 1, "hash", service.Spec.Container, Start)));
-        await PutAsync(made.SelectMany(s => Enumerable.Range(1, replicas).Select(slot => Waiting(ids, s, slot))), static (tx, task) => tx.Put(task));
+        var created = Enumerable.Range(0, services).Select(i => Service(ids, i)).ToList();
+        await PutAsync(created, static (tx, service) => tx.Put(service));
+        await PutAsync(created, static (tx, service) => tx.Put(new ServiceRevision(service.Id, 1, "hash", service.Spec.Container, Start)));
+        await PutAsync(created.SelectMany(s => Enumerable.Range(1, replicas).Select(slot => Waiting(ids, s, slot))), static (tx, task) => tx.Put(task));
 
         async Task PutAsync<T>(IEnumerable<T> items, Action<Transaction, T> put)
         {

@@ -100,24 +100,24 @@ internal sealed class BenchServer : IAsyncDisposable
     public async Task DeployAsync(string stack, string compose, CancellationToken ct)
     {
         var bundle = new Bundle([new BundleFile("compose.yaml", compose)], [], new Dictionary<string, string>(), []) { ProjectDirectory = "/project" };
-        using var answer = await Http.PutAsJsonAsync($"/v1/stacks/{stack}", new DeployRequest(bundle), ApiJsonContext.Default.DeployRequest, ct);
-        answer.EnsureSuccessStatusCode();
+        using var response = await Http.PutAsJsonAsync($"/v1/stacks/{stack}", new DeployRequest(bundle), ApiJsonContext.Default.DeployRequest, ct);
+        response.EnsureSuccessStatusCode();
     }
 
     /// <summary>Returns when nothing of it is left.</summary>
     public async Task RemoveAsync(string stack, CancellationToken ct)
     {
-        using (var answer = await Http.DeleteAsync($"/v1/stacks/{stack}", ct))
-            answer.EnsureSuccessStatusCode();
+        using (var response = await Http.DeleteAsync($"/v1/stacks/{stack}", ct))
+            response.EnsureSuccessStatusCode();
         await UntilAsync(async token => (await GetAsync("/v1/stacks", ApiJsonContext.Default.ListResponseStackItem, token)).Items.All(s => s.Name != stack), ct);
     }
 
     public async Task UntilAsync(Func<CancellationToken, Task<bool>> condition, CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(WaitTimeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
-        while (!await condition(either.Token))
-            await Task.Delay(Pause, _time, either.Token);
+        using var timeoutCts = new CancellationTokenSource(WaitTimeout, _time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        while (!await condition(linkedCts.Token))
+            await Task.Delay(Pause, _time, linkedCts.Token);
     }
 
     /// <summary>Sends SIGTERM and waits for the exit.</summary>

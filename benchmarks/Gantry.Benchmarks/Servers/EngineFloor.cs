@@ -28,15 +28,15 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
     public async Task<TimeSpan> RunAsync(string stack, int replicas, CancellationToken ct)
     {
         await using var events = StartEvents.Listen(engine, $"{GantryObjectLabels.Cluster}={_cluster}", replicas, time);
-        using var turns = new SemaphoreSlim(AtOnce);
+        using var semaphore = new SemaphoreSlim(AtOnce);
         var spec = Read(stack, replicas);
         var begin = time.GetTimestamp();
         var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []), _cluster, Subnet, []), ct);
         var service = spec.Services.Single();
-        var containers = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(CreateTask(stack, slot, service), turns, ct)));
+        var containers = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(CreateTask(stack, slot, service), semaphore, ct)));
         var last = await events.LastAsync(ct);
 
-        await Task.WhenAll(containers.Select(id => RemoveAsync(id, turns, ct)));
+        await Task.WhenAll(containers.Select(id => RemoveAsync(id, semaphore, ct)));
         await engine.Networks.RemoveAsync(created, ct);
         return time.GetElapsedTime(begin, last);
     }
@@ -45,52 +45,52 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
     /// <returns>From before the first call to the engine's last start event.</returns>
     public async Task<TimeSpan> ReplaceAsync(string stack, int replicas, int parallelism, CancellationToken ct)
     {
-        using var turns = new SemaphoreSlim(AtOnce);
+        using var semaphore = new SemaphoreSlim(AtOnce);
         var spec = Read(stack, replicas);
         var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []), _cluster, Subnet, []), ct);
         var service = spec.Services.Single();
-        var old = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(CreateTask(stack, slot, service), turns, ct)));
+        var old = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(CreateTask(stack, slot, service), semaphore, ct)));
 
         await using var events = StartEvents.Listen(engine, $"{GantryObjectLabels.Cluster}={_cluster}", replicas, time);
         var begin = time.GetTimestamp();
         List<string> all = [.. old];
         foreach (var group in old.Index().Chunk(parallelism))
-            all.AddRange(await Task.WhenAll(group.Select(o => StartAsync(CreateTask(stack, o.Index + 1, service), turns, ct, instead: o.Item))));
+            all.AddRange(await Task.WhenAll(group.Select(o => StartAsync(CreateTask(stack, o.Index + 1, service), semaphore, ct, instead: o.Item))));
         var last = await events.LastAsync(ct);
 
-        await Task.WhenAll(all.Select(id => RemoveAsync(id, turns, ct)));
+        await Task.WhenAll(all.Select(id => RemoveAsync(id, semaphore, ct)));
         await engine.Networks.RemoveAsync(created, ct);
         return time.GetElapsedTime(begin, last);
     }
 
-    private async Task<string> StartAsync(AssignedTask task, SemaphoreSlim turns, CancellationToken ct, string? instead = null)
+    private async Task<string> StartAsync(AssignedTask task, SemaphoreSlim semaphore, CancellationToken ct, string? instead = null)
     {
-        await turns.WaitAsync(ct);
+        await semaphore.WaitAsync(ct);
         try
         {
             var body = ContainerCreateRequestBuilder.Build(task, _cluster, task.Image, [Gateway]);
-            var made = await engine.Containers.CreateAsync(task.ContainerName, body, platform: null, ct);
+            var created = await engine.Containers.CreateAsync(task.ContainerName, body, platform: null, ct);
             if (instead is not null)
                 await engine.Containers.StopAsync(instead, TimeSpan.FromSeconds(10), ct);
-            await engine.Containers.StartAsync(made.Id, ct);
-            return made.Id;
+            await engine.Containers.StartAsync(created.Id, ct);
+            return created.Id;
         }
         finally
         {
-            turns.Release();
+            semaphore.Release();
         }
     }
 
-    private async Task RemoveAsync(string container, SemaphoreSlim turns, CancellationToken ct)
+    private async Task RemoveAsync(string container, SemaphoreSlim semaphore, CancellationToken ct)
     {
-        await turns.WaitAsync(ct);
+        await semaphore.WaitAsync(ct);
         try
         {
             await engine.Containers.RemoveAsync(container, force: true, volumes: true, ct);
         }
         finally
         {
-            turns.Release();
+            semaphore.Release();
         }
     }
 

@@ -28,7 +28,7 @@ internal static class OpenPages
     {
         await using var server = await BenchServer.StartAsync(run, ct);
         await server.DeployAsync(Stack, Compose(), ct);
-        await server.UntilAsync(async patience => (await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, patience)).Items.Sum(s => s.InService) == Services, ct);
+        await server.UntilAsync(async timeout => (await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, timeout)).Items.Sum(s => s.InService) == Services, ct);
         var token = await TokenAsync(server, ct);
         using (await OpenAsync(server, token, ct))
             await Task.Delay(Settle, run.Time, ct);
@@ -68,9 +68,9 @@ internal static class OpenPages
     {
         using var user = await server.Http.PutAsJsonAsync("/v1/users/reader", new PutUserRequest([new RoleGrant(Role.Viewer)], Password: "correct horse battery"), ApiJsonContext.Default.PutUserRequest, ct);
         user.EnsureSuccessStatusCode();
-        using var made = await server.Http.PostAsJsonAsync("/v1/credentials", new CreateCredentialRequest(CredentialKind.Token, "pages", "reader"), ApiJsonContext.Default.CreateCredentialRequest, ct);
-        made.EnsureSuccessStatusCode();
-        return (await made.Content.ReadFromJsonAsync(ApiJsonContext.Default.NewCredential, ct))!.Text;
+        using var created = await server.Http.PostAsJsonAsync("/v1/credentials", new CreateCredentialRequest(CredentialKind.Token, "pages", "reader"), ApiJsonContext.Default.CreateCredentialRequest, ct);
+        created.EnsureSuccessStatusCode();
+        return (await created.Content.ReadFromJsonAsync(ApiJsonContext.Default.NewCredential, ct))!.Text;
     }
 
     private static async Task<Page> OpenAsync(BenchServer server, string token, CancellationToken ct)
@@ -95,9 +95,9 @@ internal static class OpenPages
 
         public async Task FollowAsync(string path, CancellationToken ct)
         {
-            var answer = await _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, ct);
-            _answers.Add(answer.EnsureSuccessStatusCode());
-            _ = ReadAsync(answer);
+            var response = await _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, ct);
+            _answers.Add(response.EnsureSuccessStatusCode());
+            _ = ReadAsync(response);
         }
 
         public void Dispose()
@@ -106,13 +106,13 @@ internal static class OpenPages
             _http.Dispose();
         }
 
-        private static async Task ReadAsync(HttpResponseMessage answer)
+        private static async Task ReadAsync(HttpResponseMessage response)
         {
             try
             {
-                await (await answer.Content.ReadAsStreamAsync()).CopyToAsync(Stream.Null);
+                await (await response.Content.ReadAsStreamAsync()).CopyToAsync(Stream.Null);
             }
-            catch (Exception closed) when (closed is IOException or HttpRequestException or ObjectDisposedException)
+            catch (Exception ex) when (ex is IOException or HttpRequestException or ObjectDisposedException)
             {
                 // The page was closed.
             }

@@ -31,10 +31,10 @@ internal static class ReleaseSpeed
         var begin = run.Time.GetTimestamp();
         for (var update = 0; update < Updates; update++)
             await DeployAsync(server, port, $"{update + 2}", ct);
-        var took = run.Time.GetElapsedTime(begin);
+        var elapsed = run.Time.GetElapsedTime(begin);
         await updated.CancelAsync();
-        var (asked, lost) = (await Task.WhenAll(clients)).Aggregate((Asked: 0, Lost: 0), (sum, one) => (sum.Asked + one.Asked, sum.Lost + one.Lost));
-        Console.WriteLine($"   {asked:#,0} requests, {asked / took.TotalSeconds:0} a second, during {Updates} updates of {took.TotalSeconds / Updates:0.0} s");
+        var (requested, lost) = (await Task.WhenAll(clients)).Aggregate((Asked: 0, Lost: 0), (sum, one) => (sum.Asked + one.Asked, sum.Lost + one.Lost));
+        Console.WriteLine($"   {requested:#,0} requests, {requested / elapsed.TotalSeconds:0} a second, during {Updates} updates of {elapsed.TotalSeconds / Updates:0.0} s");
 
         var undone = new List<double>();
         for (var failure = 0; failure < Failures; failure++)
@@ -42,7 +42,7 @@ internal static class ReleaseSpeed
         await server.RemoveAsync(Stack, ct);
         return
         [
-            new Figure($"requests lost of {asked:#,0} during ten updates", lost, Bound.AtMost, 0, ""),
+            new Figure($"requests lost of {requested:#,0} during ten updates", lost, Bound.AtMost, 0, ""),
             new Figure("a version that does not start: from the request until the old one serves alone, slowest of five", undone.Max(), Bound.AtMost, 7, "s"),
         ];
     }
@@ -69,12 +69,12 @@ internal static class ReleaseSpeed
     /// <summary>Each request over a connection of its own.</summary>
     private static async Task<(int Asked, int Lost)> SendRequestsAsync(int port, TimeProvider time, CancellationToken ct)
     {
-        var (asked, lost) = (0, 0);
-        using var pace = new PeriodicTimer(Interval, time);
+        var (requested, lost) = (0, 0);
+        using var throttle = new PeriodicTimer(Interval, time);
         var request = "GET / HTTP/1.0\r\n\r\n"u8.ToArray();
         while (!ct.IsCancellationRequested)
         {
-            asked++;
+            requested++;
             try
             {
                 using var client = new TcpClient();
@@ -85,14 +85,14 @@ internal static class ReleaseSpeed
                 if (!(await reader.ReadToEndAsync(CancellationToken.None)).Contains("200 OK", StringComparison.Ordinal))
                     lost++;
             }
-            catch (Exception broken) when (broken is IOException or SocketException)
+            catch (Exception ex) when (ex is IOException or SocketException)
             {
                 lost++;
             }
 
-            await pace.WaitForNextTickAsync(CancellationToken.None);
+            await throttle.WaitForNextTickAsync(CancellationToken.None);
         }
 
-        return (asked, lost);
+        return (requested, lost);
     }
 }

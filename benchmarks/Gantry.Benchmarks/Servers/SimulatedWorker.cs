@@ -29,7 +29,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
     private readonly string _name;
     private readonly TimeProvider _time;
     private readonly Action<int> _assigned;
-    private readonly CancellationTokenSource _ended = new();
+    private readonly CancellationTokenSource _endedCts = new();
     private readonly Channel<ReportedTaskStatus> _reports = Channel.CreateUnbounded<ReportedTaskStatus>();
     private readonly Dictionary<TaskId, DesiredTaskState> _tasks = [];
     private readonly List<ReportedTaskStatus> _unsaid = [];
@@ -58,26 +58,26 @@ internal sealed class SimulatedWorker : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ended.CancelAsync();
+        await _endedCts.CancelAsync();
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        _ended.Dispose();
+        _endedCts.Dispose();
     }
 
     // As a worker: what breaks is dialled anew.
     private async Task RunAsync()
     {
-        while (!_ended.IsCancellationRequested)
+        while (!_endedCts.IsCancellationRequested)
         {
-            using var session = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token);
+            using var session = CancellationTokenSource.CreateLinkedTokenSource(_endedCts.Token);
             try
             {
                 using var manager = new ManagerConnection(new Uri(_credentials.Managers[0]), ManagerCertificateValidator.CreateOptions(_credentials.Authorities, _credentials.Certificate), _time);
                 await TalkAsync(manager, session);
             }
-            catch (WorkerConnectionException lost)
+            catch (WorkerConnectionException ex)
             {
-                await Console.Error.WriteLineAsync($"{_name} dials again: {lost.Message}");
-                await Task.Delay(Beat, _time, _ended.Token);
+                await Console.Error.WriteLineAsync($"{_name} dials again: {ex.Message}");
+                await Task.Delay(Beat, _time, _endedCts.Token);
             }
         }
     }
@@ -123,8 +123,8 @@ internal sealed class SimulatedWorker : IAsyncDisposable
     private void Follow(SimulatedAssignments assignments)
     {
         (_term, _version) = (assignments.Term, assignments.Version);
-        foreach (var gone in assignments.Gone)
-            _tasks.Remove(gone);
+        foreach (var removed in assignments.Gone)
+            _tasks.Remove(removed);
         var added = 0;
         foreach (var task in assignments.Tasks)
         {
@@ -160,7 +160,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
             await Task.Delay(ReportInterval, _time, ct);
             while (_reports.Reader.TryRead(out var report))
                 _unsaid.Add(report);
-            await manager.PostAsync(Path("reports"), new TaskStatusReport(_credentials.Id, _term, _unsaid), within: null, ct);
+            await manager.PostAsync(Path("reports"), new TaskStatusReport(_credentials.Id, _term, _unsaid), timeout: null, ct);
             _unsaid.Clear();
         }
     }
@@ -170,13 +170,13 @@ internal sealed class SimulatedWorker : IAsyncDisposable
         // Not all at the same moment: a thousand machines are not in step either.
         var random = new Random(_name.GetHashCode(StringComparison.Ordinal));
         await Task.Delay(Beat * random.NextDouble(), _time, ct);
-        using var pulse = await HeartbeatStream.OpenAsync(manager, _credentials.Id, _time, ct);
+        using var heartbeats = await HeartbeatStream.OpenAsync(manager, _credentials.Id, _time, ct);
         using var timer = new PeriodicTimer(Beat, _time);
         for (var beat = random.Next(BeatsPerUsage); await timer.WaitForNextTickAsync(ct); beat++)
         {
-            await pulse.SendHeartbeatAsync(new Heartbeat(_term, _version), ct);
+            await heartbeats.SendHeartbeatAsync(new Heartbeat(_term, _version), ct);
             if (beat % BeatsPerUsage == 0)
-                await manager.PostAsync(Path("tell"), new NodeReport(_credentials.Id, Facts, new NodeResourceUsage(0.3 + (0.02 * random.NextDouble()), (128 * Gigabyte) + random.NextInt64(Gigabyte)), EngineProblem: null), within: null, ct);
+                await manager.PostAsync(Path("tell"), new NodeReport(_credentials.Id, Facts, new NodeResourceUsage(0.3 + (0.02 * random.NextDouble()), (128 * Gigabyte) + random.NextInt64(Gigabyte)), EngineProblem: null), timeout: null, ct);
         }
     }
 }

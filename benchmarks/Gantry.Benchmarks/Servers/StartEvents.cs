@@ -5,7 +5,7 @@ namespace Gantry.Benchmarks.Servers;
 /// <summary>Records the engine's start events for containers with a label.</summary>
 internal sealed class StartEvents : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _ended = new();
+    private readonly CancellationTokenSource _endedCts = new();
     private readonly TaskCompletionSource<long> _last = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly int _count;
     private readonly TimeProvider _time;
@@ -28,9 +28,9 @@ internal sealed class StartEvents : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ended.CancelAsync();
+        await _endedCts.CancelAsync();
         await _listening;
-        _ended.Dispose();
+        _endedCts.Dispose();
     }
 
     private async Task ListenAsync(DockerEngine engine, EngineObjectFilter filter)
@@ -38,7 +38,7 @@ internal sealed class StartEvents : IAsyncDisposable
         var seen = 0;
         try
         {
-            await foreach (var _ in engine.WatchEventsAsync(filter, EngineTimestamp.From(_time.GetUtcNow()), _ended.Token))
+            await foreach (var _ in engine.WatchEventsAsync(filter, EngineTimestamp.From(_time.GetUtcNow()), _endedCts.Token))
             {
                 if (++seen == _count)
                     _last.TrySetResult(_time.GetTimestamp());
@@ -48,9 +48,9 @@ internal sealed class StartEvents : IAsyncDisposable
         {
             // Disposed.
         }
-        catch (EngineException broken)
+        catch (EngineException ex)
         {
-            _last.TrySetException(broken);
+            _last.TrySetException(ex);
         }
     }
 }

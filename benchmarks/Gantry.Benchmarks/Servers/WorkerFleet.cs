@@ -19,20 +19,20 @@ internal sealed class WorkerFleet : IAsyncDisposable
     {
         var workers = new WorkerFleet();
         var token = await TokenAsync(server, count, ct);
-        using var turns = new SemaphoreSlim(atOnce);
+        using var semaphore = new SemaphoreSlim(atOnce);
         workers._workers = await Task.WhenAll(Enumerable.Range(1, count).Select(JoinAsync));
         return workers;
 
         async Task<SimulatedWorker> JoinAsync(int number)
         {
-            await turns.WaitAsync(ct);
+            await semaphore.WaitAsync(ct);
             try
             {
                 return await SimulatedWorker.JoinAsync(server.Https, token, $"node-{number}", workers._folder.FullName, assigned, time, ct);
             }
             finally
             {
-                turns.Release();
+                semaphore.Release();
             }
         }
     }
@@ -45,9 +45,9 @@ internal sealed class WorkerFleet : IAsyncDisposable
 
     private static async Task<EncodedJoinToken> TokenAsync(BenchServer server, int uses, CancellationToken ct)
     {
-        using var answer = await server.Http.PostAsJsonAsync("/v1/join-tokens", new CreateJoinTokenRequest(NodeRole.Worker, Uses: uses), ApiJsonContext.Default.CreateJoinTokenRequest, ct);
-        answer.EnsureSuccessStatusCode();
-        var made = await answer.Content.ReadFromJsonAsync(ApiJsonContext.Default.NewJoinToken, ct) ?? throw new InvalidOperationException("No token came.");
-        return EncodedJoinToken.TryParse(made.Text, out var token) ? token : throw new InvalidOperationException("The Cannot read token.");
+        using var response = await server.Http.PostAsJsonAsync("/v1/join-tokens", new CreateJoinTokenRequest(NodeRole.Worker, Uses: uses), ApiJsonContext.Default.CreateJoinTokenRequest, ct);
+        response.EnsureSuccessStatusCode();
+        var created = await response.Content.ReadFromJsonAsync(ApiJsonContext.Default.NewJoinToken, ct) ?? throw new InvalidOperationException("No token came.");
+        return EncodedJoinToken.TryParse(created.Text, out var token) ? token : throw new InvalidOperationException("The Cannot read token.");
     }
 }

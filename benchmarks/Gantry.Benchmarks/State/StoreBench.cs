@@ -74,18 +74,18 @@ internal sealed class StoreBench(TimeProvider time)
     private async Task<double> ServiceCreationsAsync(string folder, CancellationToken ct)
     {
         const int callers = 16;
-        const int each = 1_000;
+        const int enumerator = 1_000;
         await using var store = await OpenAsync(new SqliteBackend(Path.Combine(folder, "services.db")), ct);
 
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(Enumerable.Range(0, callers).Select(CreateAsync));
         clock.Stop();
 
-        return callers * each / clock.Elapsed.TotalSeconds;
+        return callers * enumerator / clock.Elapsed.TotalSeconds;
 
         async Task CreateAsync(int caller)
         {
-            for (var i = 0; i < each; i++)
+            for (var i = 0; i < enumerator; i++)
             {
                 var service = Service($"s{caller}-{i}");
                 await store.UpdateAsync(

@@ -24,9 +24,9 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     /// <summary>Sends a call and reads the complete response.</summary>
     /// <exception cref="CliException">The server cannot be reached or returned an error.</exception>
-    public Task<T> CallAsync<T>(ApiRequest call, JsonTypeInfo<T> type, CancellationToken ct)
+    public Task<T> CallAsync<T>(ApiRequest request, JsonTypeInfo<T> type, CancellationToken ct)
         where T : class =>
-        SendWithTimeoutAsync(call, (answer, token) => ReadAsync(answer.Body, type, token), ct);
+        SendWithTimeoutAsync(request, (answer, token) => ReadAsync(answer.Body, type, token), ct);
 
     /// <summary>Reads the complete response as raw bytes: JSON that is only printed need not be parsed.</summary>
     public Task<ReadOnlyMemory<byte>> GetBytesAsync(string path, CancellationToken ct) =>
@@ -39,12 +39,12 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     /// <summary>
     /// Like <see cref="GetAsync{T}(string, JsonTypeInfo{T}, CancellationToken)"/>, for long-running calls.
     /// </summary>
-    public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, TimeSpan deadline, CancellationToken ct)
+    public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, TimeSpan timeout, CancellationToken ct)
         where T : class =>
-        SendWithTimeoutAsync(ApiRequest.Get(path), (answer, token) => ReadAsync(answer.Body, type, token), ct, deadline);
+        SendWithTimeoutAsync(ApiRequest.Get(path), (answer, token) => ReadAsync(answer.Body, type, token), ct, timeout);
 
     /// <summary>Sends a call and ignores the response body.</summary>
-    public Task SendAsync(ApiRequest call, CancellationToken ct) => SendWithTimeoutAsync(call, static (_, _) => Task.FromResult(true), ct);
+    public Task SendAsync(ApiRequest request, CancellationToken ct) => SendWithTimeoutAsync(request, static (_, _) => Task.FromResult(true), ct);
 
     /// <summary>Sends a call and returns the successful response with its body unread.</summary>
     public async Task<HttpExchange> OpenAsync(ApiRequest call, CancellationToken ct)
@@ -88,10 +88,10 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         string path, JsonTypeInfo<T> type, [EnumeratorCancellation] CancellationToken ct)
         where T : class
     {
-        var call = ApiRequest.Get(path);
-        await using var answer = await OpenAsync(call, ct);
+        var request = ApiRequest.Get(path);
+        await using var answer = await OpenAsync(request, ct);
         using var reader = new StreamReader(answer.Body, Encoding.UTF8);
-        while (await TranslateErrorsAsync(call, reader.ReadLineAsync(ct).AsTask()) is { } line)
+        while (await TranslateErrorsAsync(request, reader.ReadLineAsync(ct).AsTask()) is { } line)
         {
             if (line.Length > 0 && JsonSerializer.Deserialize(line, type) is { } item)
                 yield return item;
@@ -123,27 +123,27 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         });
     }
 
-    private async Task<T> SendWithTimeoutAsync<T>(ApiRequest call, Func<HttpExchange, CancellationToken, Task<T>> read, CancellationToken ct, TimeSpan? longer = null)
+    private async Task<T> SendWithTimeoutAsync<T>(ApiRequest request, Func<HttpExchange, CancellationToken, Task<T>> read, CancellationToken ct, TimeSpan? timeoutOverride = null)
     {
-        var deadline = longer ?? CallTimeout;
+        var timeout = timeoutOverride ?? CallTimeout;
         try
         {
-            return await TimeoutRunner.RunAsync(deadline, time, ReadWholeAsync, ct);
+            return await TimeoutRunner.RunAsync(timeout, time, ReadWholeAsync, ct);
         }
         catch (TimeoutException)
         {
-            throw CreateTimeoutError(call, deadline);
+            throw CreateTimeoutError(request, timeout);
         }
-        catch (OperationCanceledException e) when (ct.IsCancellationRequested && !call.OnlyReads)
+        catch (OperationCanceledException ex) when (ct.IsCancellationRequested && !request.OnlyReads)
         {
             throw new CliException(
-                ExitCode.Interrupted, "Interrupted before the server responded. The change may or may not have been applied.", "Run gantry events to see whether the change was applied.", e);
+                ExitCode.Interrupted, "Interrupted before the server responded. The change may or may not have been applied.", "Run gantry events to see whether the change was applied.", ex);
         }
 
         async Task<T> ReadWholeAsync(CancellationToken token)
         {
-            await using var answer = await OpenAsync(call, token);
-            return await TranslateErrorsAsync(call, read(answer, token));
+            await using var answer = await OpenAsync(request, token);
+            return await TranslateErrorsAsync(request, read(answer, token));
         }
     }
 
@@ -162,15 +162,15 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
             return await JsonSerializer.DeserializeAsync(body, type, ct)
                 ?? throw CliException.CreateIncompatibleServerError("The server sent an empty response where a body was expected.");
         }
-        catch (JsonException e)
+        catch (JsonException ex)
         {
-            throw CliException.CreateIncompatibleServerError($"Cannot read the server's response: {e.Message}", e);
+            throw CliException.CreateIncompatibleServerError($"Cannot read the server's response: {ex.Message}", ex);
         }
     }
 
-    private string BuildAuthorization(string token, ApiRequest call) =>
+    private string BuildAuthorization(string token, ApiRequest request) =>
         EncodedCredential.TryParse(token, out var key) && key.Kind == CredentialKind.AccessKey
-            ? $"{RequestSignature.Sign(key, call.Method, call.Path, call.Body ?? [], time.GetUtcNow())}"
+            ? $"{RequestSignature.Sign(key, request.Method, request.Path, request.Body ?? [], time.GetUtcNow())}"
             : $"Bearer {token}";
 
     private HttpRequestMessage CreateRequest(ApiRequest call, ApiAddress address)
@@ -186,22 +186,22 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         return request;
     }
 
-    private CliException CreateTimeoutError(ApiRequest call, TimeSpan deadline) =>
-        new(ExitCode.Unreachable, $"{target} did not respond within {deadline.TotalSeconds:0} s.", GetHint(call));
+    private CliException CreateTimeoutError(ApiRequest request, TimeSpan timeout) =>
+        new(ExitCode.Unreachable, $"{target} did not respond within {timeout.TotalSeconds:0} s.", GetHint(request));
 
-    private static string GetHint(ApiRequest call) => call.OnlyReads
+    private static string GetHint(ApiRequest request) => request.OnlyReads
         ? "Check the connection with gantry doctor, then retry."
         : "The change may or may not have been applied, so check before you retry. Run gantry doctor to check the connection to the server.";
 
-    private async Task<T> TranslateErrorsAsync<T>(ApiRequest call, Task<T> reading)
+    private async Task<T> TranslateErrorsAsync<T>(ApiRequest request, Task<T> reading)
     {
         try
         {
             return await reading;
         }
-        catch (IOException e)
+        catch (IOException ex)
         {
-            throw new CliException(ExitCode.Unreachable, $"Connection to {target} lost: {e.Message.TrimEnd('.')}.", GetHint(call), e);
+            throw new CliException(ExitCode.Unreachable, $"Connection to {target} lost: {ex.Message.TrimEnd('.')}.", GetHint(request), ex);
         }
     }
 }

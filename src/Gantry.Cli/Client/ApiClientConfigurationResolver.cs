@@ -9,43 +9,43 @@ namespace Gantry.Cli.Client;
 /// </summary>
 internal static class ApiClientConfigurationResolver
 {
-    public static ApiClientConfiguration Resolve(string? host, string? context, Func<string, string?> variable)
+    public static ApiClientConfiguration Resolve(string? host, string? context, Func<string, string?> getVariable)
     {
         if (host is not null && context is not null)
             throw CliException.CreateUsageError("--host and --context cannot be used together.");
         if (host is null && context is null)
         {
-            host = variable("GANTRY_HOST") is { Length: > 0 } named ? named : null;
-            context = host is null && variable("GANTRY_CONTEXT") is { Length: > 0 } chosen ? chosen : null;
+            host = getVariable("GANTRY_HOST") is { Length: > 0 } named ? named : null;
+            context = host is null && getVariable("GANTRY_CONTEXT") is { Length: > 0 } chosen ? chosen : null;
         }
 
-        var target = host is not null ? FromHost(host, variable) : FromContext(context, variable);
-        if (variable("GANTRY_TOKEN") is { Length: > 0 } token)
+        var target = host is not null ? FromHost(host, getVariable) : FromContext(context, getVariable);
+        if (getVariable("GANTRY_TOKEN") is { Length: > 0 } token)
             target = target with { Token = token, IsTokenFromEnvironment = true };
         if (target.Token?.Any(c => c is <= ' ' or > '~') == true)
             throw CliException.CreateUsageError("The token contains invalid characters.", "Copy the complete token without line breaks. Store it in a context with gantry context add --token-file, or set GANTRY_TOKEN.");
         return target;
     }
 
-    private static ApiClientConfiguration FromHost(string host, Func<string, string?> variable)
+    private static ApiClientConfiguration FromHost(string host, Func<string, string?> getVariable)
     {
         var address = ApiAddress.Parse(host);
         if (address is ApiAddress.UnixSocketAddress)
             return new ApiClientConfiguration([address]);
 
         // A context with the same address provides the CA and token, so that --host alone is enough.
-        var file = CliContextFile.FromEnvironment(variable);
+        var file = CliContextFile.FromEnvironment(getVariable);
         var known = file.Load().Contexts.FirstOrDefault(c => c.Addresses.Any(a => IsSame(a, address)));
-        var named = ReadAuthority(variable);
+        var named = ReadAuthority(getVariable);
         return new ApiClientConfiguration([address], known?.Token, named ?? known?.CertificateAuthority)
         {
             KeepAuthority = named is null ? CreateAuthoritySaver(file, known) : null,
         };
     }
 
-    private static ApiClientConfiguration FromContext(string? name, Func<string, string?> variable)
+    private static ApiClientConfiguration FromContext(string? name, Func<string, string?> getVariable)
     {
-        var file = CliContextFile.FromEnvironment(variable);
+        var file = CliContextFile.FromEnvironment(getVariable);
         var contexts = file.Load();
         name ??= contexts.Current;
         if (name is null)
@@ -65,17 +65,17 @@ internal static class ApiClientConfigurationResolver
     private static bool IsSame(string text, ApiAddress address) =>
         text.Contains("://", StringComparison.Ordinal) && ApiAddress.Parse(text) == address;
 
-    private static string? ReadAuthority(Func<string, string?> variable)
+    private static string? ReadAuthority(Func<string, string?> getVariable)
     {
-        if (variable("GANTRY_CA_FILE") is not { Length: > 0 } path)
+        if (getVariable("GANTRY_CA_FILE") is not { Length: > 0 } path)
             return null;
         try
         {
             return File.ReadAllText(path);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot read the CA file {path} (GANTRY_CA_FILE): {e.Message}", "Set GANTRY_CA_FILE to a file with the cluster's CA certificate, or store the CA in a context with gantry context add --ca.", e);
+            throw new CliException(ExitCode.Error, $"Cannot read the CA file {path} (GANTRY_CA_FILE): {ex.Message}", "Set GANTRY_CA_FILE to a file with the cluster's CA certificate, or store the CA in a context with gantry context add --ca.", ex);
         }
     }
 }

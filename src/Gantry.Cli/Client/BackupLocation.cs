@@ -55,12 +55,12 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
             file.Position = 0;
             return file;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             if (file is not null)
                 await file.DisposeAsync();
-            var isBad = failure is InvalidDataException;
-            throw new CliException(isBad ? ExitCode.Error : ExitCode.NotFound, $"Cannot restore from {place}: {failure.Message}", isBad ? "Nothing was changed." : null, failure);
+            var isBad = ex is InvalidDataException;
+            throw new CliException(isBad ? ExitCode.Error : ExitCode.NotFound, $"Cannot restore from {place}: {ex.Message}", isBad ? "Nothing was changed." : null, ex);
         }
     }
 
@@ -70,9 +70,9 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
         {
             await OutputFile.WriteAsync(place, OwnerOnly, write, ct);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot write {place}: {failure.Message}", cause: failure);
+            throw new CliException(ExitCode.Error, $"Cannot write {place}: {ex.Message}", cause: ex);
         }
     }
 }

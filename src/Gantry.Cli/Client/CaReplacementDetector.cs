@@ -34,12 +34,12 @@ internal static class CaReplacementDetector
             await using var answer = await HttpExchange.SendAsync(connection, request, ct);
             var bytes = new byte[MaxCaBundleBytes];
             var length = await answer.Body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
-            var shown = new X509Certificate2Collection();
+            var presented = new X509Certificate2Collection();
             if (answer.Response.IsSuccessStatusCode)
-                shown.ImportFromPem(Encoding.ASCII.GetString(bytes, 0, length));
-            return shown.FirstOrDefault(authority => HasSigned(authority, server))?.ExportCertificatePem();
+                presented.ImportFromPem(Encoding.ASCII.GetString(bytes, 0, length));
+            return presented.FirstOrDefault(authority => HasSigned(authority, server))?.ExportCertificatePem();
         }
-        catch (Exception unheard) when (unheard is IOException or CryptographicException)
+        catch (Exception ex) when (ex is IOException or CryptographicException)
         {
             return null;
         }

@@ -14,13 +14,13 @@ internal sealed class CliContextFile(string path)
 
     public string Path => path;
 
-    public static CliContextFile FromEnvironment(Func<string, string?> variable)
+    public static CliContextFile FromEnvironment(Func<string, string?> getVariable)
     {
-        if (variable("GANTRY_CONFIG") is { Length: > 0 } named)
+        if (getVariable("GANTRY_CONFIG") is { Length: > 0 } named)
             return new CliContextFile(named);
-        var folder = variable("XDG_CONFIG_HOME") is { Length: > 0 } configured
+        var folder = getVariable("XDG_CONFIG_HOME") is { Length: > 0 } configured
             ? configured
-            : System.IO.Path.Combine(variable("HOME") ?? "/", ".config");
+            : System.IO.Path.Combine(getVariable("HOME") ?? "/", ".config");
         return new CliContextFile(System.IO.Path.Combine(folder, "gantry", "config.yaml"));
     }
 
@@ -32,13 +32,13 @@ internal sealed class CliContextFile(string path)
         {
             return CliContextFileSerializer.Parse(File.ReadAllText(path), path);
         }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException)
         {
             return CliContextFileContent.Empty;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot read the context file {path}: {e.Message}", "Make the file readable for this user, or set GANTRY_CONFIG to another file.", e);
+            throw new CliException(ExitCode.Error, $"Cannot read the context file {path}: {ex.Message}", "Make the file readable for this user, or set GANTRY_CONFIG to another file.", ex);
         }
     }
 
@@ -59,9 +59,9 @@ internal sealed class CliContextFile(string path)
             using var stream = OutputFile.Open(path, FileMode.Create, UnixFileMode.UserRead | UnixFileMode.UserWrite);
             stream.Write(content);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot write the context file {path}: {e.Message}", "Make the file and its directory writable for this user, or set GANTRY_CONFIG to another file.", e);
+            throw new CliException(ExitCode.Error, $"Cannot write the context file {path}: {ex.Message}", "Make the file and its directory writable for this user, or set GANTRY_CONFIG to another file.", ex);
         }
     }
 }

@@ -27,11 +27,11 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
     {
         // If this .env names the compose files, the .env in their folder is read after it.
         var givenEnvFiles = source.EnvFiles.Count > 0 ? source.EnvFiles : Split(environment.Variable(EnvFilesVariable), ",");
-        var near = ResolveProjectFolder(source, source.Files);
-        await (givenEnvFiles.Count > 0 ? ReadEnvFilesAsync(givenEnvFiles, ct) : ReadDotenvAsync(near, ct));
-        var paths = ResolvePaths(source, near);
+        var suggestion = ResolveProjectFolder(source, source.Files);
+        await (givenEnvFiles.Count > 0 ? ReadEnvFilesAsync(givenEnvFiles, ct) : ReadDotenvAsync(suggestion, ct));
+        var paths = ResolvePaths(source, suggestion);
         var folder = ResolveProjectFolder(source, paths);
-        if (givenEnvFiles.Count == 0 && folder != near)
+        if (givenEnvFiles.Count == 0 && folder != suggestion)
             await ReadDotenvAsync(folder, ct);
 
         var files = new List<BundleFile>();
@@ -40,8 +40,8 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
         var needed = new ReferencedFileReader(folder, source.AllowsOutside, Find, _envFiles);
         await needed.GatherAsync(files, ct);
         var bundle = new Bundle(files, needed.Files, needed.Variables, ResolveProfiles(source)) { ProjectDirectory = folder };
-        var reading = ComposeReader.Read(source.StackName ?? NameFromVariables, bundle, needed.Texts);
-        return new GatheredComposeBundle(ResolveStackName(source, reading), bundle, reading, _notes);
+        var result = ComposeReader.Read(source.StackName ?? NameFromVariables, bundle, needed.Texts);
+        return new GatheredComposeBundle(ResolveStackName(source, result), bundle, result, _notes);
     }
 
     /// <summary>
@@ -55,11 +55,11 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
             return gathered;
         var hosts = accepted.Stack.Services.SelectMany(s => s.Container.GetImages()).Select(ImageReferenceParser.GetRegistryHost).Distinct().ToList();
         var logins = await new DockerLoginReader(environment).ReadLoginsAsync(hosts, ct);
-        var contents = CreateSecretReader(source, gathered);
+        var secretReader = CreateSecretReader(source, gathered);
         var bundle = gathered.Bundle with
         {
-            Files = [.. gathered.Bundle.Files, .. await contents.ReadAsync(accepted.Stack, ct)],
-            Variables = gathered.Bundle.Variables.Merge(contents.ReadVariables(accepted.Stack)),
+            Files = [.. gathered.Bundle.Files, .. await secretReader.ReadAsync(accepted.Stack, ct)],
+            Variables = gathered.Bundle.Variables.Merge(secretReader.ReadVariables(accepted.Stack)),
             RegistryLogins = logins,
         };
         return gathered with { Bundle = bundle };
@@ -75,7 +75,7 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
     {
         if (source.Files.Count > 0)
             return source.Files;
-        var separator = Find(SeparatorVariable) is { Length: > 0 } given ? given : Path.PathSeparator.ToString();
+        var separator = Find(SeparatorVariable) is { Length: > 0 } specified ? specified : Path.PathSeparator.ToString();
         return Split(Find(FilesVariable), separator) is { Count: > 0 } named ? named : DefaultComposeFileNames.Find(folder, _notes.Add);
     }
 
@@ -94,9 +94,9 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
         return await reader.ReadToEndAsync(ct);
     }
 
-    private async Task ReadEnvFilesAsync(IReadOnlyList<string> given, CancellationToken ct)
+    private async Task ReadEnvFilesAsync(IReadOnlyList<string> specified, CancellationToken ct)
     {
-        foreach (var path in given)
+        foreach (var path in specified)
         {
             // As in compose: the environment takes precedence, then the last line of all env files.
             foreach (var (name, value) in await ReadEnvFileAsync(path, Path.GetFullPath(path, environment.WorkingDirectory), environment.Variable, ct))
@@ -114,13 +114,13 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
             _dotenv.TryAdd(name, value);
     }
 
-    private async Task<IReadOnlyDictionary<string, string>> ReadEnvFileAsync(string shown, string full, Func<string, string?> find, CancellationToken ct)
+    private async Task<IReadOnlyDictionary<string, string>> ReadEnvFileAsync(string displayText, string full, Func<string, string?> find, CancellationToken ct)
     {
         _envFiles.Add(full);
-        var result = DotenvParser.Parse(shown, await ComposeProjectFileReader.ReadAsync("env file", shown, full, ct), find, _dotenv);
+        var result = DotenvParser.Parse(displayText, await ComposeProjectFileReader.ReadAsync("env file", displayText, full, ct), find, _dotenv);
         if (result.Problems.Count == 0)
             return result.Values;
-        throw new CliException(ExitCode.Validation, $"Cannot parse {shown}.", "Write each line as NAME=value. To check the files without a server, run gantry validate.")
+        throw new CliException(ExitCode.Validation, $"Cannot parse {displayText}.", "Write each line as NAME=value. To check the files without a server, run gantry validate.")
         {
             Details = [.. result.Problems.Select(p => p.ToString())],
         };
@@ -145,8 +145,8 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
         : Find(ProfilesVariable)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     // If the stack's name is known, let the server decide: it may be newer and support what this client does not.
-    private string? ResolveStackName(ComposeFileOptions source, ComposeReadResult reading) =>
-        reading is ComposeReadResult.ValidStack accepted ? accepted.Stack.Name : source.StackName ?? NameFromVariables;
+    private string? ResolveStackName(ComposeFileOptions source, ComposeReadResult result) =>
+        result is ComposeReadResult.ValidStack accepted ? accepted.Stack.Name : source.StackName ?? NameFromVariables;
 }
 
 /// <summary>Where to read a bundle from, as typed by the user.</summary>

@@ -7,7 +7,7 @@ namespace Gantry.Cli.Client;
 /// <summary>Reports why compose files were rejected, with the lines concerned.</summary>
 internal static class ComposeProblemReporter
 {
-    public static CliException ToException(ComposeReadResult.ValidationFailure refused, Bundle bundle) => ToException(refused.Problems, bundle);
+    public static CliException ToException(ComposeReadResult.ValidationFailure failure, Bundle bundle) => ToException(failure.Problems, bundle);
 
     public static CliException ToException(IReadOnlyList<ComposeProblem> problems, Bundle bundle)
     {

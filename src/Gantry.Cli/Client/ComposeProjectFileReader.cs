@@ -10,16 +10,16 @@ internal static class ComposeProjectFileReader
     private const int MaxBytes = 16 * 1024 * 1024;
 
     /// <param name="kind">The kind of file for messages: compose file, env file.</param>
-    /// <param name="shown">The path as the user wrote it.</param>
+    /// <param name="displayText">The path as the user wrote it.</param>
     /// <exception cref="CliException">The file is missing or cannot be read.</exception>
-    public static async Task<string> ReadAsync(string kind, string shown, string path, CancellationToken ct)
+    public static async Task<string> ReadAsync(string kind, string displayText, string path, CancellationToken ct)
     {
-        using var text = new StreamReader(new MemoryStream(await ReadBytesAsync(kind, shown, path, ct)), Encoding.UTF8);
+        using var text = new StreamReader(new MemoryStream(await ReadBytesAsync(kind, displayText, path, ct)), Encoding.UTF8);
         return await text.ReadToEndAsync(ct);
     }
 
     /// <inheritdoc cref="ReadAsync"/>
-    public static async Task<byte[]> ReadBytesAsync(string kind, string shown, string path, CancellationToken ct)
+    public static async Task<byte[]> ReadBytesAsync(string kind, string displayText, string path, CancellationToken ct)
     {
         try
         {
@@ -31,18 +31,18 @@ internal static class ComposeProjectFileReader
             {
                 await bytes.WriteAsync(buffer.AsMemory(0, count), ct);
                 if (bytes.Length > MaxBytes)
-                    throw new CliException(ExitCode.Validation, $"The {kind} {shown} is larger than {MaxBytes / (1024 * 1024)} MiB.", "Check that you specified the right file.");
+                    throw new CliException(ExitCode.Validation, $"The {kind} {displayText} is larger than {MaxBytes / (1024 * 1024)} MiB.", "Check that you specified the right file.");
             }
 
             return bytes.ToArray();
         }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw CliException.CreateUsageError($"The {kind} {shown} does not exist.", $"The file was expected at {path}.");
+            throw CliException.CreateUsageError($"The {kind} {displayText} does not exist.", $"The file was expected at {path}.");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot read the {kind} {shown}: {e.Message}", "Check that the path is a file and that you have permission to read it.", e);
+            throw new CliException(ExitCode.Error, $"Cannot read the {kind} {displayText}: {ex.Message}", "Check that the path is a file and that you have permission to read it.", ex);
         }
     }
 }

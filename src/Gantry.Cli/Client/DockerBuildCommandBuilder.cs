@@ -63,7 +63,7 @@ internal sealed class DockerBuildCommandBuilder(string folder, IReadOnlyDictiona
         build.Secrets.Count > 0 || build.Ssh.Count > 0 || build.CacheTo.Count > 0 || build.AdditionalContexts.Count > 0
         || build.Privileged || build.Entitlements.Count > 0 || build.NoCacheFilter.Count > 0 || (build.Provenance ?? build.Sbom) is not null;
 
-    private static string[] FormatAttestation(string option, string? how) => how is null ? [] : [$"{option}={how}"];
+    private static string[] FormatAttestation(string option, string? mode) => mode is null ? [] : [$"{option}={mode}"];
 
     private string? ResolveDockerfile(BuildSpec build)
     {

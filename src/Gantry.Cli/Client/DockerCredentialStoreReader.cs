@@ -32,9 +32,9 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
             using var process = Process.Start(start) ?? throw new Win32Exception("it did not start");
             return await QueryHelperAsync(process, server, ct);
         }
-        catch (Exception e) when (e is Win32Exception or IOException)
+        catch (Exception ex) when (ex is Win32Exception or IOException)
         {
-            return (null, $"Cannot run docker-credential-{name}: {e.Message}");
+            return (null, $"Cannot run docker-credential-{name}: {ex.Message}");
         }
     }
 
@@ -56,14 +56,14 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
 
     private async Task<(DockerCredential?, string?)> QueryHelperAsync(Process process, string server, CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(HelperTimeout, environment.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        using var timeoutCts = new CancellationTokenSource(HelperTimeout, environment.Time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            await WriteRequestAsync(process.StandardInput, server, both.Token);
-            var said = process.StandardError.ReadToEndAsync(both.Token);
-            var output = await process.StandardOutput.ReadToEndAsync(both.Token);
-            await process.WaitForExitAsync(both.Token);
+            await WriteRequestAsync(process.StandardInput, server, linkedCts.Token);
+            var said = process.StandardError.ReadToEndAsync(linkedCts.Token);
+            var output = await process.StandardOutput.ReadToEndAsync(linkedCts.Token);
+            await process.WaitForExitAsync(linkedCts.Token);
             if (process.ExitCode == 0)
                 return (JsonSerializer.Deserialize(output, DockerConfigJsonContext.Default.DockerCredential), null);
 
@@ -72,9 +72,9 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
                 ? (null, null)
                 : (null, $"docker-credential-{name} failed: {(output + await said).Trim()}");
         }
-        catch (JsonException e)
+        catch (JsonException ex)
         {
-            return (null, $"docker-credential-{name} did not return JSON: {e.Message}");
+            return (null, $"docker-credential-{name} did not return JSON: {ex.Message}");
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

@@ -43,9 +43,9 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
             await using var file = File.OpenRead(path);
             return await JsonSerializer.DeserializeAsync(file, DockerConfigJsonContext.Default.DockerConfigFile, ct) ?? DockerConfigFile.Empty;
         }
-        catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is JsonException or IOException or UnauthorizedAccessException)
         {
-            _printer.WriteWarning($"Cannot read {path}, so your Docker registry logins are not sent to the cluster: {e.Message}");
+            _printer.WriteWarning($"Cannot read {path}, so your Docker registry logins are not sent to the cluster: {ex.Message}");
             return DockerConfigFile.Empty;
         }
     }
@@ -53,8 +53,8 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
     private async Task<RegistryLogin?> FindAsync(DockerConfigFile config, string host, CancellationToken ct)
     {
         var helper = config.CredHelpers?.FirstOrDefault(h => ParseHost(h.Key) == host).Value ?? config.CredsStore;
-        if (helper is { Length: > 0 } && await RunHelperAsync(helper, host, ct) is { } kept)
-            return kept;
+        if (helper is { Length: > 0 } && await RunHelperAsync(helper, host, ct) is { } retained)
+            return retained;
 
         var found = config.Auths?.FirstOrDefault(a => ParseHost(a.Key) == host).Value;
         return found is null ? null : ToLogin(host, found);

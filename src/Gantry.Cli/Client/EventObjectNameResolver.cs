@@ -30,23 +30,23 @@ internal sealed class EventObjectNameResolver(ApiClient api)
         {
             return (await api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)).Items;
         }
-        catch (CliException refused) when (refused.ExitCode == ExitCode.Unauthorised)
+        catch (CliException ex) when (ex.ExitCode == ExitCode.Unauthorised)
         {
             // Users with roles in single stacks may not see the nodes.
             return [];
         }
     }
 
-    public IEnumerable<string> GetNodeNames(ClusterEvent told) =>
-        told.NodeId is { } id && _nodes?.GetValueOrDefault(id.ToString()) is { Length: > 0 } name ? [name] : [];
+    public IEnumerable<string> GetNodeNames(ClusterEvent clusterEvent) =>
+        clusterEvent.NodeId is { } id && _nodes?.GetValueOrDefault(id.ToString()) is { Length: > 0 } name ? [name] : [];
 
     /// <returns>Includes the task's name in the event itself, which remains when the server has deleted the task.</returns>
-    public IEnumerable<string> GetTaskNames(ClusterEvent told)
+    public IEnumerable<string> GetTaskNames(ClusterEvent clusterEvent)
     {
-        if (told.TaskId is not { } id)
+        if (clusterEvent.TaskId is not { } id)
             return [];
-        var words = told.Message.Split(": ", 2);
-        IEnumerable<string> own = told.Type.StartsWith("task.", StringComparison.Ordinal) && words.Length == 2 ? [words[0]] : [];
+        var words = clusterEvent.Message.Split(": ", 2);
+        IEnumerable<string> own = clusterEvent.Type.StartsWith("task.", StringComparison.Ordinal) && words.Length == 2 ? [words[0]] : [];
         return _tasks.GetValueOrDefault(id.ToString()) is { } name ? own.Append(name) : own;
     }
 }

@@ -56,7 +56,7 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
             ExitCode.Error, $"The image of service '{service}' was built, but is missing in Docker's local image store.", "Use a builder that loads its images into Docker: docker buildx use default.");
     }
 
-    private static async Task<int> RunDockerAsync(IReadOnlyList<string> arguments, BuildSpec build, string folder, Func<string, Task> tell, CancellationToken ct)
+    private static async Task<int> RunDockerAsync(IReadOnlyList<string> arguments, BuildSpec build, string folder, Func<string, Task> report, CancellationToken ct)
     {
         var start = new ProcessStartInfo(Executable, arguments)
         {
@@ -78,9 +78,9 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
         {
             process = Process.Start(start) ?? throw new Win32Exception("it did not start");
         }
-        catch (Win32Exception missing)
+        catch (Win32Exception ex)
         {
-            throw new CliException(ExitCode.Error, $"Cannot run the docker command to build images: {missing.Message}", "Install Docker, or build the image elsewhere and set it with `image:` in the compose file.", missing);
+            throw new CliException(ExitCode.Error, $"Cannot run the docker command to build images: {ex.Message}", "Install Docker, or build the image elsewhere and set it with `image:` in the compose file.", ex);
         }
 
         using (process)
@@ -90,7 +90,7 @@ internal sealed class ImageBuilder(CliEnvironment environment, bool isQuiet)
                 await process.StandardInput.WriteAsync((build.DockerfileInline ?? "").AsMemory(), ct);
                 process.StandardInput.Close();
                 while (await process.StandardOutput.ReadLineAsync(ct) is { } line)
-                    await tell(line);
+                    await report(line);
 
                 await process.WaitForExitAsync(ct);
                 return process.ExitCode;

@@ -35,15 +35,15 @@ internal sealed class LocalImageUploader(ApiClient api)
         if (images.Count == 0 || Start(["image", "inspect", .. images]) is not { } docker)
             return [];
         using (docker)
-        using (var patience = CancellationTokenSource.CreateLinkedTokenSource(ct))
+        using (var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct))
         {
-            patience.CancelAfter(ResponseTimeout);
+            timeoutCts.CancelAfter(ResponseTimeout);
             docker.BeginErrorReadLine();
             try
             {
                 // Docker prints the images that it found, and an error for each of the others.
-                var found = await docker.StandardOutput.ReadToEndAsync(patience.Token);
-                await docker.WaitForExitAsync(patience.Token);
+                var found = await docker.StandardOutput.ReadToEndAsync(timeoutCts.Token);
+                await docker.WaitForExitAsync(timeoutCts.Token);
                 return string.IsNullOrWhiteSpace(found) ? [] : JsonSerializer.Deserialize(found, LocalImageJsonContext.Default.IReadOnlyListLocalImageDetails) ?? [];
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
@@ -124,12 +124,12 @@ internal sealed class LocalImageUploader(ApiClient api)
         try
         {
             await ImageArchiveSender.SendAsync(stream, new ImageOffer(image.Id, image.Size, image.RootFS?.Layers ?? []), Save, ct);
-            var receipt = await stream.ReadMessageAsync<ImageTransferResult>(ct);
-            return receipt.Problem is null ? receipt : throw new CliException(ExitCode.Error, $"Node {receipt.Node} did not accept image {name ?? image.Id}: {receipt.Problem}");
+            var result = await stream.ReadMessageAsync<ImageTransferResult>(ct);
+            return result.Problem is null ? result : throw new CliException(ExitCode.Error, $"Node {result.Node} did not accept image {name ?? image.Id}: {result.Problem}");
         }
-        catch (Exception broken) when (broken is WorkerConnectionException or IOException or WebSocketException)
+        catch (Exception ex) when (ex is WorkerConnectionException or IOException or WebSocketException)
         {
-            throw new CliException(ExitCode.Unreachable, $"Sending image {name ?? image.Id} failed: {broken.Message}", "Check the nodes with 'gantry node ls', then retry.", broken);
+            throw new CliException(ExitCode.Unreachable, $"Sending image {name ?? image.Id} failed: {ex.Message}", "Check the nodes with 'gantry node ls', then retry.", ex);
         }
         finally
         {

@@ -36,9 +36,9 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
         await GatherAsync(ComposeFileReferences.Collect(composeFiles, _variables, Texts), new IncludeScope(null, [], []), ct);
     }
 
-    private async Task GatherAsync(ComposeFileReferences needs, IncludeScope scope, CancellationToken ct)
+    private async Task GatherAsync(ComposeFileReferences references, IncludeScope scope, CancellationToken ct)
     {
-        var open = new Queue<ReferencedFile>(needs.Files);
+        var open = new Queue<ReferencedFile>(references.Files);
         var seen = new HashSet<string>(StringComparer.Ordinal);
         while (open.TryDequeue(out var next))
         {
@@ -50,11 +50,11 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
                 continue;
 
             ResolveVariables(ComposeFileReferences.CollectFromBase(file, _variables).Variables);
-            foreach (var further in ComposeFileReferences.CollectFromBase(file, GetVariables(scope)).Files)
-                open.Enqueue(further);
+            foreach (var additional in ComposeFileReferences.CollectFromBase(file, GetVariables(scope)).Files)
+                open.Enqueue(additional);
         }
 
-        foreach (var include in needs.Includes)
+        foreach (var include in references.Includes)
             await GatherAsync(include, scope, ct);
     }
 

@@ -32,9 +32,9 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
             {
                 return (address, await OpenAsync(address, ct));
             }
-            catch (CliException e)
+            catch (CliException ex)
             {
-                failures.Add(e);
+                failures.Add(ex);
             }
         }
 
@@ -63,13 +63,13 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
             if (tls.RemoteCertificate is X509Certificate2 server && await CaReplacementDetector.FindAsync(tls, address.Authority, server, ct) is { } authority)
                 return authority;
         }
-        catch (SocketException e)
+        catch (SocketException ex)
         {
-            throw CreateUnreachableError(address, e);
+            throw CreateUnreachableError(address, ex);
         }
-        catch (Exception e) when (e is AuthenticationException or IOException or TimeoutException)
+        catch (Exception ex) when (ex is AuthenticationException or IOException or TimeoutException)
         {
-            throw new CliException(ExitCode.Unreachable, $"Cannot open a TLS connection to {address}: {e.Message}", AddressHint, e);
+            throw new CliException(ExitCode.Unreachable, $"Cannot open a TLS connection to {address}: {ex.Message}", AddressHint, ex);
         }
 
         throw new CliException(ExitCode.Unreachable, $"{address} is not a Gantry server.", AddressHint);
@@ -86,23 +86,23 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
                 _ => throw new InvalidOperationException($"Unsupported type of address: {address}."),
             };
         }
-        catch (SocketException e)
+        catch (SocketException ex)
         {
-            throw CreateUnreachableError(address, e);
+            throw CreateUnreachableError(address, ex);
         }
-        catch (AuthenticationException e)
+        catch (AuthenticationException ex)
         {
             throw new CliException(
                 ExitCode.Unreachable,
-                $"The certificate of {address} is not trusted: {e.Message}",
-                e.Message.Contains(nameof(SslPolicyErrors.RemoteCertificateNameMismatch), StringComparison.Ordinal)
+                $"The certificate of {address} is not trusted: {ex.Message}",
+                ex.Message.Contains(nameof(SslPolicyErrors.RemoteCertificateNameMismatch), StringComparison.Ordinal)
                     ? "Use the address that the server advertises, or start the server with this one in --tls-san."
                     : "Add the server's CA to the context: gantry context update NAME --ca FILE",
-                e);
+                ex);
         }
-        catch (IOException e)
+        catch (IOException ex)
         {
-            throw new CliException(ExitCode.Unreachable, $"{address} closed the connection: {e.Message}", "Check that a Gantry server is running at this address. Its API uses TLS, normally on port 4000.", e);
+            throw new CliException(ExitCode.Unreachable, $"{address} closed the connection: {ex.Message}", "Check that a Gantry server is running at this address. Its API uses TLS, normally on port 4000.", ex);
         }
     }
 
@@ -115,9 +115,9 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(address.Path), ct);
             return new NetworkStream(socket, ownsSocket: true);
         }
-        catch (ArgumentOutOfRangeException e)
+        catch (ArgumentOutOfRangeException ex)
         {
-            throw CliException.CreateUsageError($"The socket path {address.Path} is too long: {e.Message}", "Start the server with a shorter --socket.");
+            throw CliException.CreateUsageError($"The socket path {address.Path} is too long: {ex.Message}", "Start the server with a shorter --socket.");
         }
         finally
         {
@@ -129,21 +129,21 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     private async Task<Stream> OpenAndFollowAsync(ApiAddress.Https address, CancellationToken ct)
     {
         var tls = await OpenTlsInTimeAsync(address, ct);
-        if (target is { KeepAuthority: { } keep, CertificateAuthority: { } known } && tls.RemoteCertificate is X509Certificate2 server && CaReplacementDetector.IsOfAnother(server, known))
-            await FollowAsync(address, server, keep, ct);
+        if (target is { KeepAuthority: { } save, CertificateAuthority: { } known } && tls.RemoteCertificate is X509Certificate2 server && CaReplacementDetector.IsOfAnother(server, known))
+            await FollowAsync(address, server, save, ct);
         return tls;
     }
 
     // A failure here does not affect the command: the server vouches for its CA until that is replaced again.
-    private async Task FollowAsync(ApiAddress.Https address, X509Certificate2 server, Action<string> keep, CancellationToken ct)
+    private async Task FollowAsync(ApiAddress.Https address, X509Certificate2 server, Action<string> save, CancellationToken ct)
     {
         try
         {
             await using var other = await OpenTlsInTimeAsync(address, ct);
             if (await CaReplacementDetector.FindAsync(other, address.Authority, server, ct) is { } next)
-                keep(next);
+                save(next);
         }
-        catch (Exception unheard) when (unheard is CliException or IOException or SocketException or AuthenticationException)
+        catch (Exception ex) when (ex is CliException or IOException or SocketException or AuthenticationException)
         {
             // The context file cannot be written, or the additional connection failed.
         }

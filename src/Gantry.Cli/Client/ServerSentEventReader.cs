@@ -54,13 +54,13 @@ internal sealed class ServerSentEventReader(ApiClient api, TimeProvider time)
         {
             return await events.MoveNextAsync() ? EventReadResult.Event : EventReadResult.Ended;
         }
-        catch (CliException e) when (e.Code == "revision_gone")
+        catch (CliException ex) when (ex.Code == "revision_gone")
         {
             // Disconnected for too long: the server no longer has the missed events, so it sends the list again.
             _lastId = null;
             return EventReadResult.Broken;
         }
-        catch (CliException e) when (hasConnected && e.ExitCode == ExitCode.Unreachable && IsPatient())
+        catch (CliException ex) when (hasConnected && ex.ExitCode == ExitCode.Unreachable && IsPatient())
         {
             return EventReadResult.Broken;
         }

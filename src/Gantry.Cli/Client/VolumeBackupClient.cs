@@ -19,9 +19,9 @@ internal sealed class VolumeBackupClient(ApiClient api)
         {
             await VolumeArchiveChecksum.VerifyAsync(answer.Body, to, ct);
         }
-        catch (Exception broken) when (broken is InvalidDataException || IsConnection(broken))
+        catch (Exception ex) when (ex is InvalidDataException || IsConnection(ex))
         {
-            throw new CliException(ExitCode.Error, $"The backup of volume {volume} is incomplete, because the connection was lost or Docker failed.", "Check the nodes with 'gantry node ls', then retry.", broken);
+            throw new CliException(ExitCode.Error, $"The backup of volume {volume} is incomplete, because the connection was lost or Docker failed.", "Check the nodes with 'gantry node ls', then retry.", ex);
         }
     }
 
@@ -35,14 +35,14 @@ internal sealed class VolumeBackupClient(ApiClient api)
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         try
         {
-            var receipt = await ExchangeAsync(from, stream, ct);
-            return receipt.Problem is null
-                ? receipt
-                : throw new CliException(ExitCode.Error, $"Node {receipt.Node} could not restore volume {volume}: {receipt.Problem}", receipt.Warning);
+            var result = await ExchangeAsync(from, stream, ct);
+            return result.Problem is null
+                ? result
+                : throw new CliException(ExitCode.Error, $"Node {result.Node} could not restore volume {volume}: {result.Problem}", result.Warning);
         }
-        catch (Exception broken) when (broken is WorkerConnectionException or WebSocketException || IsConnection(broken))
+        catch (Exception ex) when (ex is WorkerConnectionException or WebSocketException || IsConnection(ex))
         {
-            throw new CliException(ExitCode.Unreachable, $"Restoring volume {volume} failed: {broken.Message}", "Check the nodes with 'gantry node ls', then retry. The volume is only changed after the complete backup has been received.", broken);
+            throw new CliException(ExitCode.Unreachable, $"Restoring volume {volume} failed: {ex.Message}", "Check the nodes with 'gantry node ls', then retry. The volume is only changed after the complete backup has been received.", ex);
         }
     }
 

@@ -12,38 +12,38 @@ internal static class CommandBuilderExtensions
     extension(Command command)
     {
         /// <summary>Sets the command's action, which returns the exit code.</summary>
-        public Command WithAction(SharedArguments parts, Func<CommandContext, CancellationToken, Task<int>> action)
+        public Command WithAction(SharedArguments shared, Func<CommandContext, CancellationToken, Task<int>> action)
         {
-            command.SetAction((parsed, ct) => action(new CommandContext(parsed, parts), ct));
+            command.SetAction((parseResult, ct) => action(new CommandContext(parseResult, shared), ct));
             return command;
         }
 
         /// <summary>Adds the options of commands that list objects.</summary>
         /// <param name="canTruncate">Whether the command's tables truncate values.</param>
         /// <param name="filter">Replaces the default filter option, which also has <c>-f</c>.</param>
-        public Command WithListOptions(SharedArguments parts, bool canWatch = false, bool canTruncate = true, Option<string[]>? filter = null)
+        public Command WithListOptions(SharedArguments shared, bool canWatch = false, bool canTruncate = true, Option<string[]>? filter = null)
         {
-            command.With(parts.Common.Output, parts.Common.Format, parts.Common.Quiet, filter ?? parts.Common.Filter);
+            command.With(shared.Common.Output, shared.Common.Format, shared.Common.Quiet, filter ?? shared.Common.Filter);
             if (canTruncate)
-                command.Add(parts.Common.NoTrunc);
+                command.Add(shared.Common.NoTrunc);
             if (canWatch)
-                command.Add(parts.Common.Watch);
+                command.Add(shared.Common.Watch);
             return command;
         }
 
         /// <summary>Adds the options of commands that show objects by name.</summary>
-        public Command WithInspectOptions(SharedArguments parts) =>
-            command.With(parts.Common.Output, parts.Common.Format, parts.Common.Quiet, parts.Common.NoTrunc, parts.Common.Watch);
+        public Command WithInspectOptions(SharedArguments shared) =>
+            command.With(shared.Common.Output, shared.Common.Format, shared.Common.Quiet, shared.Common.NoTrunc, shared.Common.Watch);
 
         /// <summary>Adds the options of commands that change a stack or service and wait for it.</summary>
-        public Command WithChangeOptions(SharedArguments parts)
+        public Command WithChangeOptions(SharedArguments shared)
         {
-            command.Add(parts.Common.Detach);
-            command.Add(parts.Common.DryRun);
-            command.Add(parts.Common.Timeout.Option);
-            command.Add(parts.Common.Progress);
-            command.Add(parts.Common.Quiet);
-            command.Add(parts.Common.Output);
+            command.Add(shared.Common.Detach);
+            command.Add(shared.Common.DryRun);
+            command.Add(shared.Common.Timeout.Option);
+            command.Add(shared.Common.Progress);
+            command.Add(shared.Common.Quiet);
+            command.Add(shared.Common.Output);
             return command;
         }
 

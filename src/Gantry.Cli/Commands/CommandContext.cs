@@ -8,19 +8,19 @@ using Gantry.Cli.Output;
 namespace Gantry.Cli.Commands;
 
 /// <summary>The context of one command run: the parsed arguments, the target server and the output.</summary>
-internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
+internal sealed class CommandContext(ParseResult parseResult, SharedArguments shared)
 {
     private static readonly OutputFormat TableForm = new OutputFormat.Table(IsWide: false);
 
     private ApiClient? _api;
 
-    public SharedOptions Common => parts.Common;
+    public SharedOptions Common => shared.Common;
 
-    public CliEnvironment Environment => parts.Environment;
+    public CliEnvironment Environment => shared.Environment;
 
-    public TimeProvider Time => parts.Environment.Time;
+    public TimeProvider Time => shared.Environment.Time;
 
-    public Printer Printer { get; } = new(parts.Environment);
+    public Printer Printer { get; } = new(shared.Environment);
 
     public ApiClient Api => _api ??= new ApiClient(Target, Time);
 
@@ -33,16 +33,16 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
     /// <summary>Builds the path for changing a single object, with a dry run if <c>--dry-run</c> was given.</summary>
     public string BuildChangePath(params ReadOnlySpan<string> segments) => ApiPathBuilder.With(ApiPathBuilder.Build(segments), ("dryRun", ApiPathBuilder.FormatFlag(IsDryRun)));
 
-    public T? Get<T>(Option<T> option) => parsed.GetValue(option);
+    public T? Get<T>(Option<T> option) => parseResult.GetValue(option);
 
-    public T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
+    public T Get<T>(Argument<T> argument) => parseResult.GetValue(argument)!;
 
     /// <summary>The values as typed, in order; empty if the option was not given.</summary>
-    public IReadOnlyList<string> GetAll(Option<string[]> option) => parsed.GetValue(option) ?? [];
+    public IReadOnlyList<string> GetAll(Option<string[]> option) => parseResult.GetValue(option) ?? [];
 
-    public bool IsGiven(Option option) => parsed.GetResult(option) is { Implicit: false };
+    public bool IsGiven(Option option) => parseResult.GetResult(option) is { Implicit: false };
 
-    public IReadOnlyList<string> Filters => GetAll(Common.Filter) is { Count: > 0 } given ? given : GetAll(Common.LongFilter);
+    public IReadOnlyList<string> Filters => GetAll(Common.Filter) is { Count: > 0 } specified ? specified : GetAll(Common.LongFilter);
 
     /// <exception cref="CliException">Both <c>-q</c> and <paramref name="output"/> were given, where <c>-q</c> prints nothing.</exception>
     public void RejectQuietWithOutput(Option output)
@@ -54,9 +54,9 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
     public OutputFormat GetOutputFormat(OutputFormat? fallback = null) =>
         OutputFormat.Parse(Get(Common.Output), Get(Common.Format), IsQuiet, fallback ?? TableForm);
 
-    public ListPrinter<T> CreateListPrinter<T>(TableDefinition<T> shape, OutputFormat? fallback = null)
+    public ListPrinter<T> CreateListPrinter<T>(TableDefinition<T> table, OutputFormat? fallback = null)
         where T : class =>
-        new(Printer, shape, GetOutputFormat(fallback), ItemFilter<T>.Parse(shape, Filters), Get(Common.NoTrunc));
+        new(Printer, table, GetOutputFormat(fallback), ItemFilter<T>.Parse(table, Filters), Get(Common.NoTrunc));
 
     /// <summary>Fetches and prints a list; with <c>--watch</c> also its changes.</summary>
     /// <param name="listing">Called only if the records must be parsed, which takes longer than the rest of a short command.</param>
@@ -65,8 +65,8 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
     {
         if (Get(Common.Watch))
         {
-            var (shape, list, change) = listing();
-            return await new ListWatchPrinter<T>(this, shape, list, change ?? throw CliException.CreateUsageError("This list does not support --watch.")).RunAsync(path, ct);
+            var (table, list, change) = listing();
+            return await new ListWatchPrinter<T>(this, table, list, change ?? throw CliException.CreateUsageError("This list does not support --watch.")).RunAsync(path, ct);
         }
 
         if (GetOutputFormat() is OutputFormat.Json && Filters.Count == 0)
@@ -84,12 +84,12 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
     public async Task<int> ListInStackAsync<T>(string path, string? owner, Func<ListCommandDefinition<T>> listing, CancellationToken ct)
         where T : class
     {
-        var (shape, type, _) = listing();
-        var view = CreateListPrinter(shape);
+        var (table, type, _) = listing();
+        var listPrinter = CreateListPrinter(table);
         var list = await Api.GetAsync(path, type, ct);
         if (owner is not null && list.Items.Count == 0)
             _ = await Api.GetBytesAsync(owner, ct);
-        view.Print(list);
+        listPrinter.Print(list);
         return ExitCode.Ok;
     }
 
@@ -99,16 +99,16 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
         string kind, IReadOnlyList<string> names, Func<ListCommandDefinition<T>> listing, JsonTypeInfo<T> type, CancellationToken ct)
         where T : class
     {
-        var (shape, list, change) = listing();
+        var (table, list, change) = listing();
         var form = new OutputFormat.Json();
-        var view = CreateListPrinter(shape, form);
+        var listPrinter = CreateListPrinter(table, form);
         var found = new HashSet<string>();
         var code = await PerObjectCommandRunner.RunAsync(this, names, async name =>
         {
             var item = await Api.GetAsync(ApiPathBuilder.Build(kind, name), type, ct);
-            found.Add(shape.Key(item));
+            found.Add(table.Key(item));
             if (!Get(Common.Watch))
-                view.PrintOne(item);
+                listPrinter.PrintOne(item);
             return ExitCode.Ok;
         }, ct);
         if (!Get(Common.Watch) || found.Count == 0 || code == ExitCode.Interrupted)
@@ -116,7 +116,7 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
 
         // The API cannot watch single objects, so watch the list and show only these.
         var path = ApiPathBuilder.With(ApiPathBuilder.Build(kind), ("all", kind == "tasks" ? "true" : null));
-        var watched = shape with { Scope = item => found.Contains(shape.Key(item)) };
+        var watched = table with { Scope = item => found.Contains(table.Key(item)) };
         var watch = new ListWatchPrinter<T>(this, watched, list, change ?? throw new InvalidOperationException($"The list of {kind} does not support --watch."), form);
         return await watch.RunAsync(path, ct) is not ExitCode.Ok and var ended ? ended : code;
     }
@@ -125,17 +125,17 @@ internal sealed class CommandContext(ParseResult parsed, SharedArguments parts)
     /// <exception cref="CliException">A format for lists was requested.</exception>
     public OutputFormat GetDocumentFormat()
     {
-        var form = OutputFormat.Parse(Get(Common.Output), Get(Common.Format), isQuiet: false, TableForm);
-        return form is OutputFormat.Template { Text.IsTable: true }
+        var format = OutputFormat.Parse(Get(Common.Output), Get(Common.Format), isQuiet: false, TableForm);
+        return format is OutputFormat.Template { Text.IsTable: true }
             ? throw CliException.CreateUsageError("This command does not print a list, so it cannot print a table.", "Remove 'table' from --format.")
-            : form;
+            : format;
     }
 
     /// <param name="name">Printed by <c>-o name</c>.</param>
     /// <param name="type">Called only if needed: initializing JSON takes a fifth of the time of a short command.</param>
-    public void PrintDocument<T>(OutputFormat form, T document, string name, Func<JsonTypeInfo<T>> type, Action<T> forPeople)
+    public void PrintDocument<T>(OutputFormat format, T document, string name, Func<JsonTypeInfo<T>> type, Action<T> forPeople)
     {
-        switch (form)
+        switch (format)
         {
             case OutputFormat.Json:
                 Printer.WriteLine(JsonFormatter.Format(document, type()));

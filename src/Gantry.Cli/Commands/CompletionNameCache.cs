@@ -10,21 +10,21 @@ namespace Gantry.Cli.Commands;
 /// Fetches names for completion, from a cache that is at most 2 seconds old or from the server within 250 ms.
 /// Completion must never take longer, so every failure gives an empty list.
 /// </summary>
-internal sealed class CompletionNameCache(CliEnvironment environment, ParseResult typed)
+internal sealed class CompletionNameCache(CliEnvironment environment, ParseResult parseResult)
 {
     private static readonly TimeSpan CacheLifetime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromMilliseconds(250);
 
     public async Task FetchAsync(CompletionNameProvider names, CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(RequestTimeout, environment.Time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        using var timeoutCts = new CancellationTokenSource(RequestTimeout, environment.Time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
             foreach (var kind in names.Wanted.ToList())
-                names.SetNames(kind, kind == CompletionNameKind.Context ? ListContexts() : await GetCachedAsync(kind, both.Token));
+                names.SetNames(kind, kind == CompletionNameKind.Context ? ListContexts() : await GetCachedAsync(kind, linkedCts.Token));
         }
-        catch (Exception e) when (e is CliException or OperationCanceledException or IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is CliException or OperationCanceledException or IOException or UnauthorizedAccessException)
         {
             // No names are better than a late completion or an error in the prompt.
         }
@@ -34,7 +34,7 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
 
     private async Task<IReadOnlyList<string>> GetCachedAsync(CompletionNameKind kind, CancellationToken ct)
     {
-        var target = ApiClientConfigurationResolver.Resolve(typed.GetValue<string?>("--host"), typed.GetValue<string?>("--context"), environment.Variable);
+        var target = ApiClientConfigurationResolver.Resolve(parseResult.GetValue<string?>("--host"), parseResult.GetValue<string?>("--context"), environment.Variable);
         var path = GetCachePath(target, kind);
         var age = environment.Time.GetUtcNow() - File.GetLastWriteTimeUtc(path);
         if (age < CacheLifetime && age > -CacheLifetime && File.Exists(path))
@@ -87,9 +87,9 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
             using var list = JsonDocument.Parse(await api.GetBytesAsync(ApiPathBuilder.Build(kind), ct));
             return [.. list.RootElement.GetProperty("items").EnumerateArray().Select(item => item.GetProperty(member).GetString() ?? "")];
         }
-        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
+        catch (Exception ex) when (ex is JsonException or KeyNotFoundException or InvalidOperationException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot read the server's list of {kind}: {e.Message}", cause: e);
+            throw new CliException(ExitCode.Error, $"Cannot read the server's list of {kind}: {ex.Message}", cause: ex);
         }
     }
 }

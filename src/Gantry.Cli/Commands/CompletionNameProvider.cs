@@ -6,15 +6,15 @@ namespace Gantry.Cli.Commands;
 /// </summary>
 internal sealed class CompletionNameProvider
 {
-    private readonly SortedSet<CompletionNameKind> _wanted = [];
+    private readonly SortedSet<CompletionNameKind> _desired = [];
     private readonly Dictionary<CompletionNameKind, IReadOnlyList<string>> _known = [];
 
-    public IReadOnlySet<CompletionNameKind> Wanted => _wanted;
+    public IReadOnlySet<CompletionNameKind> Wanted => _desired;
 
     /// <returns>Empty until the names are fetched.</returns>
     public IEnumerable<string> GetNames(CompletionNameKind kind)
     {
-        _wanted.Add(kind);
+        _desired.Add(kind);
         return _known.GetValueOrDefault(kind) ?? [];
     }
 

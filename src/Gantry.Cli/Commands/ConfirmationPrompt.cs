@@ -9,11 +9,11 @@ internal static class ConfirmationPrompt
     /// <param name="preview">The change to confirm; null if the question is complete without it.</param>
     /// <returns>False if the user answered no.</returns>
     /// <exception cref="CliException">There is no terminal to ask on.</exception>
-    public static Task<bool> ConfirmAsync(CommandContext session, StackChangeResponse? preview, string question, CancellationToken ct)
+    public static Task<bool> ConfirmAsync(CommandContext context, StackChangeResponse? preview, string question, CancellationToken ct)
     {
-        if (preview is not null && session.Printer.IsTerminal)
-            StackChangePlanFormatter.Print(session.Printer, preview.Plan, preview.Warnings);
-        return ConfirmAsync(session.Printer, question, ct);
+        if (preview is not null && context.Printer.IsTerminal)
+            StackChangePlanFormatter.Print(context.Printer, preview.Plan, preview.Warnings);
+        return ConfirmAsync(context.Printer, question, ct);
     }
 
     /// <inheritdoc cref="ConfirmAsync(CommandContext, StackChangeResponse?, string, CancellationToken)"/>

@@ -11,31 +11,31 @@ namespace Gantry.Cli.Commands;
 /// one line per changed or removed item, and JSON has one object per change.
 /// </summary>
 internal sealed class ListWatchPrinter<T>(
-    CommandContext session, TableDefinition<T> shape, JsonTypeInfo<ListResponse<T>> listType, JsonTypeInfo<WatchEvent<T>> changeType, OutputFormat? fallback = null)
+    CommandContext context, TableDefinition<T> table, JsonTypeInfo<ListResponse<T>> listType, JsonTypeInfo<WatchEvent<T>> changeType, OutputFormat? fallback = null)
     where T : class
 {
     private const string HomeAndClear = "\e[H\e[2J\e[3J";
 
-    private readonly OutputFormat _form = session.GetOutputFormat(fallback);
-    private readonly ListPrinter<T> _view = session.CreateListPrinter(shape, fallback);
+    private readonly OutputFormat _format = context.GetOutputFormat(fallback);
+    private readonly ListPrinter<T> _listPrinter = context.CreateListPrinter(table, fallback);
     private readonly Dictionary<string, T> _items = [];
     private bool _isFirst = true;
     private string _revision = "";
 
-    private bool Redraws => _form is OutputFormat.Table && session.Printer.IsTerminal;
+    private bool Redraws => _format is OutputFormat.Table && context.Printer.IsTerminal;
 
-    private bool IsJson => _form is OutputFormat.Json or OutputFormat.JsonLines;
+    private bool IsJson => _format is OutputFormat.Json or OutputFormat.JsonLines;
 
     public async Task<int> RunAsync(string path, CancellationToken ct)
     {
-        var stream = new ServerSentEventReader(session.Api, session.Time);
+        var stream = new ServerSentEventReader(context.Api, context.Time);
         await foreach (var item in stream.ReadAsync(ApiPathBuilder.With(path), ct))
         {
             if (item.EventType == "list")
                 Apply(Parse(item.Data, listType));
             else if (item.EventType == "change")
                 Apply(Parse(item.Data, changeType));
-            session.Printer.Flush();
+            context.Printer.Flush();
         }
 
         return ExitCode.Ok;
@@ -49,11 +49,11 @@ internal sealed class ListWatchPrinter<T>(
         _items.Clear();
         _revision = list.Revision;
         foreach (var item in list.Items)
-            _items[shape.Key(item)] = item;
+            _items[table.Key(item)] = item;
         if (IsJson)
         {
-            foreach (var item in list.Items.Where(_view.IsVisible))
-                PrintChange(new WatchEvent<T>("put", shape.Key(item), list.Revision, item));
+            foreach (var item in list.Items.Where(_listPrinter.IsVisible))
+                PrintChange(new WatchEvent<T>("put", table.Key(item), list.Revision, item));
         }
         else if (Redraws || _isFirst)
         {
@@ -66,31 +66,31 @@ internal sealed class ListWatchPrinter<T>(
     private void Apply(WatchEvent<T> change)
     {
         _revision = change.Revision;
-        T? gone = null;
+        T? removed = null;
         if (change.Item is { } item)
             _items[change.Id] = item;
         else
-            _items.Remove(change.Id, out gone);
+            _items.Remove(change.Id, out removed);
 
         if (Redraws)
             Print();
-        else if ((change.Item ?? gone) is not { } about || !_view.IsVisible(about))
+        else if ((change.Item ?? removed) is not { } about || !_listPrinter.IsVisible(about))
             return;
         else if (IsJson)
             PrintChange(change);
         else if (change.Item is { } row)
-            _view.PrintRow(row);
+            _listPrinter.PrintRow(row);
         else
-            _view.PrintRemoved(about);
+            _listPrinter.PrintRemoved(about);
     }
 
     private void PrintChange(WatchEvent<T> change) =>
-        session.Printer.WriteLine(JsonFormatter.Format(change, changeType, isIndented: false));
+        context.Printer.WriteLine(JsonFormatter.Format(change, changeType, isIndented: false));
 
     private void Print()
     {
         if (Redraws)
-            session.Printer.WriteRaw(HomeAndClear);
-        _view.Print(new ListResponse<T>([.. _items.Values], _revision));
+            context.Printer.WriteRaw(HomeAndClear);
+        _listPrinter.Print(new ListResponse<T>([.. _items.Values], _revision));
     }
 }

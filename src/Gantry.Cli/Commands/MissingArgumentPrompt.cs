@@ -6,21 +6,21 @@ namespace Gantry.Cli.Commands;
 internal static class MissingArgumentPrompt
 {
     /// <param name="option">The option to use when there is no terminal.</param>
-    public static async Task<string> ReadTextAsync(CommandContext session, string question, string option, CancellationToken ct)
+    public static async Task<string> ReadTextAsync(CommandContext context, string question, string option, CancellationToken ct)
     {
-        if (!session.Environment.InIsTerminal)
+        if (!context.Environment.InIsTerminal)
             throw CliException.CreateUsageError("Cannot ask for this value without a terminal.", $"Use {option}.");
-        session.Printer.WriteRaw(question);
-        session.Printer.Flush();
-        return await session.Printer.ReadLineAsync(ct) ?? "";
+        context.Printer.WriteRaw(question);
+        context.Printer.Flush();
+        return await context.Printer.ReadLineAsync(ct) ?? "";
     }
 
     /// <summary>Like <see cref="ReadTextAsync"/>, without showing what is typed.</summary>
-    public static async Task<string> ReadSecretAsync(CommandContext session, string question, string option, CancellationToken ct)
+    public static async Task<string> ReadSecretAsync(CommandContext context, string question, string option, CancellationToken ct)
     {
-        using var hidden = session.Environment.InIsTerminal ? Terminal.HideTyping(Terminal.StandardInput) : null;
-        var secret = await ReadTextAsync(session, question, option, ct);
-        session.Printer.WriteLine();
+        using var hidden = context.Environment.InIsTerminal ? Terminal.HideTyping(Terminal.StandardInput) : null;
+        var secret = await ReadTextAsync(context, question, option, ct);
+        context.Printer.WriteLine();
         return secret;
     }
 }

@@ -10,26 +10,26 @@ internal static class PollingListPrinter
 {
     private const string HomeAndClear = "\e[H\e[2J\e[3J";
 
-    /// <param name="every">Time between two requests; null prints the list once.</param>
+    /// <param name="interval">Time between two requests; null prints the list once.</param>
     /// <param name="finish">Called after each list was printed; returns the exit code.</param>
     public static async Task<int> RunAsync<T>(
-        CommandContext session, TableDefinition<T> shape, TimeSpan? every, Func<CancellationToken, Task<ListResponse<T>>> read, Func<ListResponse<T>, int> finish, CancellationToken ct)
+        CommandContext context, TableDefinition<T> table, TimeSpan? interval, Func<CancellationToken, Task<ListResponse<T>>> read, Func<ListResponse<T>, int> finish, CancellationToken ct)
         where T : class
     {
-        var view = session.CreateListPrinter(shape);
+        var listPrinter = context.CreateListPrinter(table);
         for (var isFirst = true; ; isFirst = false)
         {
             var list = await read(ct);
-            if (every is not null && session.Printer.IsTerminal && session.GetOutputFormat() is OutputFormat.Table)
-                session.Printer.WriteRaw(HomeAndClear);
-            else if (!isFirst && session.GetOutputFormat() is OutputFormat.Yaml)
-                session.Printer.WriteLine(JsonToYamlConverter.Separator);
-            view.Print(list);
+            if (interval is not null && context.Printer.IsTerminal && context.GetOutputFormat() is OutputFormat.Table)
+                context.Printer.WriteRaw(HomeAndClear);
+            else if (!isFirst && context.GetOutputFormat() is OutputFormat.Yaml)
+                context.Printer.WriteLine(JsonToYamlConverter.Separator);
+            listPrinter.Print(list);
             var code = finish(list);
-            if (every is not { } wait)
+            if (interval is not { } wait)
                 return code;
-            session.Printer.Flush();
-            await Task.Delay(wait, session.Time, ct);
+            context.Printer.Flush();
+            await Task.Delay(wait, context.Time, ct);
         }
     }
 }

@@ -11,29 +11,29 @@ namespace Gantry.Cli.Commands;
 internal static class StackChangePlanFormatter
 {
     /// <summary>Prints the plan in the format of <c>-o</c>.</summary>
-    public static void PrintAs(CommandContext session, StackChangeResponse answer)
+    public static void PrintAs(CommandContext context, StackChangeResponse response)
     {
-        var form = session.GetOutputFormat();
-        switch (form)
+        var format = context.GetOutputFormat();
+        switch (format)
         {
             case OutputFormat.Json:
-                session.Printer.WriteLine(JsonFormatter.Format(answer, ApiJsonContext.Default.StackChangeResponse));
+                context.Printer.WriteLine(JsonFormatter.Format(response, ApiJsonContext.Default.StackChangeResponse));
                 break;
             case OutputFormat.JsonLines:
-                session.Printer.WriteLine(JsonFormatter.Format(answer, ApiJsonContext.Default.StackChangeResponse, isIndented: false));
+                context.Printer.WriteLine(JsonFormatter.Format(response, ApiJsonContext.Default.StackChangeResponse, isIndented: false));
                 break;
             case OutputFormat.Yaml:
-                session.Printer.WriteLine(JsonToYamlConverter.Convert(answer, ApiJsonContext.Default.StackChangeResponse));
+                context.Printer.WriteLine(JsonToYamlConverter.Convert(response, ApiJsonContext.Default.StackChangeResponse));
                 break;
             case OutputFormat.Names or OutputFormat.Ids:
-                foreach (var service in answer.Plan.Services.Where(s => s.Kind != PlannedChangeType.None))
-                    session.Printer.WriteLine($"{answer.Plan.Stack}_{service.Service}");
+                foreach (var service in response.Plan.Services.Where(s => s.Kind != PlannedChangeType.None))
+                    context.Printer.WriteLine($"{response.Plan.Stack}_{service.Service}");
                 break;
             case OutputFormat.Template { Text: { IsTable: false } template }:
-                session.Printer.WriteLine(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(answer, ApiJsonContext.Default.StackChangeResponse)));
+                context.Printer.WriteLine(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(response, ApiJsonContext.Default.StackChangeResponse)));
                 break;
             case OutputFormat.Table table:
-                Print(session.Printer, answer.Plan, answer.Warnings, showsUnchanged: table.IsWide);
+                Print(context.Printer, response.Plan, response.Warnings, showsUnchanged: table.IsWide);
                 break;
             default:
                 throw CliException.CreateUsageError("A plan cannot be printed as a table.", "Remove 'table' from --format, or use -o json to see all fields.");

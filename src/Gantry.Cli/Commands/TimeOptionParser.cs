@@ -24,8 +24,8 @@ internal static class TimeOptionParser
         if (double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var unix) && unix < 1e11)
             return DateTimeOffset.UnixEpoch.AddSeconds(unix).UtcDateTime.ToString(form, CultureInfo.InvariantCulture);
         const DateTimeStyles styles = DateTimeStyles.AssumeLocal | DateTimeStyles.AdjustToUniversal;
-        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, styles, out var at)
-            ? at.UtcDateTime.ToString(form, CultureInfo.InvariantCulture)
+        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, styles, out var timestamp)
+            ? timestamp.UtcDateTime.ToString(form, CultureInfo.InvariantCulture)
             : throw CliException.CreateUsageError($"{option} {text}: must be an age such as 10m (ten minutes ago) or a time such as 2026-01-31T12:00:00Z.");
     }
 }

@@ -3,7 +3,7 @@ namespace Gantry.Cli.Output;
 /// <summary>Formats durations as docker does: one unit, rounded down.</summary>
 internal static class AgeFormatter
 {
-    public static string FormatAgo(DateTimeOffset now, DateTimeOffset at) => $"{Format(now - at)} ago".ToLowerInvariant();
+    public static string FormatAgo(DateTimeOffset now, DateTimeOffset timestamp) => $"{Format(now - timestamp)} ago".ToLowerInvariant();
 
     /// <summary>Negative durations, from a clock that is behind the other machine's, are shown as zero.</summary>
     public static string Format(TimeSpan span) => span switch

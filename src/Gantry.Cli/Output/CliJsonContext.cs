@@ -27,10 +27,10 @@ internal sealed record ServerHealthReport(bool IsHealthy, string Source, string?
 internal sealed record ComposeValidationReport(
     bool Valid, string? Stack, IReadOnlyList<string> Services, IReadOnlyList<ComposeValidationReport.ValidationProblem> Problems, IReadOnlyList<string> DeployRefusals)
 {
-    public static ComposeValidationReport Create(string? name, StackSpec? stack, IReadOnlyList<ComposeProblem> problems, Bundle bundle, IReadOnlyList<string> deployRefusals)
+    public static ComposeValidationReport Create(string? name, StackSpec? stack, IReadOnlyList<ComposeProblem> problems, Bundle bundle, IReadOnlyList<string> deployProblems)
     {
         var isValid = stack is not null && problems.All(p => p.Severity is not ProblemSeverity.Error);
-        return new ComposeValidationReport(isValid, name, [.. stack?.Services.Select(s => s.Name) ?? []], [.. problems.Select(p => ToItem(p, bundle))], deployRefusals);
+        return new ComposeValidationReport(isValid, name, [.. stack?.Services.Select(s => s.Name) ?? []], [.. problems.Select(p => ToItem(p, bundle))], deployProblems);
     }
 
     private static ValidationProblem ToItem(ComposeProblem problem, Bundle bundle) => new(

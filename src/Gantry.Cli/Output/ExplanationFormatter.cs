@@ -15,8 +15,8 @@ internal static class ExplanationFormatter
         {
             printer.WriteLine();
             var width = explanation.Facts.Max(f => f.Name.Length);
-            foreach (var fact in explanation.Facts)
-                printer.WriteLine($"  {fact.Name.PadRight(width)}  {TerminalTextSanitizer.Sanitize(fact.Value)}");
+            foreach (var detail in explanation.Facts)
+                printer.WriteLine($"  {detail.Name.PadRight(width)}  {TerminalTextSanitizer.Sanitize(detail.Value)}");
         }
 
         PrintNodes(printer, explanation.Nodes);

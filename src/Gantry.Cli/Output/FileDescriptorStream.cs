@@ -20,9 +20,9 @@ internal sealed class FileDescriptorStream(int descriptor) : UnseekableStream
         {
             FileDescriptorIo.Write(descriptor, buffer);
         }
-        catch (FileDescriptorException e)
+        catch (FileDescriptorException ex)
         {
-            throw e.IsClosed ? new OutputClosedException() : new CliException(ExitCode.Error, $"Cannot write the output: {e.Message}.");
+            throw ex.IsClosed ? new OutputClosedException() : new CliException(ExitCode.Error, $"Cannot write the output: {ex.Message}.");
         }
     }
 

@@ -7,15 +7,15 @@ internal sealed record FilterKeyDefinition<T>(Func<T, IEnumerable<string>> Value
     /// <summary>Ids that are accepted instead of the values. Lists show only their first characters, so a prefix is enough.</summary>
     public Func<T, string?>? Id { get; init; }
 
-    public bool Matches(T item, string wanted) =>
-        Id?.Invoke(item) is { } id && wanted.Length > 0 && MatchesPrefix(id, wanted)
+    public bool Matches(T item, string requested) =>
+        Id?.Invoke(item) is { } id && requested.Length > 0 && MatchesPrefix(id, requested)
         || Values(item).Any(value => Match switch
         {
-            FilterMatchMode.Whole => value.Equals(wanted, StringComparison.OrdinalIgnoreCase),
-            FilterMatchMode.Beginning => MatchesPrefix(value, wanted),
-            FilterMatchMode.Part => value.Contains(wanted, StringComparison.OrdinalIgnoreCase),
+            FilterMatchMode.Whole => value.Equals(requested, StringComparison.OrdinalIgnoreCase),
+            FilterMatchMode.Beginning => MatchesPrefix(value, requested),
+            FilterMatchMode.Part => value.Contains(requested, StringComparison.OrdinalIgnoreCase),
             _ => throw new InvalidOperationException($"Unexpected type of filter: {Match}."),
         });
 
-    private static bool MatchesPrefix(string value, string wanted) => value.StartsWith(wanted, StringComparison.OrdinalIgnoreCase);
+    private static bool MatchesPrefix(string value, string requested) => value.StartsWith(requested, StringComparison.OrdinalIgnoreCase);
 }

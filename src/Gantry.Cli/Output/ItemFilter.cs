@@ -4,25 +4,25 @@ namespace Gantry.Cli.Output;
 internal sealed class ItemFilter<T>
     where T : class
 {
-    private readonly List<IGrouping<string, string>> _wanted;
-    private readonly TableDefinition<T> _shape;
+    private readonly List<IGrouping<string, string>> _desired;
+    private readonly TableDefinition<T> _table;
 
-    private ItemFilter(TableDefinition<T> shape, List<IGrouping<string, string>> wanted) => (_shape, _wanted) = (shape, wanted);
+    private ItemFilter(TableDefinition<T> table, List<IGrouping<string, string>> desired) => (_table, _desired) = (table, desired);
 
     /// <exception cref="CliException">Not key=value, or an unknown key.</exception>
-    public static ItemFilter<T> Parse(TableDefinition<T> shape, IReadOnlyList<string> filters)
+    public static ItemFilter<T> Parse(TableDefinition<T> table, IReadOnlyList<string> filters)
     {
-        var wanted = filters.Select(Split).GroupBy(f => f.Key, f => f.Value).ToList();
-        var unknown = wanted.Find(w => !shape.Filters.ContainsKey(w.Key));
+        var desired = filters.Select(Split).GroupBy(f => f.Key, f => f.Value).ToList();
+        var unknown = desired.Find(w => !table.Filters.ContainsKey(w.Key));
         return unknown is null
-            ? new ItemFilter<T>(shape, wanted)
+            ? new ItemFilter<T>(table, desired)
             : throw CliException.CreateUsageError(
                 $"--filter {unknown.Key}: unknown key.",
-                $"Valid keys: {string.Join(", ", shape.Filters.Keys.Order(StringComparer.Ordinal))}.");
+                $"Valid keys: {string.Join(", ", table.Filters.Keys.Order(StringComparer.Ordinal))}.");
     }
 
     public bool Matches(T item) =>
-        _shape.Scope?.Invoke(item) != false && _wanted.TrueForAll(group => group.Any(wanted => _shape.Filters[group.Key].Matches(item, wanted)));
+        _table.Scope?.Invoke(item) != false && _desired.TrueForAll(group => group.Any(requested => _table.Filters[group.Key].Matches(item, requested)));
 
     private static KeyValuePair<string, string> Split(string filter)
     {

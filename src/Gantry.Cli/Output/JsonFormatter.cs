@@ -43,9 +43,9 @@ internal static class JsonFormatter
             using var document = JsonDocument.Parse(json);
             return Write(isIndented: true, document.RootElement.WriteTo);
         }
-        catch (JsonException e)
+        catch (JsonException ex)
         {
-            throw CliException.CreateIncompatibleServerError($"Cannot read the server's response: {e.Message}", e);
+            throw CliException.CreateIncompatibleServerError($"Cannot read the server's response: {ex.Message}", ex);
         }
     }
 

@@ -4,18 +4,18 @@ using Gantry.Model.Api;
 namespace Gantry.Cli.Output;
 
 /// <summary>Prints a list of items in the requested format.</summary>
-internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, OutputFormat form, ItemFilter<T> filter, bool isFull)
+internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> definition, OutputFormat format, ItemFilter<T> filter, bool isFull)
     where T : class
 {
     public void Print(ListResponse<T> list)
     {
-        var items = list.Items.Where(filter.Matches).Select(item => shape.Shown?.Invoke(item) ?? item).ToList();
-        if (shape.Order is { } order)
+        var items = list.Items.Where(filter.Matches).Select(item => definition.Shown?.Invoke(item) ?? item).ToList();
+        if (definition.Order is { } order)
             items = [.. items.Order(Comparer<T>.Create(order))];
-        switch (form)
+        switch (format)
         {
             case OutputFormat.Json:
-                printer.WriteLine(JsonFormatter.FormatList(items, list, shape.Json));
+                printer.WriteLine(JsonFormatter.FormatList(items, list, definition.Json));
                 break;
             case OutputFormat.Yaml:
                 PrintYaml(items, list);
@@ -35,10 +35,10 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, 
     /// <summary>Prints a single item without a list around it.</summary>
     public void PrintOne(T item)
     {
-        if (form is OutputFormat.Json)
-            printer.WriteLine(JsonFormatter.Format(item, shape.Json));
-        else if (form is OutputFormat.Yaml)
-            printer.WriteLine(JsonToYamlConverter.Convert(item, shape.Json));
+        if (format is OutputFormat.Json)
+            printer.WriteLine(JsonFormatter.Format(item, definition.Json));
+        else if (format is OutputFormat.Yaml)
+            printer.WriteLine(JsonToYamlConverter.Convert(item, definition.Json));
         else
             Print(new ListResponse<T>([item], ""));
     }
@@ -51,10 +51,10 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, 
     {
         if (!filter.Matches(item))
             return;
-        if (form is OutputFormat.Table table)
+        if (format is OutputFormat.Table table)
             PrintLines(BuildTable([item], table.IsWide).FormatRowLines());
-        else if (form is OutputFormat.Yaml)
-            PrintLines([JsonToYamlConverter.Separator, JsonToYamlConverter.Convert(item, shape.Json)]);
+        else if (format is OutputFormat.Yaml)
+            PrintLines([JsonToYamlConverter.Separator, JsonToYamlConverter.Convert(item, definition.Json)]);
         else
             PrintLines(FormatLines([item]));
     }
@@ -64,20 +64,20 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, 
     {
         if (!filter.Matches(item))
             return;
-        if (form is OutputFormat.Table)
-            printer.WriteLine($"{shape.Name(item)} was removed.");
-        else if (form is OutputFormat.Yaml)
-            PrintLines([JsonToYamlConverter.Separator, $"removed: {shape.Name(item)}"]);
+        if (format is OutputFormat.Table)
+            printer.WriteLine($"{definition.Name(item)} was removed.");
+        else if (format is OutputFormat.Yaml)
+            PrintLines([JsonToYamlConverter.Separator, $"removed: {definition.Name(item)}"]);
     }
 
     public bool IsVisible(T item) => filter.Matches(item);
 
-    private IEnumerable<string> FormatLines(List<T> items) => form switch
+    private IEnumerable<string> FormatLines(List<T> items) => format switch
     {
-        OutputFormat.Ids => items.Select(shape.Id),
-        OutputFormat.Names => items.Select(shape.Name),
+        OutputFormat.Ids => items.Select(definition.Id),
+        OutputFormat.Names => items.Select(definition.Name),
         OutputFormat.Template template => items.Select((item, i) => RenderTemplate(items, i, template.Text)),
-        _ => items.Select(item => JsonFormatter.Format(item, shape.Json, isIndented: false)),
+        _ => items.Select(item => JsonFormatter.Format(item, definition.Json, isIndented: false)),
     };
 
     private void PrintLines(IEnumerable<string> lines)
@@ -88,13 +88,13 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, 
 
     private void PrintYaml(List<T> items, ListResponse<T> list)
     {
-        using var json = JsonDocument.Parse(JsonFormatter.FormatList(items, list, shape.Json));
+        using var json = JsonDocument.Parse(JsonFormatter.FormatList(items, list, definition.Json));
         printer.WriteLine(JsonToYamlConverter.Convert(json.RootElement));
     }
 
     private TextTable BuildTable(List<T> items, bool isWide)
     {
-        var columns = shape.Columns.Where(c => isWide || !c.IsWide).ToList();
+        var columns = definition.Columns.Where(c => isWide || !c.IsWide).ToList();
         var table = new TextTable([.. columns.Select(c => c.Header)]);
         for (var i = 0; i < items.Count; i++)
         {
@@ -116,9 +116,9 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> shape, 
     private string RenderTemplate(List<T> items, int index, FormatTemplate template)
     {
         var context = CreateCellContext(items, index, isFull);
-        var cells = shape.Columns.ToDictionary(
+        var cells = definition.Columns.ToDictionary(
             c => c.Header.Replace(" ", ""), c => c.Text(items[index], context), StringComparer.OrdinalIgnoreCase);
-        return template.Write(cells, JsonSerializer.SerializeToElement(items[index], shape.Json));
+        return template.Write(cells, JsonSerializer.SerializeToElement(items[index], definition.Json));
     }
 
     private TableCellContext<T> CreateCellContext(List<T> items, int index, bool full) =>

@@ -89,7 +89,7 @@ internal sealed class Printer(CliEnvironment environment)
         {
             environment.Out.Flush();
         }
-        catch (Exception e) when (e is OutputClosedException or CliException)
+        catch (Exception ex) when (ex is OutputClosedException or CliException)
         {
             // The error must still be reported, and this may be its cause.
         }
@@ -101,7 +101,7 @@ internal sealed class Printer(CliEnvironment environment)
         {
             environment.Error.Write($"{text}\n");
         }
-        catch (Exception e) when (e is OutputClosedException or CliException)
+        catch (Exception ex) when (ex is OutputClosedException or CliException)
         {
             // Nobody can read the message; the command and its exit code are not affected.
         }

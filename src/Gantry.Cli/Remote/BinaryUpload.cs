@@ -22,9 +22,9 @@ internal sealed record BinaryUpload(string Path, string? Architecture, string Ha
             var hash = Convert.ToHexStringLower(await SHA256.HashDataAsync(file, ct));
             return new BinaryUpload(path, named is null ? ToKernelName(RuntimeInformation.ProcessArchitecture) : null, hash, file.Length);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw CliException.CreateUsageError($"Cannot read the binary: {e.Message}", "Specify another file with --binary.");
+            throw CliException.CreateUsageError($"Cannot read the binary: {ex.Message}", "Specify another file with --binary.");
         }
     }
 

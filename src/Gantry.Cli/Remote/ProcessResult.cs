@@ -10,7 +10,7 @@ internal sealed record ProcessResult(int ExitCode, string Output, string Errors)
     /// <param name="input">Sent to the program completely; null sends nothing.</param>
     /// <exception cref="CliException">The program is not installed.</exception>
     /// <exception cref="TimeoutException">The program timed out and was killed.</exception>
-    public static async Task<ProcessResult> RunAsync(string program, IEnumerable<string> arguments, Stream? input, TimeSpan within, CancellationToken ct)
+    public static async Task<ProcessResult> RunAsync(string program, IEnumerable<string> arguments, Stream? input, TimeSpan timeout, CancellationToken ct)
     {
         using var process = new Process();
         process.StartInfo = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
@@ -23,21 +23,21 @@ internal sealed record ProcessResult(int ExitCode, string Output, string Errors)
             throw new CliException(Cli.Output.ExitCode.Error, $"Command {program} not found on this machine.", "Install the SSH client: apt-get install openssh-client (dnf install openssh-clients, apk add openssh-client).");
         }
 
-        using var deadline = new CancellationTokenSource(within, TimeProvider.System);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, deadline.Token);
+        using var timeoutCts = new CancellationTokenSource(timeout, TimeProvider.System);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync(both.Token);
-            var errors = process.StandardError.ReadToEndAsync(both.Token);
-            await SendAsync(process.StandardInput, input, both.Token);
-            await process.WaitForExitAsync(both.Token);
+            var output = process.StandardOutput.ReadToEndAsync(linkedCts.Token);
+            var errors = process.StandardError.ReadToEndAsync(linkedCts.Token);
+            await SendAsync(process.StandardInput, input, linkedCts.Token);
+            await process.WaitForExitAsync(linkedCts.Token);
             return new ProcessResult(process.ExitCode, await output, await errors);
         }
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
             ct.ThrowIfCancellationRequested();
-            throw new TimeoutException($"{program} timed out after {within.TotalSeconds:0} s.");
+            throw new TimeoutException($"{program} timed out after {timeout.TotalSeconds:0} s.");
         }
     }
 

@@ -16,48 +16,48 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
     /// <param name="advice">What to do if the script itself fails.</param>
     /// <returns>The script's output without the last line end.</returns>
     /// <exception cref="CliException">The script failed or could not be run.</exception>
-    public async Task<string> RunAsync(RemoteScript script, IReadOnlyList<string> arguments, Stream? input, bool throughSudo, TimeSpan within, string advice, CancellationToken ct)
+    public async Task<string> RunAsync(RemoteScript script, IReadOnlyList<string> arguments, Stream? input, bool throughSudo, TimeSpan timeout, string advice, CancellationToken ct)
     {
-        ProcessResult run;
+        ProcessResult result;
         try
         {
-            run = await ProcessResult.RunAsync("ssh", [.. settings.BuildArguments(target), script.BuildCommandLine(arguments, throughSudo)], input, within, ct);
+            result = await ProcessResult.RunAsync("ssh", [.. settings.BuildArguments(target), script.BuildCommandLine(arguments, throughSudo)], input, timeout, ct);
         }
         catch (TimeoutException)
         {
-            throw new CliException(ExitCode.Error, $"{target}: could not {script.Step}: timed out after {within.TotalMinutes:0.#} min.", advice);
+            throw new CliException(ExitCode.Error, $"{target}: could not {script.Step}: timed out after {timeout.TotalMinutes:0.#} min.", advice);
         }
 
         // Ctrl-C reaches ssh too, which then reports that it lost its connection.
         ct.ThrowIfCancellationRequested();
-        if (run.ExitCode == 0)
-            return run.Output.TrimEnd();
-        throw run.ExitCode == SshErrorExitCode
-            ? await CreateConnectionErrorAsync(run, script, ct)
-            : new CliException(ExitCode.Error, $"{target}: could not {script.Step} (exit code {run.ExitCode}).", advice) { Details = GetLastLines(run) };
+        if (result.ExitCode == 0)
+            return result.Output.TrimEnd();
+        throw result.ExitCode == SshErrorExitCode
+            ? await CreateConnectionErrorAsync(result, script, ct)
+            : new CliException(ExitCode.Error, $"{target}: could not {script.Step} (exit code {result.ExitCode}).", advice) { Details = GetLastLines(result) };
     }
 
-    private async Task<CliException> CreateConnectionErrorAsync(ProcessResult run, RemoteScript script, CancellationToken ct)
+    private async Task<CliException> CreateConnectionErrorAsync(ProcessResult result, RemoteScript script, CancellationToken ct)
     {
-        if (run.Errors.Contains("IDENTIFICATION HAS CHANGED", StringComparison.Ordinal))
+        if (result.Errors.Contains("IDENTIFICATION HAS CHANGED", StringComparison.Ordinal))
         {
             return new CliException(
                 ExitCode.Error,
                 $"The host key of {target} has changed; nothing was sent.",
                 $"If the machine was reinstalled, run ssh-keygen -R {target.Host} and retry. If not, someone may be intercepting the connection.")
             {
-                Details = GetLastLines(run),
+                Details = GetLastLines(result),
             };
         }
 
-        if (!run.Errors.Contains("Host key verification failed", StringComparison.Ordinal))
+        if (!result.Errors.Contains("Host key verification failed", StringComparison.Ordinal))
         {
             return new CliException(
                 ExitCode.Error,
                 $"{target}: could not {script.Step}: SSH connection failed.",
                 $"Test the connection with: ssh {target.Login} true. Set a key with --identity and other options with --ssh-option.")
             {
-                Details = GetLastLines(run),
+                Details = GetLastLines(result),
             };
         }
 
@@ -70,6 +70,6 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
                 : $"To verify the fingerprint, run ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub on the machine. If it matches, retry with --host-key {fingerprint}.");
     }
 
-    private static string[] GetLastLines(ProcessResult run) =>
-        [.. $"{run.Output}\n{run.Errors}".Split('\n').Select(l => l.TrimEnd()).Where(l => l.Length > 0).TakeLast(MaxTailLines)];
+    private static string[] GetLastLines(ProcessResult result) =>
+        [.. $"{result.Output}\n{result.Errors}".Split('\n').Select(l => l.TrimEnd()).Where(l => l.Length > 0).TakeLast(MaxTailLines)];
 }

@@ -14,8 +14,8 @@ internal sealed record SshTarget(string? User, string Host, int? Port)
     /// <exception cref="CliException">Not a valid target.</exception>
     public static SshTarget Parse(string text)
     {
-        var at = text.LastIndexOf('@');
-        var (user, rest) = at < 0 ? (null, text) : (text[..at], text[(at + 1)..]);
+        var index = text.LastIndexOf('@');
+        var (user, rest) = index < 0 ? (null, text) : (text[..index], text[(index + 1)..]);
         var (host, port) = rest switch
         {
             ['[', ..] when rest.IndexOf(']', StringComparison.Ordinal) is > 1 and var end => (rest[1..end], rest[(end + 1)..]),

@@ -10,7 +10,7 @@ public sealed class DotenvParser
 
     private readonly string _file;
     private readonly string _text;
-    private readonly ComposeProblemCollector _log = new();
+    private readonly ComposeProblemCollector _problems = new();
     private readonly Func<string, string?> _find;
     private readonly VariableInterpolator _template;
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
@@ -75,14 +75,14 @@ public sealed class DotenvParser
         var equals = line.IndexOf('=');
         var name = equals < 0 ? line : line[..equals];
         if (name.Length == 0 || name.Any(char.IsWhiteSpace))
-            _log.AddError(new SourcePosition(_file, _line, 1), "dotenv_name", $"{ComposeProblemCollector.Quote(name)} is not a valid variable name.", "Write each line as NAME=value.");
+            _problems.AddError(new SourcePosition(_file, _line, 1), "dotenv_name", $"{ComposeProblemCollector.Quote(name)} is not a valid variable name.", "Write each line as NAME=value.");
         else if (equals >= 0)
             _values[name] = line[(equals + 1)..];
         else
             Inherit(name);
     }
 
-    private DotenvParseResult ToResult() => new(_values, _log.ToSortedList([_file]));
+    private DotenvParseResult ToResult() => new(_values, _problems.ToSortedList([_file]));
 
     private void Run()
     {
@@ -153,7 +153,7 @@ public sealed class DotenvParser
         }
 
         var hint = _index > start + name.Length ? "A variable name cannot contain a space." : "Variable names can contain letters, digits and _ . - [ ]";
-        _log.AddError(GetPosition(start), "dotenv_name", $"Unexpected character {ComposeProblemCollector.Quote(_text[_index].ToString())} in a variable name.", hint);
+        _problems.AddError(GetPosition(start), "dotenv_name", $"Unexpected character {ComposeProblemCollector.Quote(_text[_index].ToString())} in a variable name.", hint);
         return null;
     }
 
@@ -210,7 +210,7 @@ public sealed class DotenvParser
 
         if (_index >= _text.Length)
         {
-            _log.AddError(new SourcePosition(_file, line, 1), "dotenv_quote", $"The value of {ComposeProblemCollector.Quote(name)} starts with {quote}, but the closing quote is missing.");
+            _problems.AddError(new SourcePosition(_file, line, 1), "dotenv_quote", $"The value of {ComposeProblemCollector.Quote(name)} starts with {quote}, but the closing quote is missing.");
             return null;
         }
 
@@ -226,7 +226,7 @@ public sealed class DotenvParser
         SkipLine();
         var rest = _text.AsSpan(start, _index - start).Trim();
         if (!rest.IsEmpty && rest[0] is not '#')
-            _log.AddError(GetPosition(start), "dotenv_rest", $"Only a comment may follow the closing quote of {ComposeProblemCollector.Quote(name)}.");
+            _problems.AddError(GetPosition(start), "dotenv_rest", $"Only a comment may follow the closing quote of {ComposeProblemCollector.Quote(name)}.");
     }
 
     private string? Expand(string name, string value, int start)
@@ -234,11 +234,11 @@ public sealed class DotenvParser
         var expanded = _template.Expand(value, out var error);
         _total += Math.Max(expanded?.Length ?? 0, _template.Spent);
         if (_total > MaxTotal)
-            _log.AddError(GetPosition(start), "interpolation_too_large", $"After interpolation, the values are larger than {MaxTotal / (1024 * 1024)} MiB.");
+            _problems.AddError(GetPosition(start), "interpolation_too_large", $"After interpolation, the values are larger than {MaxTotal / (1024 * 1024)} MiB.");
         if (expanded is not null)
             return expanded;
 
-        _log.AddError(GetPosition(start), error is { IsRequired: true } ? "variable_required" : "interpolation_syntax", $"{name}: {error?.Message}");
+        _problems.AddError(GetPosition(start), error is { IsRequired: true } ? "variable_required" : "interpolation_syntax", $"{name}: {error?.Message}");
         return null;
     }
 

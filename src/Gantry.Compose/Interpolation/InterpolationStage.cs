@@ -6,19 +6,19 @@ namespace Gantry.Compose.Interpolation;
 internal sealed class InterpolationStage
 {
     private readonly IReadOnlyDictionary<string, string> _variables;
-    private readonly ComposeProblemCollector _log;
+    private readonly ComposeProblemCollector _problems;
     private readonly VariableInterpolator _template;
     private readonly HashSet<string> _warned = new(StringComparer.Ordinal);
     private readonly Stack<string> _path = new();
     private readonly ComposeExpansionLimits _budget;
-    private SourcePosition _at;
+    private SourcePosition _position;
 
     /// <param name="budget">Shared by everything that is read together.</param>
-    public InterpolationStage(IReadOnlyDictionary<string, string> variables, ComposeProblemCollector log, ComposeExpansionLimits? budget = null)
+    public InterpolationStage(IReadOnlyDictionary<string, string> variables, ComposeProblemCollector problems, ComposeExpansionLimits? budget = null)
     {
         _budget = budget ?? new ComposeExpansionLimits();
         _variables = variables;
-        _log = log;
+        _problems = problems;
         _template = new VariableInterpolator(name => _variables.GetValueOrDefault(name), WarnOfMissing);
     }
 
@@ -87,10 +87,10 @@ internal sealed class InterpolationStage
         if (!scalar.Text.Contains('$') || !_budget.HasCharacters)
             return scalar;
 
-        _at = scalar.Position;
+        _position = scalar.Position;
         var text = _template.Expand(scalar.Text, out var error);
         if (!_budget.TryAddCharacters(Math.Max(text?.Length ?? 0, _template.Spent)))
-            _log.AddError(_at, "interpolation_too_large", $"After interpolation, the values are larger than {ComposeExpansionLimits.MaxCharacters / (1024 * 1024)} MiB.");
+            _problems.AddError(_position, "interpolation_too_large", $"After interpolation, the values are larger than {ComposeExpansionLimits.MaxCharacters / (1024 * 1024)} MiB.");
 
         // The value of a variable is always text; keys that need numbers and booleans parse them from text.
         if (text is not null)
@@ -98,15 +98,15 @@ internal sealed class InterpolationStage
 
         var path = string.Join('.', _path.Reverse());
         if (error is { IsRequired: true })
-            _log.AddFatalError(_at, "variable_required", $"{error.Message} ({path})", "Set the variable in the environment or in .env.");
+            _problems.AddFatalError(_position, "variable_required", $"{error.Message} ({path})", "Set the variable in the environment or in .env.");
         else
-            _log.AddFatalError(_at, "interpolation_syntax", $"Invalid interpolation in {path}: {error?.Message}");
+            _problems.AddFatalError(_position, "interpolation_syntax", $"Invalid interpolation in {path}: {error?.Message}");
         return scalar with { Text = "", Kind = ScalarKind.Text };
     }
 
     private void WarnOfMissing(string name)
     {
         if (_warned.Add(name))
-            _log.Warn(_at, "variable_not_set", $"The variable {ComposeProblemCollector.Quote(name)} is not set. Defaulting to a blank string.", $"Set the variable in the environment or in .env, or use ${{{name}:-VALUE}} to set a default.");
+            _problems.Warn(_position, "variable_not_set", $"The variable {ComposeProblemCollector.Quote(name)} is not set. Defaulting to a blank string.", $"Set the variable in the environment or in .env, or use ${{{name}:-VALUE}} to set a default.");
     }
 }

@@ -78,7 +78,7 @@ internal static class VariableReferenceParser
 
     private static InterpolationError CreateSyntaxError(string text, int start)
     {
-        var shown = text.Substring(start, Math.Min(40, text.Length - start));
-        return new InterpolationError(false, $"{ComposeProblemCollector.Quote(shown)} is not a valid variable. Use ${{NAME}}, or $$ for a literal dollar sign.");
+        var displayText = text.Substring(start, Math.Min(40, text.Length - start));
+        return new InterpolationError(false, $"{ComposeProblemCollector.Quote(displayText)} is not a valid variable. Use ${{NAME}}, or $$ for a literal dollar sign.");
     }
 }

@@ -45,9 +45,9 @@ internal static class DeviceNormalizer
             ],
         };
 
-    private static YamlNode.Mapping ToLongSyntax(SourcePosition at, string[] fields) => ListNormalizer.CreateMapping(
-        at,
-        ("source", YamlNode.CreateText(at, fields[0])),
-        ("target", YamlNode.CreateText(at, fields.Length > 1 && fields[1].Length > 0 ? fields[1] : fields[0])),
-        ("permissions", YamlNode.CreateText(at, fields.Length > 2 ? fields[2] : "rwm")));
+    private static YamlNode.Mapping ToLongSyntax(SourcePosition position, string[] fields) => ListNormalizer.CreateMapping(
+        position,
+        ("source", YamlNode.CreateText(position, fields[0])),
+        ("target", YamlNode.CreateText(position, fields.Length > 1 && fields[1].Length > 0 ? fields[1] : fields[0])),
+        ("permissions", YamlNode.CreateText(position, fields.Length > 2 ? fields[2] : "rwm")));
 }

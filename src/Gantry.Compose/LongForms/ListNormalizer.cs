@@ -59,10 +59,10 @@ internal static class ListNormalizer
     /// <summary>Converts a list of names to a mapping without values.</summary>
     public static YamlNode ToNames(YamlValue value) => ToMappingByName(value, YamlNode.CreateNull);
 
-    public static YamlNode ToDependencies(YamlValue value) => ToMappingByName(value, at => CreateMapping(
-        at,
-        ("condition", YamlNode.CreateText(at, "service_started")),
-        ("required", YamlNode.CreateBool(at, true))));
+    public static YamlNode ToDependencies(YamlValue value) => ToMappingByName(value, position => CreateMapping(
+        position,
+        ("condition", YamlNode.CreateText(position, "service_started")),
+        ("required", YamlNode.CreateBool(position, true))));
 
     public static YamlNode ToPaths(YamlValue value) => ToMembers(value with { Node = ToList(value) }, "path");
 
@@ -104,14 +104,14 @@ internal static class ListNormalizer
     {
         if (value.Node is not YamlNode.Mapping map || map["external"] is not YamlNode.Mapping { Entries: [{ Key: "name" } name] } external)
             return value.Node;
-        if (map["name"] is YamlNode.Scalar { IsNull: false } given && given.Text != (name.Value as YamlNode.Scalar)?.Text)
-            value.ReportError("external_conflict", $"{value.Path} has two names: {ComposeProblemCollector.Quote(given.Text)}, and another one under `external`.", "Use `external: true` and a single `name:`.");
+        if (map["name"] is YamlNode.Scalar { IsNull: false } specified && specified.Text != (name.Value as YamlNode.Scalar)?.Text)
+            value.ReportError("external_conflict", $"{value.Path} has two names: {ComposeProblemCollector.Quote(specified.Text)}, and another one under `external`.", "Use `external: true` and a single `name:`.");
         value.Log.Warn(external.Position, "external_name", $"{value.Path}.external.name is deprecated.", "Use `external: true` with `name:` next to it.");
         return map.With("external", external.Position, YamlNode.CreateBool(external.Position, true)).With("name", name.KeyPosition, name.Value);
     }
 
-    public static YamlNode.Mapping CreateMapping(SourcePosition at, params IEnumerable<(string Key, YamlNode Value)> members) =>
-        new(at, [.. members.Select(m => new YamlMappingEntry(m.Key, at, m.Value))]);
+    public static YamlNode.Mapping CreateMapping(SourcePosition position, params IEnumerable<(string Key, YamlNode Value)> members) =>
+        new(position, [.. members.Select(m => new YamlMappingEntry(m.Key, position, m.Value))]);
 
     private static YamlNode ToMappingByName(YamlValue value, Func<SourcePosition, YamlNode> member)
     {

@@ -8,7 +8,7 @@ namespace Gantry.Compose.LongForms;
 /// merge, while compose-go converts during the merge and again after it: the result is the same, and each rule is in
 /// one place.
 /// </summary>
-internal sealed class LongSyntaxStage(ComposeProblemCollector log)
+internal sealed class LongSyntaxStage(ComposeProblemCollector problems)
 {
     // Created per stage, not per process, because the limit on ports applies to everything that is read together.
     private readonly Dictionary<string, Func<YamlValue, YamlNode>> _forms = new(StringComparer.Ordinal)
@@ -66,7 +66,7 @@ internal sealed class LongSyntaxStage(ComposeProblemCollector log)
     /// <summary>Leaves texts with variables unchanged, because their long form is unknown until the variables are replaced.</summary>
     public bool LeavesVariables { get; init; }
 
-    public YamlNode.Mapping Apply(YamlNode.Mapping root) => (YamlNode.Mapping)Apply(new YamlValue(root, "", log), ComposeKeyPathPattern.Root);
+    public YamlNode.Mapping Apply(YamlNode.Mapping root) => (YamlNode.Mapping)Apply(new YamlValue(root, "", problems), ComposeKeyPathPattern.Root);
 
     private YamlNode Apply(YamlValue value, string pattern)
     {

@@ -68,13 +68,13 @@ internal sealed class PortNormalizer
 
     private static YamlNode.Mapping CreatePortMapping(YamlValue item, string hostIp, string published, int target, string protocol)
     {
-        var at = item.Position;
-        var members = new List<(string, YamlNode)> { ("target", YamlNode.CreateText(at, FormatPort(target))), ("protocol", YamlNode.CreateText(at, protocol)) };
+        var position = item.Position;
+        var members = new List<(string, YamlNode)> { ("target", YamlNode.CreateText(position, FormatPort(target))), ("protocol", YamlNode.CreateText(position, protocol)) };
         if (published.Length > 0)
-            members.Add(("published", YamlNode.CreateText(at, published)));
+            members.Add(("published", YamlNode.CreateText(position, published)));
         if (hostIp.Length > 0)
-            members.Add(("host_ip", YamlNode.CreateText(at, hostIp)));
-        return ListNormalizer.CreateMapping(at, members);
+            members.Add(("host_ip", YamlNode.CreateText(position, hostIp)));
+        return ListNormalizer.CreateMapping(position, members);
     }
 
     private static string FormatPort(int port) => port.ToString(CultureInfo.InvariantCulture);

@@ -45,50 +45,50 @@ internal static class VolumeNormalizer
 
     private static YamlNode.Mapping ToLongSyntax(YamlValue item, List<string> fields)
     {
-        var at = item.Position;
+        var position = item.Position;
         var source = fields.Count > 1 ? fields[0] : null;
         var isBind = source is not null && IsHostPath(source);
         var members = new List<(string, YamlNode)>
         {
-            ("type", YamlNode.CreateText(at, isBind ? "bind" : "volume")),
-            ("target", YamlNode.CreateText(at, fields.Count > 1 ? fields[1] : fields[0])),
+            ("type", YamlNode.CreateText(position, isBind ? "bind" : "volume")),
+            ("target", YamlNode.CreateText(position, fields.Count > 1 ? fields[1] : fields[0])),
         };
         if (source is not null)
-            members.Add(("source", YamlNode.CreateText(at, source)));
+            members.Add(("source", YamlNode.CreateText(position, source)));
 
         var bind = new List<(string, YamlNode)>();
         if (isBind)
-            bind.Add(("create_host_path", YamlNode.CreateBool(at, true)));
+            bind.Add(("create_host_path", YamlNode.CreateBool(position, true)));
         foreach (var option in fields.Count > 2 ? fields[2].Split(',') : [])
             AddOption(item, option, members, bind);
         if (bind.Count > 0)
-            members.Add(("bind", ListNormalizer.CreateMapping(at, bind)));
-        return ListNormalizer.CreateMapping(at, members);
+            members.Add(("bind", ListNormalizer.CreateMapping(position, bind)));
+        return ListNormalizer.CreateMapping(position, members);
     }
 
     private static void AddOption(YamlValue item, string option, List<(string Key, YamlNode)> members, List<(string, YamlNode)> bind)
     {
-        var at = item.Position;
+        var position = item.Position;
         switch (option)
         {
             case "ro" or "rw":
                 members.RemoveAll(m => m.Key == "read_only");
-                members.Add(("read_only", YamlNode.CreateBool(at, option is "ro")));
+                members.Add(("read_only", YamlNode.CreateBool(position, option is "ro")));
                 break;
             case "nocopy":
-                members.Add(("volume", ListNormalizer.CreateMapping(at, ("nocopy", YamlNode.CreateBool(at, true)))));
+                members.Add(("volume", ListNormalizer.CreateMapping(position, ("nocopy", YamlNode.CreateBool(position, true)))));
                 break;
             case "z" or "Z":
-                bind.Add(("selinux", YamlNode.CreateText(at, option)));
+                bind.Add(("selinux", YamlNode.CreateText(position, option)));
                 break;
             case "private" or "rprivate" or "shared" or "rshared" or "slave" or "rslave":
-                bind.Add(("propagation", YamlNode.CreateText(at, option)));
+                bind.Add(("propagation", YamlNode.CreateText(position, option)));
                 break;
             case "cached" or "delegated" or "consistent":
                 // These options tune file sharing with a virtual machine on macOS and have no effect on Linux.
                 break;
             default:
-                item.Log.Warn(at, "volume_option", $"{item.Path}: the option {ComposeProblemCollector.Quote(option)} is unknown and has no effect.", "Valid options are ro, rw, nocopy, z, Z and the propagation modes.");
+                item.Log.Warn(position, "volume_option", $"{item.Path}: the option {ComposeProblemCollector.Quote(option)} is unknown and has no effect.", "Valid options are ro, rw, nocopy, z, Z and the propagation modes.");
                 break;
         }
     }

@@ -21,20 +21,20 @@ internal static class AffinityMapper
         }
     }
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> CreateEntryTable(string place) => new(
-        place,
+    private static ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> CreateEntryTable(string keyPath) => new(
+        keyPath,
         new Dictionary<string, Action<ImmutableRecordBuilder<ServiceAffinity>, YamlValue>>
         {
             ["service"] = static (d, v) => d.Value = d.Value with { Service = v.ReadNonEmptyString() ?? "" },
-            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = NodePreferenceMapper.ReadWeight(v, least: 1) },
+            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = NodePreferenceMapper.ReadWeight(v, min: 1) },
         });
 
     private static ServiceAffinity ReadEntry(YamlValue item, ComposeKeyTable<ImmutableRecordBuilder<ServiceAffinity>> table)
     {
-        var draft = new ImmutableRecordBuilder<ServiceAffinity>(new ServiceAffinity(""));
-        table.Read(item, draft);
+        var builder = new ImmutableRecordBuilder<ServiceAffinity>(new ServiceAffinity(""));
+        table.Read(item, builder);
         if (item.Node is YamlNode.Mapping map && map["service"] is null or { IsNull: true })
             item.ReportError("bad_affinity", $"{item.Path} has no service.", "Add `service:` with the name of another service in this file.");
-        return draft.Value;
+        return builder.Value;
     }
 }

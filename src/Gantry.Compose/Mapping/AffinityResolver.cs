@@ -8,29 +8,29 @@ namespace Gantry.Compose.Mapping;
 /// <param name="all">Every service of the file.</param>
 /// <param name="active">The services whose profiles are active.</param>
 internal sealed class AffinityResolver(
-    ServiceDeclaration draft, IReadOnlyDictionary<string, ServiceDeclaration> all, IReadOnlyDictionary<string, ServiceDeclaration> active)
+    ServiceDeclaration declaration, IReadOnlyDictionary<string, ServiceDeclaration> all, IReadOnlyDictionary<string, ServiceDeclaration> active)
 {
     private const int MaxNamesShown = 8;
 
-    private readonly ComposeProblemCollector _log = draft.Scope.Log;
+    private readonly ComposeProblemCollector _problems = declaration.Scope.Log;
 
     /// <summary>Builds the placement with the affinities to active services. Affinities to inactive ones have no effect.</summary>
     public Placement BuildPlacement()
     {
-        if (draft.Affinities.Count == 0 && draft.Preferences is null)
-            return draft.Placement;
+        if (declaration.Affinities.Count == 0 && declaration.Preferences is null)
+            return declaration.Placement;
         CheckMode();
-        foreach (var twice in draft.Affinities.GroupBy(a => a.Affinity.Service).SelectMany(g => g.Skip(1)))
-            _log.AddError(twice.At, "duplicate_affinity", $"{twice.Path} contains {ComposeProblemCollector.Quote(twice.Affinity.Service)} more than once.", "Keep one of them.");
-        var known = draft.Affinities.Where(IsKnown).ToList();
-        return draft.Placement with
+        foreach (var duplicate in declaration.Affinities.GroupBy(a => a.Affinity.Service).SelectMany(g => g.Skip(1)))
+            _problems.AddError(duplicate.At, "duplicate_affinity", $"{duplicate.Path} contains {ComposeProblemCollector.Quote(duplicate.Affinity.Service)} more than once.", "Keep one of them.");
+        var known = declaration.Affinities.Where(IsKnown).ToList();
+        return declaration.Placement with
         {
             Affinities = [.. known.Where(a => !a.IsApart).Select(a => a.Affinity)],
             AntiAffinities = [.. known.Where(a => a.IsApart).Select(a => a.Affinity)],
         };
     }
 
-    public static void CheckForCycles(IEnumerable<ServiceDeclaration> services, ComposeProblemCollector log)
+    public static void CheckForCycles(IEnumerable<ServiceDeclaration> services, ComposeProblemCollector problems)
     {
         var byName = services.ToDictionary(s => s.Name);
         var done = new HashSet<string>(StringComparer.Ordinal);
@@ -38,7 +38,7 @@ internal sealed class AffinityResolver(
         {
             if (DependsOnResolver.FindCycle(service, byName, done, GetRequiredPeers) is not { } cycle)
                 continue;
-            log.AddError(
+            problems.AddError(
                 byName[cycle[0]].Affinities.First(a => a.Affinity.Service == cycle[1]).At,
                 "affinity_cycle",
                 $"Circular affinity: none of these services can be scheduled, because each one needs a node that already runs the next one: {string.Join(" -> ", cycle)}.",
@@ -52,13 +52,13 @@ internal sealed class AffinityResolver(
 
     private void CheckMode()
     {
-        if (!draft.Mode.IsGlobal)
+        if (!declaration.Mode.IsGlobal)
             return;
-        var written = draft.Affinities.Select(a => (a.Path, a.At));
-        if (draft.Preferences is { } preferences)
+        var written = declaration.Affinities.Select(a => (a.Path, a.At));
+        if (declaration.Preferences is { } preferences)
             written = written.Prepend((preferences.Path, preferences.Position));
-        foreach (var (path, at) in written)
-            _log.AddError(at, "conflict", $"{path} is not supported for global services: {draft.Value.Path} runs on every node that matches its constraints.", "Remove it, or use deploy.placement.constraints instead.");
+        foreach (var (path, position) in written)
+            _problems.AddError(position, "conflict", $"{path} is not supported for global services: {declaration.Value.Path} runs on every node that matches its constraints.", "Remove it, or use deploy.placement.constraints instead.");
     }
 
     private bool IsKnown(AffinityDeclaration affinity)
@@ -70,24 +70,24 @@ internal sealed class AffinityResolver(
             return false;
         }
 
-        if (name == draft.Name)
-            _log.AddError(affinity.At, "bad_affinity", $"{affinity.Path} refers to its own service.", "To run one task per node, use deploy.placement.max_replicas_per_node: 1; to fill one node after another, use x-gantry.strategy: binpack.");
+        if (name == declaration.Name)
+            _problems.AddError(affinity.At, "bad_affinity", $"{affinity.Path} refers to its own service.", "To run one task per node, use deploy.placement.max_replicas_per_node: 1; to fill one node after another, use x-gantry.strategy: binpack.");
         else if (affinity is { IsApart: true, MustHold: true } && other.Mode.IsGlobal)
-            _log.AddError(affinity.At, "conflict", $"{affinity.Path}: {ComposeProblemCollector.Quote(name)} is a global service and runs on every node, so this anti-affinity can never be met.", "Remove the anti-affinity, or give it a weight to make it optional.");
+            _problems.AddError(affinity.At, "conflict", $"{affinity.Path}: {ComposeProblemCollector.Quote(name)} is a global service and runs on every node, so this anti-affinity can never be met.", "Remove the anti-affinity, or give it a weight to make it optional.");
         else if (affinity is { IsApart: false, MustHold: true } && !active.ContainsKey(name))
-            _log.AddError(affinity.At, "inactive_dependency", $"{affinity.Path} refers to {ComposeProblemCollector.Quote(name)}, which is not enabled: it belongs to profile {string.Join(", ", other.Profiles)}.", "Enable the profile, or give the affinity a weight.");
+            _problems.AddError(affinity.At, "inactive_dependency", $"{affinity.Path} refers to {ComposeProblemCollector.Quote(name)}, which is not enabled: it belongs to profile {string.Join(", ", other.Profiles)}.", "Enable the profile, or give the affinity a weight.");
         return active.ContainsKey(name);
     }
 
     private void ReportUndefined(AffinityDeclaration affinity)
     {
         var names = all.Keys.Order(StringComparer.Ordinal).ToList();
-        var near = SpellingAdvisor.FindNearest(affinity.Affinity.Service, names);
-        _log.AddError(
+        var suggestion = SpellingAdvisor.FindNearest(affinity.Affinity.Service, names);
+        _problems.AddError(
             affinity.At,
             "undefined_dependency",
             $"{affinity.Path} refers to {ComposeProblemCollector.Quote(affinity.Affinity.Service)}, which is not a service of this stack.",
-            near is null ? $"Services: {string.Join(", ", names.Take(MaxNamesShown))}." : $"Did you mean `{near}`?");
+            suggestion is null ? $"Services: {string.Join(", ", names.Take(MaxNamesShown))}." : $"Did you mean `{suggestion}`?");
     }
 }
 

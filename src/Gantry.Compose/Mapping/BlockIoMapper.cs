@@ -40,9 +40,9 @@ internal static class BlockIoMapper
     /// <returns>Null if it is empty.</returns>
     public static BlockIoTuning? Read(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<BlockIoTuning>(new BlockIoTuning());
-        Table.Read(value, draft);
-        var io = draft.Value;
+        var builder = new ImmutableRecordBuilder<BlockIoTuning>(new BlockIoTuning());
+        Table.Read(value, builder);
+        var io = builder.Value;
         var lists = io.WeightDevices.Count + io.ReadBytes.Count + io.ReadOperations.Count + io.WriteBytes.Count + io.WriteOperations.Count;
         return io.Weight + lists == 0 ? null : io;
     }
@@ -55,16 +55,16 @@ internal static class BlockIoMapper
             ["rate"] = (d, v) => d.Value = d.Value with { PerSecond = rate(v) ?? 0 },
         });
 
-    private static List<T> ReadEach<T>(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<T>> table, T empty, Func<T, string> pathOf)
+    private static List<T> ReadEach<T>(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<T>> table, T empty, Func<T, string> getPath)
     {
         var all = new List<T>();
         foreach (var item in value.ReadItems())
         {
-            var draft = new ImmutableRecordBuilder<T>(empty);
-            table.Read(item, draft);
-            if (pathOf(draft.Value).Length == 0)
+            var builder = new ImmutableRecordBuilder<T>(empty);
+            table.Read(item, builder);
+            if (getPath(builder.Value).Length == 0)
                 item.ReportError("bad_device", $"{item.Path} has no path.", "Add `path:` with the path of the device on the node.");
-            all.Add(draft.Value);
+            all.Add(builder.Value);
         }
 
         return all;

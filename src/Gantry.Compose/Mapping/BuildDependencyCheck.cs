@@ -8,7 +8,7 @@ namespace Gantry.Compose.Mapping;
 /// </summary>
 internal static class BuildDependencyCheck
 {
-    public static void Check(IReadOnlyDictionary<string, ServiceDeclaration> active, ComposeProblemCollector log)
+    public static void Check(IReadOnlyDictionary<string, ServiceDeclaration> active, ComposeProblemCollector problems)
     {
         foreach (var service in active.Values)
         {
@@ -16,7 +16,7 @@ internal static class BuildDependencyCheck
             {
                 if (BuildSpec.GetContextService(context) is not { } other || active.GetValueOrDefault(other)?.Build is not null)
                     continue;
-                log.AddError(
+                problems.AddError(
                     service.Value.Position,
                     "undefined_build",
                     $"{service.Value.Path}.build.additional_contexts.{name} refers to the image of {ComposeProblemCollector.Quote(other)}, {(active.ContainsKey(other) ? "which has no `build`" : "which is not an active service of this stack")}.",
@@ -27,7 +27,7 @@ internal static class BuildDependencyCheck
         }
 
         if (FindCycle(active) is [var first, ..] cycle)
-            log.AddError(active[first].Value.Position, "build_cycle", $"Circular dependency between the images of services: {string.Join(" -> ", cycle)}.", "Remove one of these services from additional_contexts.");
+            problems.AddError(active[first].Value.Position, "build_cycle", $"Circular dependency between the images of services: {string.Join(" -> ", cycle)}.", "Remove one of these services from additional_contexts.");
     }
 
     private static List<string>? FindCycle(IReadOnlyDictionary<string, ServiceDeclaration> active)

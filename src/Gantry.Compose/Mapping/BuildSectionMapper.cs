@@ -68,9 +68,9 @@ internal static class BuildSectionMapper
         var secrets = new List<BuildSecret>();
         foreach (var item in value.ReadItems())
         {
-            var draft = new SecretReferenceDeclaration();
-            SecretTable.Read(item, draft);
-            if (draft.Source is not { } source)
+            var declaration = new SecretReferenceDeclaration();
+            SecretTable.Read(item, declaration);
+            if (declaration.Source is not { } source)
                 continue;
             if (!scope.DeclaredSecrets.TryGetValue(source, out var declared))
                 SecretMountMapper.ReportUndefined(item, "secret", source, scope.DeclaredSecrets.Keys);
@@ -79,7 +79,7 @@ internal static class BuildSectionMapper
             else if (declared.Driver is not null)
                 item.ReportError("unsupported_value", $"{item.Path} refers to the secret {ComposeProblemCollector.Quote(source)}, which has a driver. Images are built on the client, which cannot ask the plug-ins of the nodes.", "Declare the secret with `file:` or `environment:`.");
             else
-                secrets.Add(new BuildSecret(declared.Name, draft.Target ?? source));
+                secrets.Add(new BuildSecret(declared.Name, declaration.Target ?? source));
         }
 
         return secrets;

@@ -7,13 +7,13 @@ namespace Gantry.Compose.Mapping;
 /// The keys that a mapping may have, each with the action that applies its value. Unknown keys are rejected by name, so
 /// no key can be accepted and then ignored.
 /// </summary>
-/// <param name="place">The mapping's place in the file: <c>services.*.healthcheck</c>.</param>
+/// <param name="keyPath">The mapping's place in the file: <c>services.*.healthcheck</c>.</param>
 /// <param name="later">Keys of the specification that Gantry does not support; the error message says so.</param>
-internal sealed class ComposeKeyTable<T>(string place, IReadOnlyDictionary<string, Action<T, YamlValue>> keys, params string[] later) : IComposeKeyTable
+internal sealed class ComposeKeyTable<T>(string keyPath, IReadOnlyDictionary<string, Action<T, YamlValue>> keys, params string[] later) : IComposeKeyTable
 {
     private const string GantryExtension = "x-gantry";
 
-    public string Place => place;
+    public string Place => keyPath;
 
     public IEnumerable<string> Keys => keys.Keys.Order(StringComparer.Ordinal);
 
@@ -32,7 +32,7 @@ internal sealed class ComposeKeyTable<T>(string place, IReadOnlyDictionary<strin
                 if (!entry.Value.IsNull)
                     read(target, value);
             }
-            else if (!UnsupportedKeys.IsDefaultValue(place, entry) && !map.Log.IsFull && (!entry.Key.StartsWith("x-", StringComparison.Ordinal) || entry.Key == GantryExtension))
+            else if (!UnsupportedKeys.IsDefaultValue(keyPath, entry) && !map.Log.IsFull && (!entry.Key.StartsWith("x-", StringComparison.Ordinal) || entry.Key == GantryExtension))
             {
                 map.Log.AddError(entry.KeyPosition, GetProblemCode(entry.Key), FormatMessage(entry.Key, map.Path), FindHint(entry));
             }
@@ -43,16 +43,16 @@ internal sealed class ComposeKeyTable<T>(string place, IReadOnlyDictionary<strin
 
     private string FormatMessage(string key, string path)
     {
-        var where = path.Length == 0 ? "at the top level" : $"in {path}";
+        var location = path.Length == 0 ? "at the top level" : $"in {path}";
         return later.Contains(key)
-            ? $"The key {ComposeProblemCollector.Quote(key)} {where} is not supported by this version of Gantry."
-            : $"Unknown key {ComposeProblemCollector.Quote(key)} {where}.";
+            ? $"The key {ComposeProblemCollector.Quote(key)} {location} is not supported by this version of Gantry."
+            : $"Unknown key {ComposeProblemCollector.Quote(key)} {location}.";
     }
 
     private string? FindHint(YamlMappingEntry entry)
     {
         if (later.Contains(entry.Key))
-            return UnsupportedKeys.FindHint(place, entry.Key);
-        return MisplacedKeyAdvisor.Suggest(entry.Key, entry.Value, place, keys.Keys);
+            return UnsupportedKeys.FindHint(keyPath, entry.Key);
+        return MisplacedKeyAdvisor.Suggest(entry.Key, entry.Value, keyPath, keys.Keys);
     }
 }

@@ -20,5 +20,5 @@ internal static class ComputeResourceParser
     }
 
     /// <summary>-1 and 0 mean no limit.</summary>
-    public static ValueWithPosition<long>? ParsePids(YamlValue value) => value.ReadLong(least: -1) is { } pids ? new ValueWithPosition<long>(Math.Max(0, pids), value.Position) : null;
+    public static ValueWithPosition<long>? ParsePids(YamlValue value) => value.ReadLong(min: -1) is { } pids ? new ValueWithPosition<long>(Math.Max(0, pids), value.Position) : null;
 }

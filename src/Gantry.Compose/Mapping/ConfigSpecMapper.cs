@@ -23,10 +23,10 @@ internal static class ConfigSpecMapper
 
     public static ConfigSpec Read(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<ConfigSpec>(new ConfigSpec(""));
-        Table.Read(value, draft);
-        if (!draft.Value.External)
+        var builder = new ImmutableRecordBuilder<ConfigSpec>(new ConfigSpec(""));
+        Table.Read(value, builder);
+        if (!builder.Value.External)
             SecretSourceParser.Check(value, Sources);
-        return draft.Value;
+        return builder.Value;
     }
 }

@@ -52,7 +52,7 @@ internal static class CronJobLabelMapper
 
         // `replicas: 0` only keeps Swarm from running the job at the deploy.
         var replicas = AsValue(service, "replicas", service.DeployLabels.GetValueOrDefault(Prefix + "replicas", "1"));
-        if (!service.Mode.IsGlobal && replicas.ReadInt(least: 1) is { } count)
+        if (!service.Mode.IsGlobal && replicas.ReadInt(min: 1) is { } count)
             service.Replicas = new ValueWithPosition<int>(count, replicas.Position);
     }
 
@@ -60,10 +60,10 @@ internal static class CronJobLabelMapper
     private static string Translate(string[] fields) => fields switch
     {
         [var second, _, _, _, _, _] when int.TryParse(second, CultureInfo.InvariantCulture, out _) => string.Join(' ', fields[1..]),
-        ["@every", var text] when DurationParser.Parse(text) is { Seconds: 0, TotalMinutes: >= 1 } every => every switch
+        ["@every", var text] when DurationParser.Parse(text) is { Seconds: 0, TotalMinutes: >= 1 } interval => interval switch
         {
-            { TotalMinutes: < 60 } when 60 % every.Minutes == 0 => $"*/{every.Minutes} * * * *",
-            { TotalHours: < 24, Minutes: 0 } when 24 % every.Hours == 0 => $"0 */{every.Hours} * * *",
+            { TotalMinutes: < 60 } when 60 % interval.Minutes == 0 => $"*/{interval.Minutes} * * * *",
+            { TotalHours: < 24, Minutes: 0 } when 24 % interval.Hours == 0 => $"0 */{interval.Hours} * * *",
             { TotalHours: 24 } => "@daily",
             _ => string.Join(' ', fields),
         },

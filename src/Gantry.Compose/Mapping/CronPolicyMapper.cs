@@ -19,7 +19,7 @@ internal static class CronPolicyMapper
         "services.*.x-gantry.cron",
         new Dictionary<string, Action<ImmutableRecordBuilder<CronPolicy>, YamlValue>>
         {
-            ["history"] = static (d, v) => d.Value = d.Value with { History = v.ReadInt(least: 1) },
+            ["history"] = static (d, v) => d.Value = d.Value with { History = v.ReadInt(min: 1) },
             ["jitter"] = static (d, v) => d.Value = d.Value with { Jitter = v.ReadDuration() ?? default },
             ["missed"] = static (d, v) => d.Value = v.TryChoice(MissedRunPolicies, out var missed) ? d.Value with { Missed = missed } : d.Value,
             ["overlap"] = static (d, v) => d.Value = v.TryChoice(OverlapPolicies, out var overlap) ? d.Value with { Overlap = overlap } : d.Value,
@@ -29,11 +29,11 @@ internal static class CronPolicyMapper
 
     public static CronPolicy Read(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<CronPolicy>(new CronPolicy(""));
-        Table.Read(value, draft);
+        var builder = new ImmutableRecordBuilder<CronPolicy>(new CronPolicy(""));
+        Table.Read(value, builder);
         if (value.Node is YamlNode.Mapping map && map["schedule"] is null)
             value.ReportError("bad_schedule", $"{value.Path} has no schedule.", "Add one, for example `schedule: \"0 3 * * *\"` for every night at three.");
-        return draft.Value;
+        return builder.Value;
     }
 
     public static string ReadSchedule(YamlValue value)

@@ -27,11 +27,11 @@ internal static class DependsOnMapper
     {
         foreach (var (entry, member) in value.ReadMembers())
         {
-            var draft = new ImmutableRecordBuilder<Dependency>(new Dependency(entry.Key));
+            var builder = new ImmutableRecordBuilder<Dependency>(new Dependency(entry.Key));
             if (member.Node is YamlNode.Mapping map && map["condition"] is null)
                 member.ReportError("no_condition", $"{member.Path} has no condition.", $"Add one of {string.Join(", ", Conditions.Keys)}.");
-            Table.Read(member, draft);
-            service.DependsOn.Add((draft.Value, entry.KeyPosition));
+            Table.Read(member, builder);
+            service.DependsOn.Add((builder.Value, entry.KeyPosition));
         }
     }
 }

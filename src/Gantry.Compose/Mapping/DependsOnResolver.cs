@@ -13,33 +13,33 @@ internal static class DependsOnResolver
     public static IReadOnlyList<Dependency> Resolve(
         ServiceDeclaration service, IReadOnlyDictionary<string, ServiceDeclaration> all, IReadOnlyDictionary<string, ServiceDeclaration> active)
     {
-        var kept = new List<Dependency>();
-        foreach (var (dependency, at) in service.DependsOn)
+        var retained = new List<Dependency>();
+        foreach (var (dependency, position) in service.DependsOn)
         {
             if (active.TryGetValue(dependency.Service, out var running))
             {
                 if (running.Cron is not null)
-                    ReportCronDependency(service, dependency.Service, at);
-                kept.Add(dependency);
+                    ReportCronDependency(service, dependency.Service, position);
+                retained.Add(dependency);
             }
             else if (!all.TryGetValue(dependency.Service, out var other))
             {
-                ReportUndefined(service, dependency.Service, at, all.Keys);
+                ReportUndefined(service, dependency.Service, position, all.Keys);
             }
             else if (dependency.Required)
             {
                 service.Scope.Log.AddError(
-                    at,
+                    position,
                     "inactive_dependency",
                     $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(dependency.Service)}, which is not enabled: it belongs to profile {string.Join(", ", other.Profiles)}.",
                     "Enable the profile, or set `required: false`.");
             }
         }
 
-        return [.. kept.OrderBy(d => d.Service, StringComparer.Ordinal)];
+        return [.. retained.OrderBy(d => d.Service, StringComparer.Ordinal)];
     }
 
-    public static void CheckForCycles(IEnumerable<ServiceDeclaration> services, ComposeProblemCollector log)
+    public static void CheckForCycles(IEnumerable<ServiceDeclaration> services, ComposeProblemCollector problems)
     {
         var byName = services.ToDictionary(s => s.Name);
         var done = new HashSet<string>(StringComparer.Ordinal);
@@ -47,7 +47,7 @@ internal static class DependsOnResolver
         {
             if (FindCycle(service, byName, done, s => s.DependsOn.Select(d => d.Dependency.Service)) is not { } cycle)
                 continue;
-            log.AddError(
+            problems.AddError(
                 byName[cycle[0]].DependsOn.First(d => d.Dependency.Service == cycle[1]).At,
                 "dependency_cycle",
                 $"Circular dependency between services: {string.Join(" -> ", cycle)}.",
@@ -89,20 +89,20 @@ internal static class DependsOnResolver
         return null;
     }
 
-    private static void ReportCronDependency(ServiceDeclaration service, string name, SourcePosition at) => service.Scope.Log.AddError(
-        at,
+    private static void ReportCronDependency(ServiceDeclaration service, string name, SourcePosition position) => service.Scope.Log.AddError(
+        position,
         "conflict",
         $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(name)}, which runs on a schedule, not when the stack is deployed.",
         "Remove the dependency, or add a copy of the job without a schedule and depend on that one.");
 
-    private static void ReportUndefined(ServiceDeclaration service, string name, Reading.SourcePosition at, IEnumerable<string> known)
+    private static void ReportUndefined(ServiceDeclaration service, string name, Reading.SourcePosition position, IEnumerable<string> known)
     {
         var names = known.Order(StringComparer.Ordinal).ToList();
-        var near = SpellingAdvisor.FindNearest(name, names);
+        var suggestion = SpellingAdvisor.FindNearest(name, names);
         service.Scope.Log.AddError(
-            at,
+            position,
             "undefined_dependency",
             $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(name)}, which is not a service of this stack.",
-            near is null ? $"Services: {string.Join(", ", names.Take(MaxNamesShown))}." : $"Did you mean `{near}`?");
+            suggestion is null ? $"Services: {string.Join(", ", names.Take(MaxNamesShown))}." : $"Did you mean `{suggestion}`?");
     }
 }

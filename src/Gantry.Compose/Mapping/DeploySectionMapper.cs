@@ -56,7 +56,7 @@ internal static class DeploySectionMapper
         new Dictionary<string, Action<ImmutableRecordBuilder<GenericResource>, YamlValue>>
         {
             ["kind"] = static (d, v) => d.Value = d.Value with { Kind = v.ReadNonEmptyString() ?? "" },
-            ["value"] = static (d, v) => d.Value = d.Value with { Value = v.ReadLong(least: 1) ?? 0 },
+            ["value"] = static (d, v) => d.Value = d.Value with { Value = v.ReadLong(min: 1) ?? 0 },
         });
 
     public static readonly ComposeKeyTable<List<GenericResource>> GenericTable = new(
@@ -117,9 +117,9 @@ internal static class DeploySectionMapper
 
     private static GenericResource ReadDiscrete(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<GenericResource>(new GenericResource("", 0));
-        DiscreteTable.Read(value, draft);
-        return draft.Value;
+        var builder = new ImmutableRecordBuilder<GenericResource>(new GenericResource("", 0));
+        DiscreteTable.Read(value, builder);
+        return builder.Value;
     }
 
     private static List<string> ReadPreferences(YamlValue value)
@@ -132,11 +132,11 @@ internal static class DeploySectionMapper
 
     private static RestartPolicy ReadRestart(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<RestartPolicy>(RestartPolicy.Default);
-        RestartTable.Read(value, draft);
+        var builder = new ImmutableRecordBuilder<RestartPolicy>(RestartPolicy.Default);
+        RestartTable.Read(value, builder);
 
         // In Swarm, 0 attempts means no limit.
-        var policy = draft.Value.MaxAttempts == 0 ? draft.Value with { MaxAttempts = null } : draft.Value;
+        var policy = builder.Value.MaxAttempts == 0 ? builder.Value with { MaxAttempts = null } : builder.Value;
         WarnOfShortWindow(value, policy);
         return policy;
     }
@@ -144,9 +144,9 @@ internal static class DeploySectionMapper
     // The waits between restarts grow, so that a window which looks long enough may never hold all attempts.
     private static void WarnOfShortWindow(YamlValue value, RestartPolicy policy)
     {
-        if (policy is not { Condition: not RestartCondition.None, MaxAttempts: { } most } || policy.Window == TimeSpan.Zero)
+        if (policy is not { Condition: not RestartCondition.None, MaxAttempts: { } max } || policy.Window == TimeSpan.Zero)
             return;
-        var needed = policy.GetTotalDelay(most);
+        var needed = policy.GetTotalDelay(max);
         if (policy.Window > needed)
             return;
 
@@ -154,7 +154,7 @@ internal static class DeploySectionMapper
         value.Log.Warn(
             window.Position,
             "window_too_short",
-            $"{value.Path}.max_attempts has no effect, so a failing task is restarted forever: because the delay between restarts grows, {most} restarts take at least {DurationParser.Write(needed)} and do not fit into the window of {DurationParser.Write(policy.Window)}.",
+            $"{value.Path}.max_attempts has no effect, so a failing task is restarted forever: because the delay between restarts grows, {max} restarts take at least {DurationParser.Write(needed)} and do not fit into the window of {DurationParser.Write(policy.Window)}.",
             $"Remove `window` to count consecutive restarts, or set it to more than {DurationParser.Write(needed)} plus the time that the task runs before each failure.");
     }
 }

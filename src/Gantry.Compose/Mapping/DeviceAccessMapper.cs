@@ -27,9 +27,9 @@ internal static class DeviceAccessMapper
         var devices = new List<Device>();
         foreach (var item in value.ReadItems())
         {
-            var draft = new ImmutableRecordBuilder<Device>(new Device("", ""));
-            Table.Read(item, draft);
-            var device = draft.Value;
+            var builder = new ImmutableRecordBuilder<Device>(new Device("", ""));
+            Table.Read(item, builder);
+            var device = builder.Value;
             if (item.Node is YamlNode.Mapping map && map["source"] is null or { IsNull: true })
                 item.ReportError("bad_device", $"{item.Path} has no source.", "Add `source:` with the path of the device on the host.");
             else if (device.Source.Contains('=') && !device.Source.StartsWith('/'))
@@ -49,8 +49,8 @@ internal static class DeviceAccessMapper
 
     public static void ReadReserved(ServiceDeclaration service, YamlValue value) => AddRequests(service, ReadRequests(value, ReservedTable, needsCapabilities: true));
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> CreateRequestTable(string place) => new(
-        place,
+    private static ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> CreateRequestTable(string keyPath) => new(
+        keyPath,
         new Dictionary<string, Action<ImmutableRecordBuilder<DeviceRequest>, YamlValue>>
         {
             ["capabilities"] = static (d, v) => d.Value = d.Value with { Capabilities = ContainerSettingParser.ParseStrings(v) },
@@ -65,9 +65,9 @@ internal static class DeviceAccessMapper
         var requests = new List<DeviceRequest>();
         foreach (var item in value.ReadItems())
         {
-            var draft = new ImmutableRecordBuilder<DeviceRequest>(new DeviceRequest([]));
-            table.Read(item, draft);
-            var request = draft.Value;
+            var builder = new ImmutableRecordBuilder<DeviceRequest>(new DeviceRequest([]));
+            table.Read(item, builder);
+            var request = builder.Value;
             if (needsCapabilities && request.Capabilities.Count == 0 && item.Node is YamlNode.Mapping)
                 item.ReportError("bad_device", $"{item.Path} has no capabilities.", "For example `capabilities: [gpu]`.");
             if (request is { Count: not 0, Ids.Count: > 0 })
@@ -92,7 +92,7 @@ internal static class DeviceAccessMapper
     {
         if (value.Node is YamlNode.Scalar scalar && scalar.Text.Equals("all", StringComparison.OrdinalIgnoreCase))
             return -1;
-        return value.ReadInt(least: -1) ?? 0;
+        return value.ReadInt(min: -1) ?? 0;
     }
 
     private static string ReadPermissions(YamlValue value)

@@ -40,25 +40,25 @@ internal static class EnvironmentVariableMapper
     {
         foreach (var item in value.ReadItems())
         {
-            var draft = new EnvFileDeclaration();
-            Table.Read(item, draft);
-            if (draft.Path is { } path)
-                ReadFile(service, item, path, draft);
+            var declaration = new EnvFileDeclaration();
+            Table.Read(item, declaration);
+            if (declaration.Path is { } path)
+                ReadFile(service, item, path, declaration);
             else if (item.Node is YamlNode.Mapping map && map["path"] is null or { IsNull: true })
                 item.ReportError("no_path", $"{item.Path} has no path.");
         }
     }
 
-    private static void ReadFile(ServiceDeclaration service, YamlValue item, string path, EnvFileDeclaration draft)
+    private static void ReadFile(ServiceDeclaration service, YamlValue item, string path, EnvFileDeclaration declaration)
     {
         if (service.Scope.Bundle.Find(path) is not { } file)
         {
-            if (draft.IsRequired)
+            if (declaration.IsRequired)
                 item.ReportError("file_missing", $"Env file {ComposeProblemCollector.Quote(path)} not found.", "Create the file, or set `required: false` next to its path.");
             return;
         }
 
-        var parsed = draft.IsRaw ? DotenvParser.ParseRaw(file.Path, file.Content, FindVariable) : DotenvParser.Parse(file.Path, file.Content, FindVariable, service.FileEnvironment);
+        var parsed = declaration.IsRaw ? DotenvParser.ParseRaw(file.Path, file.Content, FindVariable) : DotenvParser.Parse(file.Path, file.Content, FindVariable, service.FileEnvironment);
         item.Log.AddErrors(parsed.Problems);
         foreach (var (name, text) in parsed.Values)
             service.FileEnvironment[name] = text;

@@ -19,17 +19,17 @@ internal static class ExternalResourceMapper
 
     /// <summary>Reports settings beside <c>external</c>. An external object is created elsewhere, so they have no effect.</summary>
     /// <param name="isRefused">As in compose-go: true for volumes, where this is an error; for others the settings are ignored.</param>
-    public static void CheckNothingElse(YamlValue thing, bool isRefused)
+    public static void CheckNothingElse(YamlValue resource, bool isRefused)
     {
-        foreach (var (entry, _) in thing.ReadMembers())
+        foreach (var (entry, _) in resource.ReadMembers())
         {
             if (entry.Key is "external" or "name" || entry.Value.IsNull || entry.Key.StartsWith("x-", StringComparison.Ordinal))
                 continue;
-            var (at, hint) = (entry.KeyPosition, $"Remove '{entry.Key}', or remove 'external'.");
+            var (position, hint) = (entry.KeyPosition, $"Remove '{entry.Key}', or remove 'external'.");
             if (isRefused)
-                thing.Log.AddError(at, "external_conflict", $"{thing.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} would have no effect.", hint);
+                resource.Log.AddError(position, "external_conflict", $"{resource.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} would have no effect.", hint);
             else
-                thing.Log.Warn(at, "external_conflict", $"{thing.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} has no effect.", hint);
+                resource.Log.Warn(position, "external_conflict", $"{resource.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} has no effect.", hint);
         }
     }
 }

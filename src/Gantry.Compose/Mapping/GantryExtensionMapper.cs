@@ -28,7 +28,7 @@ internal static class GantryExtensionMapper
             ["command"] = static (p, v) => p.Set(v, new HealthProbe(HealthProbeType.Command, Command: ReadCommand(v))),
             ["http"] = static (p, v) => p.Set(v, ReadEndpoint(v, HealthProbeType.Http, HttpTable)),
             ["interval"] = static (p, v) => p.Interval = ReadPositiveDuration(v),
-            ["retries"] = static (p, v) => p.Retries = v.ReadInt(least: 1) ?? p.Retries,
+            ["retries"] = static (p, v) => p.Retries = v.ReadInt(min: 1) ?? p.Retries,
             ["start_period"] = static (p, v) => p.StartPeriod = v.ReadDuration() ?? default,
             ["tcp"] = static (p, v) => p.Set(v, ReadEndpoint(v, HealthProbeType.Tcp, TcpTable)),
             ["timeout"] = static (p, v) => p.Timeout = ReadPositiveDuration(v),
@@ -57,19 +57,19 @@ internal static class GantryExtensionMapper
 
     private static void AddProbe(ServiceDeclaration service, YamlValue value)
     {
-        var draft = new HealthProbeDeclaration();
-        ProbeTable.Read(value, draft);
-        if (draft.Finish(value) is { } probe)
+        var declaration = new HealthProbeDeclaration();
+        ProbeTable.Read(value, declaration);
+        if (declaration.Finish(value) is { } probe)
             service.Container = service.Container with { Probes = [.. service.Container.Probes, probe] };
     }
 
     private static HealthProbe ReadEndpoint(YamlValue value, HealthProbeType kind, ComposeKeyTable<ImmutableRecordBuilder<HealthProbe>> table)
     {
-        var draft = new ImmutableRecordBuilder<HealthProbe>(new HealthProbe(kind));
-        table.Read(value, draft);
-        if (draft.Value.Port == 0)
+        var builder = new ImmutableRecordBuilder<HealthProbe>(new HealthProbe(kind));
+        table.Read(value, builder);
+        if (builder.Value.Port == 0)
             value.ReportError("bad_probe", $"{value.Path} needs a port.", "Add `port:` with the container port.");
-        return draft.Value;
+        return builder.Value;
     }
 
     public static TimeSpan? ReadPositiveDuration(YamlValue value)
@@ -82,7 +82,7 @@ internal static class GantryExtensionMapper
 
     public static int ReadPort(YamlValue value)
     {
-        var port = value.ReadInt(least: 1) ?? 0;
+        var port = value.ReadInt(min: 1) ?? 0;
         if (port > ushort.MaxValue)
             value.ReportError("bad_port", $"{value.Path} must be a port from 1 to 65535, but it is {value.Shown}.");
         return port;

@@ -23,9 +23,9 @@ internal static class HealthCheckMapper
 
     public static HealthCheck Read(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<HealthCheck>(new HealthCheck([]));
-        Table.Read(value, draft);
-        return draft.Value;
+        var builder = new ImmutableRecordBuilder<HealthCheck>(new HealthCheck([]));
+        Table.Read(value, builder);
+        return builder.Value;
     }
 
     // Zero means to the engine what null means in our model: inherit the image's value.

@@ -101,12 +101,12 @@ internal static class IngressRouteMapper
     {
         foreach (var item in value.Node is YamlNode.Sequence ? value.ReadItems() : [value])
         {
-            var draft = new ImmutableRecordBuilder<IngressRoute>(new IngressRoute(0));
+            var builder = new ImmutableRecordBuilder<IngressRoute>(new IngressRoute(0));
             if (item.Node is YamlNode.Scalar)
-                draft.Value = draft.Value with { Hosts = [.. ReadHosts(item)] };
+                builder.Value = builder.Value with { Hosts = [.. ReadHosts(item)] };
             else
-                Table.Read(item, draft);
-            service.Ingress.Add((draft.Value, item));
+                Table.Read(item, builder);
+            service.Ingress.Add((builder.Value, item));
         }
     }
 
@@ -162,11 +162,11 @@ internal static class IngressRouteMapper
 
     private static ForwardAuthPolicy ReadForwardAuth(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<ForwardAuthPolicy>(new ForwardAuthPolicy(""));
-        ForwardAuthTable.Read(value, draft);
-        if (!ForwardAuthPolicy.IsAddress(draft.Value.Address))
+        var builder = new ImmutableRecordBuilder<ForwardAuthPolicy>(new ForwardAuthPolicy(""));
+        ForwardAuthTable.Read(value, builder);
+        if (!ForwardAuthPolicy.IsAddress(builder.Value.Address))
             value.ReportError("bad_url", $"{value.Path}.address must be a URL without a user name.", "For example http://authelia:9091/api/authz/forward-auth.");
-        return draft.Value;
+        return builder.Value;
     }
 
     private static IEnumerable<string> ReadPaths(YamlValue value)
@@ -182,13 +182,13 @@ internal static class IngressRouteMapper
 
     private static IngressHealthCheck ReadHealth(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<IngressHealthCheck>(IngressHealthCheck.Default);
-        HealthTable.Read(value, draft);
-        if (!IsPath(draft.Value.Path))
-            value.ReportError("bad_path", $"{value.Path}.path must be a path that starts with '/', but it is {ComposeProblemCollector.Quote(draft.Value.Path)}.", "For example /healthz.");
-        if (draft.Value.Interval < TimeSpan.FromSeconds(1) || draft.Value.Interval > TimeSpan.FromHours(1))
+        var builder = new ImmutableRecordBuilder<IngressHealthCheck>(IngressHealthCheck.Default);
+        HealthTable.Read(value, builder);
+        if (!IsPath(builder.Value.Path))
+            value.ReportError("bad_path", $"{value.Path}.path must be a path that starts with '/', but it is {ComposeProblemCollector.Quote(builder.Value.Path)}.", "For example /healthz.");
+        if (builder.Value.Interval < TimeSpan.FromSeconds(1) || builder.Value.Interval > TimeSpan.FromHours(1))
             value.ReportError("bad_duration", $"{value.Path}.interval must be from 1s to 1h.", "For example 10s.");
-        return draft.Value;
+        return builder.Value;
     }
 
     private static IEnumerable<string> ReadRanges(YamlValue value)
@@ -223,9 +223,9 @@ internal static class IngressRouteMapper
         {
             _ = new Regex(pattern);
         }
-        catch (ArgumentException wrong)
+        catch (ArgumentException ex)
         {
-            value.ReportError("bad_pattern", $"{value.Path} is not a regular expression: {wrong.Message}");
+            value.ReportError("bad_pattern", $"{value.Path} is not a regular expression: {ex.Message}");
         }
 
         return pattern;
@@ -233,10 +233,10 @@ internal static class IngressRouteMapper
 
     private static PathRewriteRule? ReadReplacement(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<PathRewriteRule>(new PathRewriteRule("", ""));
-        ReplaceTable.Read(value, draft);
-        if (draft.Value.Pattern.Length > 0)
-            return draft.Value;
+        var builder = new ImmutableRecordBuilder<PathRewriteRule>(new PathRewriteRule("", ""));
+        ReplaceTable.Read(value, builder);
+        if (builder.Value.Pattern.Length > 0)
+            return builder.Value;
         value.ReportError("bad_pattern", $"{value.Path} needs a pattern.", "For example {pattern: ^/old/, with: /new/}.");
         return null;
     }

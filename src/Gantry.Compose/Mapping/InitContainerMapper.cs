@@ -18,10 +18,10 @@ internal static class InitContainerMapper
 
     public static IReadOnlyList<InitContainer> Read(YamlValue value) => [.. value.ReadItems().Select(item =>
     {
-        var draft = new ImmutableRecordBuilder<InitContainer>(new InitContainer(new LifecycleHook([])));
-        Table.Read(item, draft);
-        if (draft.Value is { Image: null, Process.Command.Count: 0 })
+        var builder = new ImmutableRecordBuilder<InitContainer>(new InitContainer(new LifecycleHook([])));
+        Table.Read(item, builder);
+        if (builder.Value is { Image: null, Process.Command.Count: 0 })
             item.ReportError("bad_command", $"{item.Path} needs a command or an image.", "Add `command:` with the command to run before the service starts.");
-        return draft.Value;
+        return builder.Value;
     })];
 }

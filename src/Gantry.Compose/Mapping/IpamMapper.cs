@@ -44,18 +44,18 @@ internal static class IpamMapper
         }
     }
 
-    private static NetworkSpec With(NetworkSpec network, IPNetwork subnet, IpamSpec? rules) => subnet.BaseAddress.AddressFamily is AddressFamily.InterNetworkV6
-        ? network with { Ipv6Subnet = subnet.ToString(), Ipv6Addresses = rules }
-        : network with { Subnet = subnet.ToString(), Addresses = rules };
+    private static NetworkSpec With(NetworkSpec network, IPNetwork subnet, IpamSpec? ipam) => subnet.BaseAddress.AddressFamily is AddressFamily.InterNetworkV6
+        ? network with { Ipv6Subnet = subnet.ToString(), Ipv6Addresses = ipam }
+        : network with { Subnet = subnet.ToString(), Addresses = ipam };
 
     private static void CheckInside(YamlValue item, IpamPoolDeclaration pool)
     {
-        foreach (var (written, address) in pool.Inside)
+        foreach (var (declared, address) in pool.Inside)
         {
             if (pool.Subnet is null && item.Node is Reading.YamlNode.Mapping map && map["subnet"] is null or { IsNull: true })
-                written.ReportError("no_subnet", $"{written.Path} is {written.Shown}, but the network has no subnet.", "Add `subnet:`.");
+                declared.ReportError("no_subnet", $"{declared.Path} is {declared.Shown}, but the network has no subnet.", "Add `subnet:`.");
             else if (pool.Subnet?.Contains(address) is false)
-                written.ReportError("bad_address", $"{written.Path} {written.Shown} is not in the subnet {pool.Subnet}.");
+                declared.ReportError("bad_address", $"{declared.Path} {declared.Shown} is not in the subnet {pool.Subnet}.");
         }
     }
 

@@ -14,15 +14,15 @@ internal static class JobPolicyMapper
             ["backoff"] = static (d, v) => d.Backoff = v.ReadDuration() is { } delay ? new ValueWithPosition<TimeSpan>(delay, v.Position) : null,
             ["completions"] = static (d, v) => d.Completions = v.ReadInt() is { } count ? new ValueWithPosition<int>(count, v.Position) : null,
             ["deadline"] = static (d, v) => d.Policy = d.Policy with { Deadline = GantryExtensionMapper.ReadPositiveDuration(v) },
-            ["parallelism"] = static (d, v) => d.Policy = d.Policy with { Parallelism = v.ReadInt(least: 1) },
+            ["parallelism"] = static (d, v) => d.Policy = d.Policy with { Parallelism = v.ReadInt(min: 1) },
             ["retries"] = static (d, v) => d.Retries = v.ReadInt() is { } count ? new ValueWithPosition<int>(count, v.Position) : null,
         });
 
     public static ComposeJobDeclaration Read(YamlValue value)
     {
-        var draft = new ComposeJobDeclaration();
-        Table.Read(value, draft);
-        return draft;
+        var declaration = new ComposeJobDeclaration();
+        Table.Read(value, declaration);
+        return declaration;
     }
 
     /// <summary>A service with a schedule or job settings is implicitly a job.</summary>
@@ -39,10 +39,10 @@ internal static class JobPolicyMapper
     public static RestartPolicy ResolveRestartPolicy(ServiceDeclaration service)
     {
         var policy = service.DeployRestart ?? service.Restart ?? new RestartPolicy(RestartCondition.OnFailure);
-        if (policy.Condition == RestartCondition.Any && FindConditionPosition(service) is { } written)
+        if (policy.Condition == RestartCondition.Any && FindConditionPosition(service) is { } declared)
         {
             service.Scope.Log.AddError(
-                written, "conflict", $"{service.Value.Path} is a job, but its restart policy also restarts it after it has succeeded.", "Use `on-failure` or `none`, or remove the restart policy.");
+                declared, "conflict", $"{service.Value.Path} is a job, but its restart policy also restarts it after it has succeeded.", "Use `on-failure` or `none`, or remove the restart policy.");
         }
 
         policy = policy.Condition == RestartCondition.None ? policy : policy with { Condition = RestartCondition.OnFailure };
@@ -57,8 +57,8 @@ internal static class JobPolicyMapper
             ReportConflict(backoff.At, "backoff", "the delay");
         return policy with { MaxAttempts = job.Retries?.Value ?? policy.MaxAttempts, Delay = job.Backoff?.Value ?? policy.Delay };
 
-        void ReportConflict(SourcePosition at, string key, string other) =>
-            service.Scope.Log.AddError(at, "conflict", $"{service.Value.Path}.x-gantry.job.{key} conflicts with {other} of the service's restart policy.", "Keep one of them.");
+        void ReportConflict(SourcePosition position, string key, string other) =>
+            service.Scope.Log.AddError(position, "conflict", $"{service.Value.Path}.x-gantry.job.{key} conflicts with {other} of the service's restart policy.", "Keep one of them.");
     }
 
     private static SourcePosition? FindConditionPosition(ServiceDeclaration service)

@@ -20,11 +20,11 @@ internal static class KernelTuningMapper
     }
 
     /// <summary>Parses a number of microseconds, or a duration.</summary>
-    public static long ReadMicroseconds(YamlValue value, long least = 0)
+    public static long ReadMicroseconds(YamlValue value, long min = 0)
     {
         if (value.Node is YamlNode.Scalar scalar && !NumberParser.TryInteger(scalar.Text, out _) && DurationParser.Parse(scalar.Text) is { } duration)
             return duration.Ticks / TimeSpan.TicksPerMicrosecond;
-        return value.ReadLong(least) ?? 0;
+        return value.ReadLong(min) ?? 0;
     }
 
     /// <summary>Parses a size, or -1 for no limit.</summary>
@@ -46,11 +46,11 @@ internal static class KernelTuningMapper
             service.Value.ReportError("conflict", $"{path}.memswap_limit is the total of memory and swap, so it cannot be less than mem_limit.", "Increase memswap_limit, or remove it.");
     }
 
-    private static int? ReadIntInRange(YamlValue value, int least, int most)
+    private static int? ReadIntInRange(YamlValue value, int min, int max)
     {
-        if (value.Node is YamlNode.Scalar scalar && NumberParser.TryInteger(scalar.Text, out var number) && number >= least && number <= most)
+        if (value.Node is YamlNode.Scalar scalar && NumberParser.TryInteger(scalar.Text, out var number) && number >= min && number <= max)
             return (int)number;
-        value.ReportError("bad_number", $"{value.Path} must be a whole number from {least} to {most}, but it is {value.Shown}.");
+        value.ReportError("bad_number", $"{value.Path} must be a whole number from {min} to {max}, but it is {value.Shown}.");
         return null;
     }
 }

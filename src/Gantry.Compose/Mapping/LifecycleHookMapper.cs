@@ -13,11 +13,11 @@ internal static class LifecycleHookMapper
 
     public static IReadOnlyList<LifecycleHook> Read(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> table) => [.. value.ReadItems().Select(item =>
     {
-        var draft = new ImmutableRecordBuilder<LifecycleHook>(new LifecycleHook([]));
-        table.Read(item, draft);
-        if (draft.Value.Command.Count == 0)
+        var builder = new ImmutableRecordBuilder<LifecycleHook>(new LifecycleHook([]));
+        table.Read(item, builder);
+        if (builder.Value.Command.Count == 0)
             item.ReportError("bad_command", $"{item.Path} needs a command.", "Add `command:` with the command to run in the container.");
-        return draft.Value;
+        return builder.Value;
     })];
 
     /// <summary>Returns the keys that all kinds of hook have.</summary>
@@ -31,8 +31,8 @@ internal static class LifecycleHookMapper
         ["working_dir"] = (d, v) => apply(d, hook => hook with { WorkingDir = v.ReadOptionalString() }),
     };
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> CreateTable(string place) =>
-        new(place, GetKeys<ImmutableRecordBuilder<LifecycleHook>>(static (d, change) => d.Value = change(d.Value)));
+    private static ComposeKeyTable<ImmutableRecordBuilder<LifecycleHook>> CreateTable(string keyPath) =>
+        new(keyPath, GetKeys<ImmutableRecordBuilder<LifecycleHook>>(static (d, change) => d.Value = change(d.Value)));
 
     private static IReadOnlyDictionary<string, string> ReadVariables(YamlValue value) => value.Node is YamlNode.Sequence
         ? value.ReadItems().Select(i => i.ReadString()).OfType<string>().Select(t => t.Split('=', 2)).GroupBy(p => p[0]).ToDictionary(g => g.Key, g => g.Last() is [_, var text] ? text : "")

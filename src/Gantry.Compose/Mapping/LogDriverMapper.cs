@@ -23,8 +23,8 @@ internal static class LogDriverMapper
 
     public static LogDriverConfig Read(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<LogDriverConfig>(new LogDriverConfig(DefaultDriver, new Dictionary<string, string>()));
-        Table.Read(value, draft);
-        return draft.Value;
+        var builder = new ImmutableRecordBuilder<LogDriverConfig>(new LogDriverConfig(DefaultDriver, new Dictionary<string, string>()));
+        Table.Read(value, builder);
+        return builder.Value;
     }
 }

@@ -16,44 +16,44 @@ internal static class MisplacedKeyAdvisor
         ["dockerfile"] = "Use `dockerfile` under `build` instead.",
     };
 
-    /// <param name="place">The place of the mapping, as in <see cref="ComposeKeyTable{T}.Place"/>.</param>
+    /// <param name="keyPath">The place of the mapping, as in <see cref="ComposeKeyTable{T}.Place"/>.</param>
     /// <param name="near">The keys that are valid there.</param>
     /// <returns>A sentence; null if there is no similar key.</returns>
-    public static string? Suggest(string key, YamlNode value, string place, IEnumerable<string> near)
+    public static string? Suggest(string key, YamlNode value, string keyPath, IEnumerable<string> near)
     {
-        if (place.Length == 0 && value is YamlNode.Mapping service && (service.Find("image") ?? service.Find("build")) is not null)
+        if (keyPath.Length == 0 && value is YamlNode.Mapping service && (service.Find("image") ?? service.Find("build")) is not null)
             return "This looks like a service: indent it under `services:`.";
-        if (place == "services.*" && ObsoleteKeys.TryGetValue(key, out var today))
+        if (keyPath == "services.*" && ObsoleteKeys.TryGetValue(key, out var today))
             return today;
-        return SpellingAdvisor.FindNearest(key, near) is { } meant && IsLikelyTypo(meant, key) ? $"Did you mean `{meant}`?" : SuggestOtherSection(key, place) ?? SuggestSpelling(key, near);
+        return SpellingAdvisor.FindNearest(key, near) is { } suggestion && IsLikelyTypo(suggestion, key) ? $"Did you mean `{suggestion}`?" : SuggestOtherSection(key, keyPath) ?? SuggestSpelling(key, near);
     }
 
-    private static string? SuggestSpelling(string key, IEnumerable<string> near) => SpellingAdvisor.FindNearest(key, near) is { } meant ? $"Did you mean `{meant}`?" : null;
+    private static string? SuggestSpelling(string key, IEnumerable<string> near) => SpellingAdvisor.FindNearest(key, near) is { } suggestion ? $"Did you mean `{suggestion}`?" : null;
 
     // A key with one letter more or less is a typing mistake, even if the same key exists elsewhere.
-    private static bool IsLikelyTypo(string meant, string key) => Math.Abs(meant.Length - key.Length) <= 1 && meant[0] == key[0];
+    private static bool IsLikelyTypo(string suggestion, string key) => Math.Abs(suggestion.Length - key.Length) <= 1 && suggestion[0] == key[0];
 
-    private static string? SuggestOtherSection(string key, string place)
+    private static string? SuggestOtherSection(string key, string keyPath)
     {
         var owner = SupportedComposeKeys.Tables
-            .Where(t => t.Keys.Contains(key) && (IsBelow(t.Place, place) || IsBelow(place, t.Place)))
-            .OrderBy(t => !IsBelow(t.Place, place))
-            .ThenBy(t => Math.Abs(t.Place.Length - place.Length))
+            .Where(t => t.Keys.Contains(key) && (IsBelow(t.Place, keyPath) || IsBelow(keyPath, t.Place)))
+            .OrderBy(t => !IsBelow(t.Place, keyPath))
+            .ThenBy(t => Math.Abs(t.Place.Length - keyPath.Length))
             .FirstOrDefault();
         if (owner is null)
             return null;
-        return IsBelow(owner.Place, place)
-            ? $"`{key}` belongs under {DescribeSection(owner.Place[place.Length..].TrimStart('.'))}."
+        return IsBelow(owner.Place, keyPath)
+            ? $"`{key}` belongs under {DescribeSection(owner.Place[keyPath.Length..].TrimStart('.'))}."
             : owner.Place == "services.*" ? $"`{key}` belongs directly under the service; indent it less." : $"`{key}` belongs under {DescribeSection(owner.Place)}; indent it less.";
     }
 
-    private static bool IsBelow(string place, string above) =>
-        above.Length == 0 ? place is "services.*" : place.Length > above.Length && place.StartsWith(above, StringComparison.Ordinal) && place[above.Length] is '.' or '[';
+    private static bool IsBelow(string keyPath, string above) =>
+        above.Length == 0 ? keyPath is "services.*" : keyPath.Length > above.Length && keyPath.StartsWith(above, StringComparison.Ordinal) && keyPath[above.Length] is '.' or '[';
 
-    private static string DescribeSection(string place) => place switch
+    private static string DescribeSection(string keyPath) => keyPath switch
     {
         "services.*" => "a service",
-        _ when place.EndsWith(".*", StringComparison.Ordinal) => $"an entry of `{place[..^2].Replace(".*", "", StringComparison.Ordinal)}`",
-        _ => $"`{place.Replace("[]", "", StringComparison.Ordinal).Replace(".*", "", StringComparison.Ordinal)}`",
+        _ when keyPath.EndsWith(".*", StringComparison.Ordinal) => $"an entry of `{keyPath[..^2].Replace(".*", "", StringComparison.Ordinal)}`",
+        _ => $"`{keyPath.Replace("[]", "", StringComparison.Ordinal).Replace(".*", "", StringComparison.Ordinal)}`",
     };
 }

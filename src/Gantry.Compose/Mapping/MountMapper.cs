@@ -70,9 +70,9 @@ internal static class MountMapper
     {
         foreach (var item in value.ReadItems())
         {
-            var draft = new MountDeclaration();
-            Table.Read(item, draft);
-            if (item.Node is YamlNode.Mapping map && ToMount(service.Scope, item, map, draft) is { } mount)
+            var declaration = new MountDeclaration();
+            Table.Read(item, declaration);
+            if (item.Node is YamlNode.Mapping map && ToMount(service.Scope, item, map, declaration) is { } mount)
                 service.Mounts.Add((mount, item.Position));
         }
     }
@@ -154,7 +154,7 @@ internal static class MountMapper
         return 0;
     }
 
-    private static Mount? ToMount(DeclaredStackResources scope, YamlValue item, YamlNode.Mapping map, MountDeclaration draft)
+    private static Mount? ToMount(DeclaredStackResources scope, YamlValue item, YamlNode.Mapping map, MountDeclaration declaration)
     {
         foreach (var key in new[] { "type", "target" })
         {
@@ -162,33 +162,33 @@ internal static class MountMapper
                 item.ReportError("bad_volume", $"{item.Path} has no {key}.");
         }
 
-        if (draft.Type is null || draft.Target is null || ReadContainerPath(item, draft.Target) is not { } target)
+        if (declaration.Type is null || declaration.Target is null || ReadContainerPath(item, declaration.Target) is not { } target)
             return null;
 
-        foreach (var section in draft.Sections)
+        foreach (var section in declaration.Sections)
         {
             var owner = section.Path[(section.Path.LastIndexOf('.') + 1)..];
-            if ((draft.Type, owner) is ("volume", "bind"))
-                CheckBindOfVolume(section, draft.Source);
-            else if (owner != draft.Type)
-                section.ReportError("no_effect", $"{section.Path} has no effect on a mount of type {draft.Type}.", "Remove it, or change the type.");
+            if ((declaration.Type, owner) is ("volume", "bind"))
+                CheckBindOfVolume(section, declaration.Source);
+            else if (owner != declaration.Type)
+                section.ReportError("no_effect", $"{section.Path} has no effect on a mount of type {declaration.Type}.", "Remove it, or change the type.");
         }
 
-        return draft.Type switch
+        return declaration.Type switch
         {
-            "bind" => BindMount(scope, item, draft, target),
-            "tmpfs" => CreateTmpfsMount(item, draft, target),
-            "image" => MapImageMount(item, draft, target),
-            _ => CreateVolumeMount(scope, item, draft, target),
+            "bind" => BindMount(scope, item, declaration, target),
+            "tmpfs" => CreateTmpfsMount(item, declaration, target),
+            "image" => MapImageMount(item, declaration, target),
+            _ => CreateVolumeMount(scope, item, declaration, target),
         };
     }
 
-    private static Mount? MapImageMount(YamlValue item, MountDeclaration draft, string target)
+    private static Mount? MapImageMount(YamlValue item, MountDeclaration declaration, string target)
     {
-        if (draft.Source is null)
+        if (declaration.Source is null)
             item.ReportError("bad_volume", $"{item.Path} is an image mount without a source.", "Add `source:` with the name of the image.");
         else if (ContainerSettingParser.ParseImage(item.ReadMembers().First(member => member.Entry.Key == "source").Value) is { } image)
-            return new Mount(MountType.Image, image, target, draft.ReadOnly) { Subpath = draft.Subpath };
+            return new Mount(MountType.Image, image, target, declaration.ReadOnly) { Subpath = declaration.Subpath };
         return null;
     }
 
@@ -207,68 +207,68 @@ internal static class MountMapper
     private static IEnumerable<(YamlMappingEntry Entry, YamlValue Value)> GetSpecifiedMembers(YamlValue section) =>
         section.Node is YamlNode.Mapping ? section.ReadMembers().Where(m => !m.Entry.Value.IsNull) : [];
 
-    private static Mount? BindMount(DeclaredStackResources scope, YamlValue item, MountDeclaration draft, string target)
+    private static Mount? BindMount(DeclaredStackResources scope, YamlValue item, MountDeclaration declaration, string target)
     {
-        if (draft.Source is not { } source)
+        if (declaration.Source is not { } source)
         {
             item.ReportError("bad_volume", $"{item.Path} is a bind mount without a source.", "Add `source:` with the path on the host.");
             return null;
         }
 
-        if (draft is { SeLinux: not null, CreateHostPath: false })
+        if (declaration is { SeLinux: not null, CreateHostPath: false })
         {
             // The engine accepts a label only in the short form, which also creates a missing path.
-            var label = draft.Sections.SelectMany(GetSpecifiedMembers).First(m => m.Entry.Key is "selinux").Value;
+            var label = declaration.Sections.SelectMany(GetSpecifiedMembers).First(m => m.Entry.Key is "selinux").Value;
             label.ReportError("no_effect", $"{label.Path} cannot be used with `create_host_path: false`, because Docker always creates a missing host path when it sets an SELinux label.", "Remove one of them.");
         }
 
-        if (draft is { SeLinux: not null, Recursive: not null })
+        if (declaration is { SeLinux: not null, Recursive: not null })
             item.ReportError("conflict", $"{item.Path} has both bind.selinux and bind.recursive, but Docker supports only one of them per mount.", "Remove one of them.");
 
         SwarmTemplateValidator.Check(source, item);
         var path = source.Contains('\\') ? null : PathNormalizer.Resolve(source, scope.Bundle.ProjectDirectory, scope.Bundle.Variables.GetValueOrDefault("HOME"));
         if (path is not null)
-            return new Mount(MountType.Bind, path, target, draft.ReadOnly) { CreateHostPath = draft.CreateHostPath, Propagation = draft.Propagation, SeLinux = draft.SeLinux, Recursive = draft.Recursive };
+            return new Mount(MountType.Bind, path, target, declaration.ReadOnly) { CreateHostPath = declaration.CreateHostPath, Propagation = declaration.Propagation, SeLinux = declaration.SeLinux, Recursive = declaration.Recursive };
 
         var reason = source.Contains('\\') ? "it is a Windows path" : source.StartsWith('~') ? "HOME is not set" : "the project directory is unknown";
         item.ReportError("bad_volume", $"{item.Path}: cannot resolve {ComposeProblemCollector.Quote(source)}: {reason}.", "Use an absolute path.");
         return null;
     }
 
-    private static Mount? CreateVolumeMount(DeclaredStackResources scope, YamlValue item, MountDeclaration draft, string target)
+    private static Mount? CreateVolumeMount(DeclaredStackResources scope, YamlValue item, MountDeclaration declaration, string target)
     {
-        var mount = new Mount(MountType.Volume, null, target, draft.ReadOnly) { NoCopy = draft.NoCopy, Propagation = draft.Propagation, SeLinux = draft.SeLinux, Subpath = draft.Subpath };
-        if (draft.Source is not { } key)
+        var mount = new Mount(MountType.Volume, null, target, declaration.ReadOnly) { NoCopy = declaration.NoCopy, Propagation = declaration.Propagation, SeLinux = declaration.SeLinux, Subpath = declaration.Subpath };
+        if (declaration.Source is not { } key)
         {
             item.Log.AddNotice(
                 item.Position,
                 "anonymous_volume",
                 $"{item.Path} is an anonymous volume: each replica gets its own, and stays on the node that has it. For jobs and in temporary folders, every task starts with an empty one.",
                 $"To name the volume, use `NAME:{target}` and declare it at the top level. If the data is not needed, use a tmpfs.");
-            return draft.Labels is { } labels ? mount with { Labels = LabelMapper.Read(labels) } : mount;
+            return declaration.Labels is { } labels ? mount with { Labels = LabelMapper.Read(labels) } : mount;
         }
 
-        if (draft.Labels is { } unused)
+        if (declaration.Labels is { } unused)
             unused.Log.Warn(unused.Position, "no_effect", $"{unused.Path} has no effect on a named volume.", "Set `labels:` on the volume under the top-level `volumes:`.");
-        if (draft is { SeLinux: not null, Subpath: not null })
+        if (declaration is { SeLinux: not null, Subpath: not null })
             item.ReportError("conflict", $"{item.Path} has both volume.subpath and an SELinux label, but Docker supports only one of them per mount.", "Remove one of them.");
         if (SwarmTemplateValidator.RejectTemplate(key, item))
             return null;
         if (scope.Volumes.TryGetValue(key, out var volume))
             return mount with { Source = volume.Name };
 
-        var near = SpellingAdvisor.FindNearest(key, scope.Volumes.Keys);
+        var suggestion = SpellingAdvisor.FindNearest(key, scope.Volumes.Keys);
         item.ReportError(
             "undefined_volume",
             $"{item.Path} refers to the volume {ComposeProblemCollector.Quote(key)}, which is not declared.",
-            near is not null ? $"Did you mean `{near}`?" : key.Contains('/') ? $"For a path on the host, use ./{key}." : $"Declare it at the top level: `volumes: {{{key}: }}`.");
+            suggestion is not null ? $"Did you mean `{suggestion}`?" : key.Contains('/') ? $"For a path on the host, use ./{key}." : $"Declare it at the top level: `volumes: {{{key}: }}`.");
         return null;
     }
 
-    private static Mount? CreateTmpfsMount(YamlValue item, MountDeclaration draft, string target)
+    private static Mount? CreateTmpfsMount(YamlValue item, MountDeclaration declaration, string target)
     {
-        if (draft.Source is null)
-            return new Mount(MountType.Tmpfs, null, target, draft.ReadOnly) { SizeBytes = draft.SizeBytes, Mode = draft.Mode };
+        if (declaration.Source is null)
+            return new Mount(MountType.Tmpfs, null, target, declaration.ReadOnly) { SizeBytes = declaration.SizeBytes, Mode = declaration.Mode };
         item.ReportError("no_effect", $"{item.Path} is a tmpfs mount, so its source has no effect.", "Remove `source:`.");
         return null;
     }

@@ -12,13 +12,13 @@ internal static class NetworkAttachmentMapper
         {
             ["aliases"] = static (d, v) => d.Value = d.Value with { Aliases = v.ReadStringList() },
             ["driver_opts"] = static (d, v) => d.Value = d.Value with { DriverOptions = v.ReadStringMap() },
-            ["gw_priority"] = static (d, v) => d.Value = d.Value with { GatewayPriority = v.ReadInt(least: int.MinValue) },
+            ["gw_priority"] = static (d, v) => d.Value = d.Value with { GatewayPriority = v.ReadInt(min: int.MinValue) },
             ["interface_name"] = static (d, v) => d.Value = d.Value with { InterfaceName = ReadInterfaceName(v) },
             ["ipv4_address"] = static (d, v) => d.Value = d.Value with { Ipv4Address = ReadAddress(v) },
             ["ipv6_address"] = static (d, v) => d.Value = d.Value with { Ipv6Address = ReadIpv6Address(v) },
             ["link_local_ips"] = static (d, v) => d.Value = d.Value with { LinkLocalIps = NetworkSettingsMapper.ReadAddresses(v, "For example 169.254.8.7.") },
             ["mac_address"] = static (d, v) => d.Value = d.Value with { MacAddress = NetworkSettingsMapper.ReadMacAddress(v) },
-            ["priority"] = static (d, v) => d.Value = d.Value with { Priority = v.ReadInt(least: int.MinValue) ?? 0 },
+            ["priority"] = static (d, v) => d.Value = d.Value with { Priority = v.ReadInt(min: int.MinValue) ?? 0 },
         });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
@@ -26,9 +26,9 @@ internal static class NetworkAttachmentMapper
         service.Networks = [];
         foreach (var (entry, member) in value.ReadMembers())
         {
-            var draft = new ImmutableRecordBuilder<NetworkAttachment>(new NetworkAttachment(entry.Key, []));
-            Table.Read(member, draft);
-            service.Networks.Add((entry.Key, draft.Value, entry.KeyPosition));
+            var builder = new ImmutableRecordBuilder<NetworkAttachment>(new NetworkAttachment(entry.Key, []));
+            Table.Read(member, builder);
+            service.Networks.Add((entry.Key, builder.Value, entry.KeyPosition));
         }
     }
 

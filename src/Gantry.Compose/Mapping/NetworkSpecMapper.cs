@@ -24,12 +24,12 @@ internal static class NetworkSpecMapper
 
     public static NetworkSpec Read(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<NetworkSpec>(new NetworkSpec(""));
-        Table.Read(value, draft);
-        if (draft.Value is { Driver: "overlay", External: false })
-            WarnOfOverlayOptions(draft.Value, value);
-        if (draft.Value is not { Ipv6Subnet: { } subnet, EnableIpv6: false, External: false } unused)
-            return draft.Value;
+        var builder = new ImmutableRecordBuilder<NetworkSpec>(new NetworkSpec(""));
+        Table.Read(value, builder);
+        if (builder.Value is { Driver: "overlay", External: false })
+            WarnOfOverlayOptions(builder.Value, value);
+        if (builder.Value is not { Ipv6Subnet: { } subnet, EnableIpv6: false, External: false } unused)
+            return builder.Value;
         value.Log.Warn(value.Position, "no_effect", $"{value.Path} has the IPv6 subnet {subnet}, which has no effect without enable_ipv6.", "Add `enable_ipv6: true`, or remove the subnet.");
         return unused with { Ipv6Subnet = null, Ipv6Addresses = null };
     }

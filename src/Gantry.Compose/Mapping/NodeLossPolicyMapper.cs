@@ -20,8 +20,8 @@ internal static class NodeLossPolicyMapper
 
     public static NodeLossPolicy Read(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<NodeLossPolicy>(NodeLossPolicy.Default);
-        Table.Read(value, draft);
-        return draft.Value;
+        var builder = new ImmutableRecordBuilder<NodeLossPolicy>(NodeLossPolicy.Default);
+        Table.Read(value, builder);
+        return builder.Value;
     }
 }

@@ -14,7 +14,7 @@ internal static class NodePreferenceMapper
         new Dictionary<string, Action<ImmutableRecordBuilder<NodePreference>, YamlValue>>
         {
             ["constraint"] = static (d, v) => d.Value = d.Value with { Constraint = v.ReadNonEmptyString() ?? "" },
-            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = ReadWeight(v, least: -MaxWeight) ?? d.Value.Weight },
+            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = ReadWeight(v, min: -MaxWeight) ?? d.Value.Weight },
         });
 
     public static void Read(ServiceDeclaration service, YamlValue value)
@@ -22,11 +22,11 @@ internal static class NodePreferenceMapper
         var preferences = new List<NodePreference>();
         foreach (var item in value.ReadItems())
         {
-            var draft = new ImmutableRecordBuilder<NodePreference>(new NodePreference("", MaxWeight));
-            Table.Read(item, draft);
+            var builder = new ImmutableRecordBuilder<NodePreference>(new NodePreference("", MaxWeight));
+            Table.Read(item, builder);
             if (item.Node is YamlNode.Mapping map && map["constraint"] is null or { IsNull: true })
                 item.ReportError("bad_preference", $"{item.Path} has no constraint.", "For example `constraint: node.labels.disk == ssd`.");
-            preferences.Add(draft.Value);
+            preferences.Add(builder.Value);
         }
 
         service.Preferences = value;
@@ -34,13 +34,13 @@ internal static class NodePreferenceMapper
     }
 
     /// <returns>Null, with a problem, if it is not a valid weight.</returns>
-    public static int? ReadWeight(YamlValue value, int least)
+    public static int? ReadWeight(YamlValue value, int min)
     {
-        if (value.ReadInt(least) is not { } weight)
+        if (value.ReadInt(min) is not { } weight)
             return null;
         if (weight is not 0 and <= MaxWeight)
             return weight;
-        value.ReportError("bad_number", $"{value.Path} must be from {least} to {MaxWeight}{(least < 0 ? ", and not 0" : "")}, but it is {weight}.");
+        value.ReportError("bad_number", $"{value.Path} must be from {min} to {MaxWeight}{(min < 0 ? ", and not 0" : "")}, but it is {weight}.");
         return null;
     }
 }

@@ -8,13 +8,13 @@ namespace Gantry.Compose.Mapping;
 /// </summary>
 internal static class PreDeployJobBuilder
 {
-    public static List<ServiceSpec> AddJobs(List<ServiceSpec> services, IReadOnlyDictionary<string, ServiceDeclaration> drafts)
+    public static List<ServiceSpec> AddJobs(List<ServiceSpec> services, IReadOnlyDictionary<string, ServiceDeclaration> declarations)
     {
         var names = services.Select(s => s.Name).ToHashSet(StringComparer.Ordinal);
         var all = new List<ServiceSpec>(services.Count);
         foreach (var service in services)
         {
-            if (drafts[service.Name].PreDeploy is not { Count: > 0 } command)
+            if (declarations[service.Name].PreDeploy is not { Count: > 0 } command)
             {
                 all.Add(service);
                 continue;
@@ -22,7 +22,7 @@ internal static class PreDeployJobBuilder
 
             var name = PreDeployJob.GetName(service.Name);
             if (!names.Add(name))
-                drafts[service.Name].Value.ReportError("conflict", $"{drafts[service.Name].Value.Path}: its pre_deploy command runs as a service named {ComposeProblemCollector.Quote(name)}, but another service already has this name.", "Rename the other service.");
+                declarations[service.Name].Value.ReportError("conflict", $"{declarations[service.Name].Value.Path}: its pre_deploy command runs as a service named {ComposeProblemCollector.Quote(name)}, but another service already has this name.", "Rename the other service.");
             all.Add(service with { DependsOn = [.. service.DependsOn, new Dependency(name, DependencyCondition.CompletedSuccessfully)] });
             all.Add(BuildJob(service, name, command));
         }

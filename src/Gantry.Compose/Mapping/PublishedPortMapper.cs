@@ -38,12 +38,12 @@ internal static class PublishedPortMapper
     {
         foreach (var item in value.ReadItems())
         {
-            var draft = new ImmutableRecordBuilder<PublishedPort>(new PublishedPort(0));
-            Table.Read(item, draft);
-            if (draft.Value is { ChosenFrom: { } range, Mode: PublishMode.Host })
+            var builder = new ImmutableRecordBuilder<PublishedPort>(new PublishedPort(0));
+            Table.Read(item, builder);
+            if (builder.Value is { ChosenFrom: { } range, Mode: PublishMode.Host })
                 item.ReportError("unsupported_value", $"{item.Path} cannot publish one port of the range {range} in host mode, because each node could choose a different port.", "Use a single port, or remove `mode` to publish the same port on every node.");
-            else if (draft.Value.Target > 0)
-                service.Ports.Add(draft.Value);
+            else if (builder.Value.Target > 0)
+                service.Ports.Add(builder.Value);
             else if (item.Node is YamlNode.Mapping map && map["target"] is null or { IsNull: true })
                 item.ReportError("bad_port", $"{item.Path} has no target.", "Add `target:` with the container port.");
         }

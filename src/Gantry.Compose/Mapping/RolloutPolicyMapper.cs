@@ -42,9 +42,9 @@ internal static class RolloutPolicyMapper
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
-        var draft = new RolloutPolicyDeclaration();
-        Table.Read(value, draft);
-        var policy = draft.Value;
+        var declaration = new RolloutPolicyDeclaration();
+        Table.Read(value, declaration);
+        var policy = declaration.Value;
         if (policy.Strategy == ReleaseStrategy.Canary != policy.Steps.Count > 0)
         {
             value.ReportError("bad_release", $"{value.Path}: `strategy: canary` and `steps` must be used together.", "For example: {strategy: canary, steps: [{percent: 10, pause: 5m}, {percent: 50}]}.");
@@ -60,23 +60,23 @@ internal static class RolloutPolicyMapper
 
         // Alone, pre_deploy leaves the policy as it is by default.
         service.Release = policy == RolloutPolicy.Default ? null : policy;
-        service.PreDeploy = draft.PreDeploy;
+        service.PreDeploy = declaration.PreDeploy;
     }
 
     public static string FormatStrategy(ReleaseStrategy strategy) => Strategies.First(s => s.Value == strategy).Key;
 
     private static CanaryStep ReadStep(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<CanaryStep>(new CanaryStep(0, null));
-        StepTable.Read(value, draft);
-        if (draft.Value.Percent == 0)
+        var builder = new ImmutableRecordBuilder<CanaryStep>(new CanaryStep(0, null));
+        StepTable.Read(value, builder);
+        if (builder.Value.Percent == 0)
             value.ReportError("bad_release", $"{value.Path} needs a percentage.", "Add `percent:` with 1 to 100.");
-        return draft.Value;
+        return builder.Value;
     }
 
     private static int ReadPercent(YamlValue value)
     {
-        var percent = value.ReadInt(least: 1) ?? 0;
+        var percent = value.ReadInt(min: 1) ?? 0;
         if (percent > 100)
             value.ReportError("bad_number", $"{value.Path} must be from 1 to 100, but it is {value.Shown}.");
         return percent;

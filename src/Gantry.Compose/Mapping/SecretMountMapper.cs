@@ -17,8 +17,8 @@ internal static class SecretMountMapper
     public static void ReadConfigs(ServiceDeclaration service, YamlValue value) =>
         service.Container = service.Container with { Configs = Read(value, ConfigsTable, "config", "/", service.Scope.DeclaredConfigs, static c => c.Name) };
 
-    private static ComposeKeyTable<SecretReferenceDeclaration> CreateTable(string place) => new(
-        place,
+    private static ComposeKeyTable<SecretReferenceDeclaration> CreateTable(string keyPath) => new(
+        keyPath,
         new Dictionary<string, Action<SecretReferenceDeclaration, YamlValue>>
         {
             ["gid"] = static (d, v) => d.Gid = v.ReadScalar(),
@@ -29,41 +29,41 @@ internal static class SecretMountMapper
         });
 
     private static List<SecretOrConfigMount> Read<T>(
-        YamlValue value, ComposeKeyTable<SecretReferenceDeclaration> table, string what, string folder, IReadOnlyDictionary<string, T> declared, Func<T, string> nameOf)
+        YamlValue value, ComposeKeyTable<SecretReferenceDeclaration> table, string description, string folder, IReadOnlyDictionary<string, T> declared, Func<T, string> getName)
     {
-        var grants = new List<SecretOrConfigMount>();
+        var mounts = new List<SecretOrConfigMount>();
         foreach (var item in value.ReadItems())
         {
-            var draft = new SecretReferenceDeclaration();
-            table.Read(item, draft);
-            if (draft.Source is not { } source)
+            var declaration = new SecretReferenceDeclaration();
+            table.Read(item, declaration);
+            if (declaration.Source is not { } source)
             {
                 if (item.Node is YamlNode.Mapping map && map["source"] is null or { IsNull: true })
-                    item.ReportError($"bad_{what}", $"{item.Path} has no {what}.", "Add `source:`.");
+                    item.ReportError($"bad_{description}", $"{item.Path} has no {description}.", "Add `source:`.");
                 continue;
             }
 
             if (!declared.TryGetValue(source, out var spec))
             {
-                ReportUndefined(item, what, source, declared.Keys);
+                ReportUndefined(item, description, source, declared.Keys);
                 continue;
             }
 
-            var target = draft.Target ?? source;
-            grants.Add(new SecretOrConfigMount(nameOf(spec), PathNormalizer.Clean(target.StartsWith('/') ? target : folder + target)) { Uid = draft.Uid, Gid = draft.Gid, Mode = draft.Mode });
+            var target = declaration.Target ?? source;
+            mounts.Add(new SecretOrConfigMount(getName(spec), PathNormalizer.Clean(target.StartsWith('/') ? target : folder + target)) { Uid = declaration.Uid, Gid = declaration.Gid, Mode = declaration.Mode });
         }
 
-        foreach (var twice in grants.GroupBy(g => g.Target).Where(g => g.Count() > 1))
-            value.ReportError("duplicate_target", $"{value.Path} mounts two files at {ComposeProblemCollector.Quote(twice.Key)}.", "Use a different `target` for one of the two files.");
-        return grants;
+        foreach (var duplicate in mounts.GroupBy(g => g.Target).Where(g => g.Count() > 1))
+            value.ReportError("duplicate_target", $"{value.Path} mounts two files at {ComposeProblemCollector.Quote(duplicate.Key)}.", "Use a different `target` for one of the two files.");
+        return mounts;
     }
 
-    public static void ReportUndefined(YamlValue item, string what, string source, IEnumerable<string> declared)
+    public static void ReportUndefined(YamlValue item, string description, string source, IEnumerable<string> declared)
     {
-        var near = SpellingAdvisor.FindNearest(source, declared);
+        var suggestion = SpellingAdvisor.FindNearest(source, declared);
         item.ReportError(
-            $"undefined_{what}",
-            $"{item.Path} refers to the {what} {ComposeProblemCollector.Quote(source)}, which is not declared.",
-            near is null ? $"Declare it at the top level, under `{what}s:`." : $"Did you mean `{near}`?");
+            $"undefined_{description}",
+            $"{item.Path} refers to the {description} {ComposeProblemCollector.Quote(source)}, which is not declared.",
+            suggestion is null ? $"Declare it at the top level, under `{description}s:`." : $"Did you mean `{suggestion}`?");
     }
 }

@@ -7,15 +7,15 @@ namespace Gantry.Compose.Mapping;
 internal static class SecretSourceParser
 {
     /// <summary>Checks that there is exactly one source.</summary>
-    public static void Check(YamlValue thing, IReadOnlyList<string> sources)
+    public static void Check(YamlValue resource, IReadOnlyList<string> sources)
     {
         // A value that is neither a mapping nor null was already reported.
-        if (thing.Node is not YamlNode.Mapping && !thing.Node.IsNull)
+        if (resource.Node is not YamlNode.Mapping && !resource.Node.IsNull)
             return;
-        var given = sources.Where(s => (thing.Node as YamlNode.Mapping)?[s] is { IsNull: false }).ToList();
-        if (given.Count == 0)
-            thing.ReportError("no_source", $"{thing.Path} has no source for its value.", $"Add one of {string.Join(", ", sources)}, or `external: true`.");
-        else if (given.Count > 1)
-            thing.ReportError("conflict", $"{thing.Path} has {string.Join(" and ", given)}, but can only have one source.", "Keep one of them.");
+        var specified = sources.Where(s => (resource.Node as YamlNode.Mapping)?[s] is { IsNull: false }).ToList();
+        if (specified.Count == 0)
+            resource.ReportError("no_source", $"{resource.Path} has no source for its value.", $"Add one of {string.Join(", ", sources)}, or `external: true`.");
+        else if (specified.Count > 1)
+            resource.ReportError("conflict", $"{resource.Path} has {string.Join(" and ", specified)}, but can only have one source.", "Keep one of them.");
     }
 }

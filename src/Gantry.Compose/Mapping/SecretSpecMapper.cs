@@ -24,14 +24,14 @@ internal static class SecretSpecMapper
 
     public static SecretSpec Read(YamlValue value)
     {
-        var draft = new ImmutableRecordBuilder<SecretSpec>(new SecretSpec(""));
-        Table.Read(value, draft);
-        if (!draft.Value.External)
+        var builder = new ImmutableRecordBuilder<SecretSpec>(new SecretSpec(""));
+        Table.Read(value, builder);
+        if (!builder.Value.External)
             SecretSourceParser.Check(value, Sources);
-        else if (draft.Value.Driver is not null)
+        else if (builder.Value.Driver is not null)
             value.ReportError("external_conflict", $"{value.Path} is external, so 'driver' would have no effect.", "Remove 'driver', or remove 'external'.");
-        if (draft.Value is { Driver: null, DriverOptions.Count: > 0 })
+        if (builder.Value is { Driver: null, DriverOptions.Count: > 0 })
             value.ReportError("conflict", $"{value.Path} has driver_opts, but no driver.", "Add `driver`, or remove `driver_opts`.");
-        return draft.Value;
+        return builder.Value;
     }
 }

@@ -19,13 +19,13 @@ internal static class SecurityOptionMapper
         {
             if (item.ReadOptionalString() is not { } text)
                 continue;
-            var (name, said) = Split(text);
-            if (said is null && name is not "no-new-privileges")
+            var (name, message) = Split(text);
+            if (message is null && name is not "no-new-privileges")
                 item.ReportError("bad_choice", $"{item.Path} {item.Shown} is not a valid security option.", "Use NAME=VALUE, for example apparmor=unconfined.");
             else if (GetProfilePath(text) is { } path)
                 options.AddRange(ReadProfile(item, path, bundle));
             else
-                options.Add(name is "seccomp" ? $"seccomp={said}" : text);
+                options.Add(name is "seccomp" ? $"seccomp={message}" : text);
         }
 
         return options;
@@ -33,7 +33,7 @@ internal static class SecurityOptionMapper
 
     /// <summary>Returns the file that an option refers to. As in compose, it is always relative to the project folder.</summary>
     /// <returns>Null if it refers to no file.</returns>
-    public static string? GetProfilePath(string option) => Split(option) is ("seccomp", { Length: > 0 } said) && said is not ("unconfined" or "builtin") && !said.TrimStart().StartsWith('{') ? said : null;
+    public static string? GetProfilePath(string option) => Split(option) is ("seccomp", { Length: > 0 } message) && message is not ("unconfined" or "builtin") && !message.TrimStart().StartsWith('{') ? message : null;
 
     private static (string Name, string? Said) Split(string option)
     {
@@ -55,9 +55,9 @@ internal static class SecurityOptionMapper
                 return [$"seccomp={profile.ToJsonString()}"];
             item.ReportError("bad_profile", $"The seccomp profile {ComposeProblemCollector.Quote(path)} is not a JSON object.", "A seccomp profile must contain `defaultAction` and `syscalls`.");
         }
-        catch (JsonException broken)
+        catch (JsonException ex)
         {
-            item.Log.AddError(new(file.Path, (int)(broken.LineNumber ?? 0) + 1, (int)(broken.BytePositionInLine ?? 0) + 1), "bad_profile", "A seccomp profile must be valid JSON.");
+            item.Log.AddError(new(file.Path, (int)(ex.LineNumber ?? 0) + 1, (int)(ex.BytePositionInLine ?? 0) + 1), "bad_profile", "A seccomp profile must be valid JSON.");
         }
 
         return [];

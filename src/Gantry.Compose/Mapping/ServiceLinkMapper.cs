@@ -47,16 +47,16 @@ internal static class ServiceLinkMapper
     public static void AddDependencies(ServiceDeclaration service)
     {
         var names = service.DependsOn.Select(d => d.Dependency.Service).ToHashSet(StringComparer.Ordinal);
-        foreach (var (name, at) in service.Links.Select(l => (l.Link.Service, l.At)).Concat(service.SharesWith))
+        foreach (var (name, position) in service.Links.Select(l => (l.Link.Service, l.At)).Concat(service.SharesWith))
         {
             if (names.Add(name))
-                service.DependsOn.Add((new Dependency(name) { Restart = true }, at));
+                service.DependsOn.Add((new Dependency(name) { Restart = true }, position));
         }
 
-        foreach (var (name, _, at) in service.VolumesFrom)
+        foreach (var (name, _, position) in service.VolumesFrom)
         {
             if (names.Add(name))
-                service.DependsOn.Add((new Dependency(name), at));
+                service.DependsOn.Add((new Dependency(name), position));
         }
     }
 }

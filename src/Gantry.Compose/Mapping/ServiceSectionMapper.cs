@@ -23,7 +23,7 @@ internal static class ServiceSectionMapper
             ["configs"] = SecretMountMapper.ReadConfigs,
             ["container_name"] = static (s, v) => s.ContainerName = NetworkSettingsMapper.ReadContainerName(v) is { } name ? new ValueWithPosition<string>(name, v.Position) : null,
             ["cpu_period"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { PeriodMicros = KernelTuningMapper.ReadMicroseconds(v) }),
-            ["cpu_quota"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { QuotaMicros = KernelTuningMapper.ReadMicroseconds(v, least: -1) }),
+            ["cpu_quota"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { QuotaMicros = KernelTuningMapper.ReadMicroseconds(v, min: -1) }),
             ["cpu_rt_period"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { RealtimePeriodMicros = KernelTuningMapper.ReadMicroseconds(v) }),
             ["cpu_rt_runtime"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { RealtimeRuntimeMicros = KernelTuningMapper.ReadMicroseconds(v) }),
             ["cpu_shares"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { Shares = v.ReadLong() ?? 0 }),
@@ -127,10 +127,10 @@ internal static class ServiceSectionMapper
 
     public static ServiceDeclaration Read(string name, YamlValue value, DeclaredStackResources scope)
     {
-        var draft = new ServiceDeclaration(name, value, scope);
-        Table.Read(value, draft);
-        ServiceLinkMapper.AddDependencies(draft);
-        if (value.Node is YamlNode.Mapping map && map["image"] is null or { IsNull: true } && map["provider"] is null && draft.Build is null)
+        var declaration = new ServiceDeclaration(name, value, scope);
+        Table.Read(value, declaration);
+        ServiceLinkMapper.AddDependencies(declaration);
+        if (value.Node is YamlNode.Mapping map && map["image"] is null or { IsNull: true } && map["provider"] is null && declaration.Build is null)
         {
             value.ReportError(
                 "no_image",
@@ -138,6 +138,6 @@ internal static class ServiceSectionMapper
                 "Add `image:` with the image to run, or `build:` with the directory to build it from.");
         }
 
-        return draft;
+        return declaration;
     }
 }

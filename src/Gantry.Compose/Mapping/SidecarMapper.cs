@@ -8,15 +8,15 @@ namespace Gantry.Compose.Mapping;
 /// containers: task by task, on the same node.
 /// </summary>
 /// <param name="active">The services whose profiles are active.</param>
-internal sealed class SidecarMapper(ServiceDeclaration draft, IReadOnlyDictionary<string, ServiceDeclaration> active)
+internal sealed class SidecarMapper(ServiceDeclaration declaration, IReadOnlyDictionary<string, ServiceDeclaration> active)
 {
     /// <summary>Null if it shares no namespace, or the other service has no number of replicas.</summary>
-    public int? GetHostReplicas() => draft.Container.Namespaces?.OfService is { } name && active.TryGetValue(name, out var host) ? GetReplicas(host)?.Value : null;
+    public int? GetHostReplicas() => declaration.Container.Namespaces?.OfService is { } name && active.TryGetValue(name, out var host) ? GetReplicas(host)?.Value : null;
 
     /// <summary>Its own, or shareable if another service uses its IPC namespace.</summary>
-    public LinuxNamespaces? BuildNamespaces() => draft.Container.Namespaces?.Ipc is null && draft.Scope.IpcHosts.Contains(draft.Name)
-        ? (draft.Container.Namespaces ?? new LinuxNamespaces()) with { Ipc = "shareable" }
-        : draft.Container.Namespaces;
+    public LinuxNamespaces? BuildNamespaces() => declaration.Container.Namespaces?.Ipc is null && declaration.Scope.IpcHosts.Contains(declaration.Name)
+        ? (declaration.Container.Namespaces ?? new LinuxNamespaces()) with { Ipc = "shareable" }
+        : declaration.Container.Namespaces;
 
     private static ValueWithPosition<int>? GetReplicas(ServiceDeclaration service) => service.Replicas ?? service.Scale;
 
@@ -25,14 +25,14 @@ internal sealed class SidecarMapper(ServiceDeclaration draft, IReadOnlyDictionar
     {
         if (container.SidecarOf is not { } name || !active.TryGetValue(name, out var host))
             return;
-        var at = volumesAt ?? draft.SharesWith[0].At;
-        var log = draft.Scope.Log;
-        var hosts = draft.SharesWith.Select(s => s.Service).Append(name).Distinct().ToList();
+        var position = volumesAt ?? declaration.SharesWith[0].At;
+        var problems = declaration.Scope.Log;
+        var hosts = declaration.SharesWith.Select(s => s.Service).Append(name).Distinct().ToList();
         if (hosts.Count > 1)
-            log.AddError(at, "conflict", $"{draft.Value.Path} shares namespaces or volumes with the containers of {string.Join(" and ", hosts.Select(ComposeProblemCollector.Quote))}, but it can only share with one service.", "Keep one of them.");
+            problems.AddError(position, "conflict", $"{declaration.Value.Path} shares namespaces or volumes with the containers of {string.Join(" and ", hosts.Select(ComposeProblemCollector.Quote))}, but it can only share with one service.", "Keep one of them.");
         else if (host.Container.Namespaces?.OfService is { } next)
-            log.AddError(at, "conflict", $"{draft.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, which itself uses the namespaces of {ComposeProblemCollector.Quote(next)}.", $"Use `service:{next}` directly.");
-        else if (host.Mode != draft.Mode || (GetReplicas(draft) is { } own && own.Value != (GetReplicas(host)?.Value ?? 1)))
-            log.AddError(at, "conflict", $"{draft.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, so both need the same mode and number of replicas.", "Remove `replicas` from this service, or set the same number for both services.");
+            problems.AddError(position, "conflict", $"{declaration.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, which itself uses the namespaces of {ComposeProblemCollector.Quote(next)}.", $"Use `service:{next}` directly.");
+        else if (host.Mode != declaration.Mode || (GetReplicas(declaration) is { } own && own.Value != (GetReplicas(host)?.Value ?? 1)))
+            problems.AddError(position, "conflict", $"{declaration.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, so both need the same mode and number of replicas.", "Remove `replicas` from this service, or set the same number for both services.");
     }
 }

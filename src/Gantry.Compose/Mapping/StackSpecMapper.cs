@@ -11,14 +11,14 @@ using Gantry.Model.Volumes;
 namespace Gantry.Compose.Mapping;
 
 /// <summary>Converts a merged document in long forms to the stack's model.</summary>
-internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposeProblemCollector log)
+internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposeProblemCollector problems)
 {
     public StackSpec Map(YamlNode.Mapping root)
     {
         var top = new TopLevelSections();
-        TopLevelSectionMapper.Table.Read(new YamlValue(root, "", log), top);
+        TopLevelSectionMapper.Table.Read(new YamlValue(root, "", problems), top);
 
-        var scope = new DeclaredStackResources(stackName, bundle, ReadNetworks(top.Networks), ReadVolumes(top.Volumes), ReadSecrets(top.Secrets), ReadConfigs(top.Configs), log);
+        var scope = new DeclaredStackResources(stackName, bundle, ReadNetworks(top.Networks), ReadVolumes(top.Volumes), ReadSecrets(top.Secrets), ReadConfigs(top.Configs), problems);
         var all = ReadServices(top.Services, scope);
         var active = all.Values.Where(s => s.IsActive(bundle.Profiles)).ToDictionary(s => s.Name);
         CronJobLabelMapper.Apply(active.Values);
@@ -36,10 +36,10 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
 
         services = new TraefikRouteMapper(services, active).AddRoutes();
         services = PreDeployJobBuilder.AddJobs(services, active);
-        DependsOnResolver.CheckForCycles(all.Values, log);
-        AffinityResolver.CheckForCycles(all.Values, log);
-        BuildDependencyCheck.Check(active, log);
-        new LinkAliasValidator(services, log).Run(active);
+        DependsOnResolver.CheckForCycles(all.Values, problems);
+        AffinityResolver.CheckForCycles(all.Values, problems);
+        BuildDependencyCheck.Check(active, problems);
+        new LinkAliasValidator(services, problems).Run(active);
         WarnOfUnused(top, scope, all.Values);
         return new StackSpec(stackName, services, GetUsedNetworks(scope, services), GetUsedVolumes(scope, services, active.Values))
         {
@@ -56,9 +56,9 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
 
     private Dictionary<string, VolumeSpec> ReadVolumes(YamlValue? section) => ReadSection(section, (entry, value) =>
     {
-        var draft = new ImmutableRecordBuilder<VolumeSpec>(new VolumeSpec(""));
-        VolumeSpecMapper.Table.Read(value, draft);
-        var spec = VolumeSpecMapper.WithHostPath(draft.Value, value, bundle);
+        var builder = new ImmutableRecordBuilder<VolumeSpec>(new VolumeSpec(""));
+        VolumeSpecMapper.Table.Read(value, builder);
+        var spec = VolumeSpecMapper.WithHostPath(builder.Value, value, bundle);
         return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: true) };
     });
 
@@ -82,13 +82,13 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         return all;
     }
 
-    private string ResolveName(YamlMappingEntry entry, YamlValue value, string written, bool isExternal, bool isExclusive)
+    private string ResolveName(YamlMappingEntry entry, YamlValue value, string rawText, bool isExternal, bool isExclusive)
     {
         if (isExternal)
             ExternalResourceMapper.CheckNothingElse(value, isExclusive);
         if (!ResourceNameValidator.IsEngineName(entry.Key))
-            log.AddError(entry.KeyPosition, "bad_name", $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid name: use letters, digits and _ . - and start with a letter or digit.");
-        return written.Length > 0 ? written : isExternal ? entry.Key : $"{stackName}_{entry.Key}";
+            problems.AddError(entry.KeyPosition, "bad_name", $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid name: use letters, digits and _ . - and start with a letter or digit.");
+        return rawText.Length > 0 ? rawText : isExternal ? entry.Key : $"{stackName}_{entry.Key}";
     }
 
     private Dictionary<string, ServiceDeclaration> ReadServices(YamlValue? section, DeclaredStackResources scope)
@@ -98,12 +98,12 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         {
             if (IsMisplacedKey(entry))
             {
-                log.AddError(entry.KeyPosition, "wrong_indentation", $"{ComposeProblemCollector.Quote(entry.Key)} is read as the name of a service, because it is directly under `services`.", "It is a key of a service: indent it under its service.");
+                problems.AddError(entry.KeyPosition, "wrong_indentation", $"{ComposeProblemCollector.Quote(entry.Key)} is read as the name of a service, because it is directly under `services`.", "It is a key of a service: indent it under its service.");
                 continue;
             }
 
             if (!ResourceNameValidator.IsServiceName(entry.Key))
-                log.AddError(entry.KeyPosition, "bad_name", $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid service name: use up to 63 letters, digits and _ . -", $"For example {ResourceNameValidator.SuggestValidName(entry.Key)}.");
+                problems.AddError(entry.KeyPosition, "bad_name", $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid service name: use up to 63 letters, digits and _ . -", $"For example {ResourceNameValidator.SuggestValidName(entry.Key)}.");
             services[entry.Key] = ServiceSectionMapper.Read(entry.Key, value with { Node = value.Node.IsNull ? new YamlNode.Mapping(entry.KeyPosition, []) : value.Node }, scope);
         }
 
@@ -131,10 +131,10 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
     private static IEnumerable<string> GetSecretNames(IReadOnlyList<ServiceSpec> services) =>
         services.SelectMany(s => s.Container.Secrets.Select(g => g.Source).Concat(s.Build?.Secrets.Select(b => b.Source) ?? []).Concat(s.Ingress.Select(r => r.BasicAuth).OfType<string>()));
 
-    private static List<T> FilterUsed<T>(IEnumerable<T> declared, Func<T, string> nameOf, IEnumerable<string> sources)
+    private static List<T> FilterUsed<T>(IEnumerable<T> declared, Func<T, string> getName, IEnumerable<string> sources)
     {
         var used = sources.ToHashSet(StringComparer.Ordinal);
-        return [.. declared.Where(d => used.Contains(nameOf(d))).DistinctBy(nameOf).OrderBy(nameOf, StringComparer.Ordinal)];
+        return [.. declared.Where(d => used.Contains(getName(d))).DistinctBy(getName).OrderBy(getName, StringComparer.Ordinal)];
     }
 
     private static IEnumerable<string> GetNetworkNames(ServiceDeclaration service) =>
@@ -144,19 +144,19 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
     // users, so theirs are not reported.
     private void WarnOfUnused(TopLevelSections top, DeclaredStackResources scope, IEnumerable<ServiceDeclaration> services)
     {
-        var drafts = services.ToList();
-        var networks = drafts.SelectMany(GetNetworkNames).ToHashSet(StringComparer.Ordinal);
-        var volumes = drafts.SelectMany(s => s.Mounts).Select(m => m.Mount.Source).ToHashSet();
+        var declarations = services.ToList();
+        var networks = declarations.SelectMany(GetNetworkNames).ToHashSet(StringComparer.Ordinal);
+        var volumes = declarations.SelectMany(s => s.Mounts).Select(m => m.Mount.Source).ToHashSet();
         foreach (var (entry, _) in top.Networks?.ReadMembers() ?? [])
         {
             if (!networks.Contains(entry.Key))
-                log.Warn(entry.KeyPosition, "unused", $"The network {ComposeProblemCollector.Quote(entry.Key)} is not used by any service and is not created.");
+                problems.Warn(entry.KeyPosition, "unused", $"The network {ComposeProblemCollector.Quote(entry.Key)} is not used by any service and is not created.");
         }
 
         foreach (var (entry, _) in top.Volumes?.ReadMembers() ?? [])
         {
             if (scope.Volumes.TryGetValue(entry.Key, out var volume) && !volumes.Contains(volume.Name))
-                log.Warn(entry.KeyPosition, "unused", $"The volume {ComposeProblemCollector.Quote(entry.Key)} is not used by any service and is not created.");
+                problems.Warn(entry.KeyPosition, "unused", $"The volume {ComposeProblemCollector.Quote(entry.Key)} is not used by any service and is not created.");
         }
     }
 }

@@ -14,11 +14,11 @@ internal static class SwarmTemplateValidator
 
     public static void Check(string text, YamlValue value) => Check(text, value, value.Path);
 
-    /// <param name="what">Name of the object with the text, if it has no position of its own in the file.</param>
-    public static void Check(string text, YamlValue value, string what)
+    /// <param name="description">Name of the object with the text, if it has no position of its own in the file.</param>
+    public static void Check(string text, YamlValue value, string description)
     {
         if (SwarmPlaceholderExpander.FindFirstUnknown(text) is { } unknown)
-            value.ReportError("unknown_template", $"{what} contains the template {ComposeProblemCollector.Quote(unknown)}, which Gantry does not support.", $"Use {string.Join(' ', SwarmPlaceholderExpander.Fields)} or a label of the service.");
+            value.ReportError("unknown_template", $"{description} contains the template {ComposeProblemCollector.Quote(unknown)}, which Gantry does not support.", $"Use {string.Join(' ', SwarmPlaceholderExpander.Fields)} or a label of the service.");
     }
 
     /// <summary>Rejects templates in names that must be the same for all tasks.</summary>
@@ -36,13 +36,13 @@ internal static class SwarmTemplateValidator
         new(service.DeployLabels.ToDictionary(), StringComparer.Ordinal) { [StackLabel] = service.Scope.StackName };
 
     /// <summary>Replaces templates of the service's labels, which are known here. All others differ for every task.</summary>
-    public static string FillLabels(string text, ServiceDeclaration service, string what)
+    public static string FillLabels(string text, ServiceDeclaration service, string description)
     {
         if (SwarmPlaceholderExpander.FindLabels(text) is not { Count: > 0 } names)
             return text;
         var labels = GetLabels(service);
         foreach (var name in names.Where(n => !labels.ContainsKey(n)))
-            service.Value.ReportError("unknown_template", $"{what} uses the label {ComposeProblemCollector.Quote(name)}, which the service does not have.", "Add it under `deploy.labels`.");
+            service.Value.ReportError("unknown_template", $"{description} uses the label {ComposeProblemCollector.Quote(name)}, which the service does not have.", "Add it under `deploy.labels`.");
         return SwarmPlaceholderExpander.FillLabels(text, labels);
     }
 }

@@ -10,8 +10,8 @@ internal static class UlimitMapper
         "services.*.ulimits.*",
         new Dictionary<string, Action<ImmutableRecordBuilder<Ulimit>, YamlValue>>
         {
-            ["hard"] = static (d, v) => d.Value = d.Value with { Hard = v.ReadLong(least: -1) ?? 0 },
-            ["soft"] = static (d, v) => d.Value = d.Value with { Soft = v.ReadLong(least: -1) ?? 0 },
+            ["hard"] = static (d, v) => d.Value = d.Value with { Hard = v.ReadLong(min: -1) ?? 0 },
+            ["soft"] = static (d, v) => d.Value = d.Value with { Soft = v.ReadLong(min: -1) ?? 0 },
         });
 
     public static List<Ulimit> Read(YamlValue value)
@@ -19,9 +19,9 @@ internal static class UlimitMapper
         var limits = new List<Ulimit>();
         foreach (var (entry, member) in value.ReadMembers())
         {
-            var draft = new ImmutableRecordBuilder<Ulimit>(new Ulimit(entry.Key, 0, 0));
-            Table.Read(member, draft);
-            var limit = draft.Value;
+            var builder = new ImmutableRecordBuilder<Ulimit>(new Ulimit(entry.Key, 0, 0));
+            Table.Read(member, builder);
+            var limit = builder.Value;
             if (limit.Hard != -1 && (limit.Soft == -1 || limit.Soft > limit.Hard))
                 member.ReportError("bad_ulimit", $"The soft limit of {member.Path} is above its hard limit.");
             limits.Add(limit);

@@ -26,10 +26,10 @@ internal static class UnsupportedKeys
     private static readonly HashSet<string> DefaultOnlyKeys = ["services.*.build.isolation", "services.*.isolation"];
 
     /// <summary>Whether the key only requests the default behaviour.</summary>
-    public static bool IsDefaultValue(string place, YamlMappingEntry entry) =>
+    public static bool IsDefaultValue(string keyPath, YamlMappingEntry entry) =>
         entry.Value is YamlNode.Scalar scalar
-        && DefaultOnlyKeys.Contains($"{place}.{entry.Key}")
+        && DefaultOnlyKeys.Contains($"{keyPath}.{entry.Key}")
         && (scalar.IsNull || scalar.Text.Length == 0 || scalar.Text.Equals("default", StringComparison.OrdinalIgnoreCase));
 
-    public static string? FindHint(string place, string key) => Hints.GetValueOrDefault($"{place}.{key}");
+    public static string? FindHint(string keyPath, string key) => Hints.GetValueOrDefault($"{keyPath}.{key}");
 }

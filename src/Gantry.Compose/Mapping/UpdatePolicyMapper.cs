@@ -27,13 +27,13 @@ internal static class UpdatePolicyMapper
 
     public static UpdatePolicy Read(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> table)
     {
-        var draft = new ImmutableRecordBuilder<UpdatePolicy>(UpdatePolicy.Default);
-        table.Read(value, draft);
-        return draft.Value;
+        var builder = new ImmutableRecordBuilder<UpdatePolicy>(UpdatePolicy.Default);
+        table.Read(value, builder);
+        return builder.Value;
     }
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> CreateTable(string place, bool isRollback) => new(
-        place,
+    private static ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> CreateTable(string keyPath, bool isRollback) => new(
+        keyPath,
         new Dictionary<string, Action<ImmutableRecordBuilder<UpdatePolicy>, YamlValue>>
         {
             ["delay"] = static (d, v) => d.Value = d.Value with { Delay = v.ReadDuration() ?? default },

@@ -11,27 +11,27 @@ internal sealed class ComposeProjectMerger
 {
     private readonly Bundle _bundle;
     private readonly bool _interpolates;
-    private readonly ComposeProblemCollector _log;
+    private readonly ComposeProblemCollector _problems;
     private readonly ComposeExpansionLimits _budget = new();
     private readonly LongSyntaxStage _longForms;
     private readonly YamlDocumentMerger _merge;
     private readonly IncludeStage _includes;
 
     /// <param name="interpolates">False leaves variables unchanged, except in references to other files.</param>
-    public ComposeProjectMerger(Bundle bundle, bool interpolates, ComposeProblemCollector log)
+    public ComposeProjectMerger(Bundle bundle, bool interpolates, ComposeProblemCollector problems)
     {
-        (_bundle, _interpolates, _log) = (bundle, interpolates, log);
-        _longForms = new LongSyntaxStage(log) { LeavesVariables = !interpolates };
-        _merge = new YamlDocumentMerger(log);
-        _includes = new IncludeStage(bundle, _merge, _budget, ReadIncluded, log);
+        (_bundle, _interpolates, _problems) = (bundle, interpolates, problems);
+        _longForms = new LongSyntaxStage(problems) { LeavesVariables = !interpolates };
+        _merge = new YamlDocumentMerger(problems);
+        _includes = new IncludeStage(bundle, _merge, _budget, ReadIncluded, problems);
     }
 
     /// <returns>In long forms, with paths relative to the project folder; null if it grew too large, which is reported.</returns>
     public YamlNode.Mapping? Read(IReadOnlyList<YamlNode.Mapping> documents, ComposeReadSettings scope)
     {
-        var interpolation = new InterpolationStage(scope.Variables, _log, _budget) { IsOff = !_interpolates };
-        var bases = new ExtendsFileLoader(_bundle, interpolation, _longForms, _merge, _log);
-        var extends = new ExtendsStage(bases.Load, _merge, scope.Folder, _budget, _log);
+        var interpolation = new InterpolationStage(scope.Variables, _problems, _budget) { IsOff = !_interpolates };
+        var bases = new ExtendsFileLoader(_bundle, interpolation, _longForms, _merge, _problems);
+        var extends = new ExtendsStage(bases.Load, _merge, scope.Folder, _budget, _problems);
 
         YamlNode.Mapping? merged = null;
         foreach (var document in documents)
@@ -63,7 +63,7 @@ internal sealed class ComposeProjectMerger
             return null;
         if (!_budget.TryAddIncludedNodes(merged))
         {
-            _log.AddError(merged.Position, "yaml_too_large", $"After resolving includes, the files have more than {ComposeExpansionLimits.MaxIncludedNodes:N0} values.");
+            _problems.AddError(merged.Position, "yaml_too_large", $"After resolving includes, the files have more than {ComposeExpansionLimits.MaxIncludedNodes:N0} values.");
             return null;
         }
 

@@ -12,7 +12,7 @@ namespace Gantry.Compose.Merging;
 /// <param name="load">Loads a file of the bundle, in long forms, by its path from the project folder; reports a problem
 /// and returns null if there is none.</param>
 /// <param name="folder">The folder to which paths of the documents refer, relative to the project folder.</param>
-internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> load, YamlDocumentMerger merge, string folder, ComposeExpansionLimits budget, ComposeProblemCollector log)
+internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> load, YamlDocumentMerger merge, string folder, ComposeExpansionLimits budget, ComposeProblemCollector problems)
 {
     private const int MaxNamesShown = 10;
 
@@ -40,32 +40,32 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
         if (service.Find("extends") is not { } entry || entry.Value.IsNull)
             return service.Without("extends");
 
-        var written = new YamlValue(entry.Value, $"services.{name}.extends", log);
+        var declared = new YamlValue(entry.Value, $"services.{name}.extends", problems);
         if (_chain.Contains((file, name)))
         {
-            written.ReportError("extends_cycle", $"Circular extends between services: {string.Join(" -> ", _chain.Select(c => c.Service).Append(name))}.");
+            declared.ReportError("extends_cycle", $"Circular extends between services: {string.Join(" -> ", _chain.Select(c => c.Service).Append(name))}.");
             return null;
         }
 
         _chain.Add((file, name));
-        var extended = Extend(services, file, name, service, written);
+        var extended = Extend(services, file, name, service, declared);
         _chain.RemoveAt(_chain.Count - 1);
         _resolved[(file, name)] = extended;
         return extended;
     }
 
-    private YamlNode.Mapping? Extend(YamlNode.Mapping services, string file, string name, YamlNode.Mapping service, YamlValue written)
+    private YamlNode.Mapping? Extend(YamlNode.Mapping services, string file, string name, YamlNode.Mapping service, YamlValue declared)
     {
-        var draft = new ExtendsDeclaration();
-        ExtendsAndIncludeMapper.ExtendsTable.Read(written, draft);
-        if (draft.Service is null)
+        var declaration = new ExtendsDeclaration();
+        ExtendsAndIncludeMapper.ExtendsTable.Read(declared, declaration);
+        if (declaration.Service is null)
         {
-            if (written.Node is YamlNode.Mapping)
-                written.ReportError("bad_extends", $"{written.Path} has no service.", "{1} has no service.");
+            if (declared.Node is YamlNode.Mapping)
+                declared.ReportError("bad_extends", $"{declared.Path} has no service.", "{1} has no service.");
             return null;
         }
 
-        if (!budget.HasNodes || ResolveBaseService(services, file, draft, written) is not { } below)
+        if (!budget.HasNodes || ResolveBaseService(services, file, declaration, declared) is not { } below)
             return null;
 
         var extended = merge.MergeServices(merge.NormalizeService(below), service.Without("extends"), $"services.{name}") with { Tag = service.Tag };
@@ -73,34 +73,34 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
         // One large base under many services can grow huge, like YAML aliases.
         if (budget.TryAddNodes(extended))
             return extended;
-        written.ReportError("yaml_too_large", $"After resolving extends, the services have more than {ComposeExpansionLimits.MaxNodes:N0} values.");
+        declared.ReportError("yaml_too_large", $"After resolving extends, the services have more than {ComposeExpansionLimits.MaxNodes:N0} values.");
         return null;
     }
 
-    private YamlNode.Mapping? ResolveBaseService(YamlNode.Mapping services, string file, ExtendsDeclaration draft, YamlValue written)
+    private YamlNode.Mapping? ResolveBaseService(YamlNode.Mapping services, string file, ExtendsDeclaration declaration, YamlValue declared)
     {
         var (from, others) = (file, services);
-        if (draft.File is not null)
+        if (declaration.File is not null)
         {
-            from = RemoteComposePathDetector.Is(draft.File) ? draft.File : PathNormalizer.Clean(PathNormalizer.Join(file.Length == 0 ? folder : PathNormalizer.GetFolder(file), draft.File));
-            if (load(from, written) is not { } document)
+            from = RemoteComposePathDetector.Is(declaration.File) ? declaration.File : PathNormalizer.Clean(PathNormalizer.Join(file.Length == 0 ? folder : PathNormalizer.GetFolder(file), declaration.File));
+            if (load(from, declared) is not { } document)
                 return null;
             others = document["services"] as YamlNode.Mapping ?? new YamlNode.Mapping(document.Position, []);
         }
 
-        var named = others[draft.Service!];
+        var named = others[declaration.Service!];
         if (named is { IsNull: true })
             named = new YamlNode.Mapping(named.Position, []);
         if (named is not YamlNode.Mapping service)
         {
-            var near = SpellingAdvisor.FindNearest(draft.Service!, others.Entries.Select(e => e.Key));
-            written.ReportError(
+            var suggestion = SpellingAdvisor.FindNearest(declaration.Service!, others.Entries.Select(e => e.Key));
+            declared.ReportError(
                 "bad_extends",
-                $"{written.Path} refers to {ComposeProblemCollector.Quote(draft.Service!)}, which is not a service of {(from.Length == 0 ? "this file" : ComposeProblemCollector.Quote(from))}.",
-                near is not null ? $"Did you mean `{near}`?" : $"Services in that file: {(others.Entries.Count == 0 ? "none" : string.Join(", ", others.Entries.Take(MaxNamesShown).Select(e => e.Key)))}.");
+                $"{declared.Path} refers to {ComposeProblemCollector.Quote(declaration.Service!)}, which is not a service of {(from.Length == 0 ? "this file" : ComposeProblemCollector.Quote(from))}.",
+                suggestion is not null ? $"Did you mean `{suggestion}`?" : $"Services in that file: {(others.Entries.Count == 0 ? "none" : string.Join(", ", others.Entries.Take(MaxNamesShown).Select(e => e.Key)))}.");
             return null;
         }
 
-        return Resolve(others, from, draft.Service!, service);
+        return Resolve(others, from, declaration.Service!, service);
     }
 }

@@ -11,7 +11,7 @@ namespace Gantry.Compose.Merging;
 /// </summary>
 /// <param name="read">Reads and merges the documents of an included project, with all paths relative to the project folder.</param>
 internal sealed class IncludeStage(
-    Bundle bundle, YamlDocumentMerger merge, ComposeExpansionLimits budget, Func<IReadOnlyList<YamlNode.Mapping>, ComposeReadSettings, YamlNode.Mapping?> read, ComposeProblemCollector log)
+    Bundle bundle, YamlDocumentMerger merge, ComposeExpansionLimits budget, Func<IReadOnlyList<YamlNode.Mapping>, ComposeReadSettings, YamlNode.Mapping?> read, ComposeProblemCollector collector)
 {
     private static readonly string[] Sections = ["services", "networks", "volumes", "secrets", "configs", "models"];
 
@@ -26,13 +26,13 @@ internal sealed class IncludeStage(
             return document;
 
         YamlNode.Mapping? all = null;
-        foreach (var item in new YamlValue(entry.Value, "include", log).ReadItems())
+        foreach (var item in new YamlValue(entry.Value, "include", collector).ReadItems())
         {
-            var draft = new IncludeDeclaration();
-            ExtendsAndIncludeMapper.IncludeTable.Read(item, draft);
-            if (draft.Paths.Count == 0)
+            var declaration = new IncludeDeclaration();
+            ExtendsAndIncludeMapper.IncludeTable.Read(item, declaration);
+            if (declaration.Paths.Count == 0)
                 CheckPath(item);
-            else if (LoadProject(ReferencedInclude.FromDeclaration(draft, scope.Folder), item, scope) is { } project)
+            else if (LoadProject(ReferencedInclude.FromDeclaration(declaration, scope.Folder), item, scope) is { } project)
                 all = all is null ? project : MergeSiblings(all, project);
         }
 
@@ -82,7 +82,7 @@ internal sealed class IncludeStage(
         }
 
         var added = IncludedFileVariableResolver.ResolveAdditional(scope.Variables, files, out var problems);
-        log.AddErrors(problems);
+        collector.AddErrors(problems);
         return added;
     }
 
@@ -102,9 +102,9 @@ internal sealed class IncludeStage(
 
         if (!_texts.TryGetValue(path, out var documents))
         {
-            _texts[path] = documents = ComposeDocumentReader.Read(file, log) ?? [];
+            _texts[path] = documents = ComposeDocumentReader.Read(file, collector) ?? [];
             foreach (var document in documents)
-                TopLevelSectionMapper.Table.Read(new YamlValue(document, "", log), new TopLevelSections());
+                TopLevelSectionMapper.Table.Read(new YamlValue(document, "", collector), new TopLevelSections());
         }
 
         return documents;
@@ -118,7 +118,7 @@ internal sealed class IncludeStage(
     {
         if (!YamlNodeComparer.AreSame(one.Value, other.Value))
         {
-            log.AddError(
+            collector.AddError(
                 other.KeyPosition,
                 "include_conflict",
                 $"{section}.{other.Key} conflicts with the definition on line {one.KeyPosition.Line} of {one.KeyPosition.File}, which is also included.",
@@ -133,7 +133,7 @@ internal sealed class IncludeStage(
     {
         if (YamlNodeComparer.AreSame(one.Value, other.Value))
             return one;
-        log.Warn(
+        collector.Warn(
             one.KeyPosition,
             "include_overridden",
             $"{section}.{one.Key} is also defined on line {other.KeyPosition.Line} of the included file {other.KeyPosition.File}; the definition here takes precedence.");
@@ -144,7 +144,7 @@ internal sealed class IncludeStage(
     private static YamlNode.Mapping WrapInSection(string section, YamlMappingEntry entry) =>
         new(entry.KeyPosition, [new YamlMappingEntry(section, entry.KeyPosition, new YamlNode.Mapping(entry.KeyPosition, [entry]))]);
 
-    private static YamlNode.Mapping Combine(YamlNode.Mapping into, YamlNode.Mapping from, Func<string, YamlMappingEntry, YamlMappingEntry, YamlMappingEntry> settle)
+    private static YamlNode.Mapping Combine(YamlNode.Mapping into, YamlNode.Mapping from, Func<string, YamlMappingEntry, YamlMappingEntry, YamlMappingEntry> resolveConflict)
     {
         foreach (var section in Sections)
         {
@@ -157,8 +157,8 @@ internal sealed class IncludeStage(
             var places = entries.Select((e, i) => (e.Key, i)).ToDictionary(e => e.Key, e => e.i, StringComparer.Ordinal);
             foreach (var member in more.Entries)
             {
-                if (places.TryGetValue(member.Key, out var place))
-                    entries[place] = settle(section, entries[place], member);
+                if (places.TryGetValue(member.Key, out var position))
+                    entries[position] = resolveConflict(section, entries[position], member);
                 else
                     entries.Add(member);
             }

@@ -38,8 +38,8 @@ internal static class RelativePathRewriter
     {
         if (build.Find("context") is { } context)
             build = build.With("context", context.KeyPosition, RebaseContext(context.Value, folder));
-        if (build.Find("additional_contexts") is { Value: YamlNode.Mapping contexts } further)
-            build = build.With("additional_contexts", further.KeyPosition, contexts with { Entries = [.. contexts.Entries.Select(e => e with { Value = RebaseContext(e.Value, folder) })] });
+        if (build.Find("additional_contexts") is { Value: YamlNode.Mapping contexts } additional)
+            build = build.With("additional_contexts", additional.KeyPosition, contexts with { Entries = [.. contexts.Entries.Select(e => e with { Value = RebaseContext(e.Value, folder) })] });
         if (build.Find("ssh") is { Value: YamlNode.Mapping keys } ssh)
             build = build.With("ssh", ssh.KeyPosition, keys with { Entries = [.. keys.Entries.Select(e => e with { Value = Rebase(e.Value, folder) })] });
         return RebaseItems(build, "ssh", k => RebaseSshKey(k, folder));

@@ -3,7 +3,7 @@ using Gantry.Compose.Reading;
 namespace Gantry.Compose.Merging;
 
 /// <summary>Merges a later document over an earlier one. Both are in long forms.</summary>
-internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
+internal sealed class YamlDocumentMerger(ComposeProblemCollector problems)
 {
     /// <summary>
     /// Applies the merge rules within one document: removes <c>!reset</c> members, and in lists with unique items a
@@ -33,12 +33,12 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
             var child = ComposeKeyPathPattern.GetChild(pattern, entry.Key);
             if (entry.Value.Tag is MergeTag.Reset)
                 removed.Add(entry.Key);
-            else if (!places.TryGetValue(entry.Key, out var place))
+            else if (!places.TryGetValue(entry.Key, out var position))
                 entries.Add(entry with { Value = Normalize(entry.Value, child) });
             else if (arePairs && entry.Value.IsNull)
-                entries[place] = entry with { Value = Normalize(entry.Value, child) };
+                entries[position] = entry with { Value = Normalize(entry.Value, child) };
             else
-                entries[place] = entry with { Value = MergeNodes(entries[place].Value, entry.Value, child, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}") };
+                entries[position] = entry with { Value = MergeNodes(entries[position].Value, entry.Value, child, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}") };
         }
 
         entries.RemoveAll(e => removed.Contains(e.Key));
@@ -62,7 +62,7 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector log)
             case (YamlNode.Scalar, YamlNode.Scalar):
                 return later;
             default:
-                log.AddError(
+                problems.AddError(
                     later.Position,
                     "merge_conflict",
                     $"Cannot override {path}: it is {earlier.KindName} on line {earlier.Position.Line} of {earlier.Position.File}, and {later.KindName} here.",

@@ -9,14 +9,14 @@ internal static class ComposeDocumentReader
     /// Returns the non-empty documents in order; null, with a problem, if one of them is not valid YAML or not a
     /// mapping.
     /// </summary>
-    /// <param name="texts">Cache of parsed files.</param>
-    public static IReadOnlyList<YamlNode.Mapping>? Read(BundleFile file, ComposeProblemCollector log, ParsedYamlCache? texts = null)
+    /// <param name="yamlCache">Cache of parsed files.</param>
+    public static IReadOnlyList<YamlNode.Mapping>? Read(BundleFile file, ComposeProblemCollector problems, ParsedYamlCache? yamlCache = null)
     {
-        if ((texts ?? new ParsedYamlCache()).Read(file, log) is not { } read)
+        if ((yamlCache ?? new ParsedYamlCache()).Read(file, problems) is not { } read)
             return null;
         var others = read.Where(d => d is not YamlNode.Mapping && !d.IsNull).ToList();
         foreach (var other in others)
-            log.AddError(other.Position, "wrong_type", $"A compose file must be a mapping, but this one is {other.KindName}.", "It must start with `services:`.");
+            problems.AddError(other.Position, "wrong_type", $"A compose file must be a mapping, but this one is {other.KindName}.", "It must start with `services:`.");
         return others.Count == 0 ? [.. read.OfType<YamlNode.Mapping>()] : null;
     }
 }

@@ -22,11 +22,11 @@ internal abstract record YamlNode
         _ => "text",
     };
 
-    public static Scalar CreateText(SourcePosition at, string text) => new(at, text, ScalarKind.Text);
+    public static Scalar CreateText(SourcePosition position, string text) => new(position, text, ScalarKind.Text);
 
-    public static Scalar CreateBool(SourcePosition at, bool value) => new(at, value ? "true" : "false", ScalarKind.Bool);
+    public static Scalar CreateBool(SourcePosition position, bool value) => new(position, value ? "true" : "false", ScalarKind.Bool);
 
-    public static Scalar CreateNull(SourcePosition at) => new(at, "", ScalarKind.Null);
+    public static Scalar CreateNull(SourcePosition position) => new(position, "", ScalarKind.Null);
 
     /// <param name="Text">As written, without quotes.</param>
     internal sealed record Scalar(SourcePosition Position, string Text, ScalarKind Kind) : YamlNode(Position);
@@ -49,12 +49,12 @@ internal abstract record YamlNode
         }
 
         /// <summary>Returns the map with a member replaced in place, or added at the end.</summary>
-        public Mapping With(string key, SourcePosition at, YamlNode value)
+        public Mapping With(string key, SourcePosition position, YamlNode value)
         {
             var entries = new List<YamlMappingEntry>(Entries);
             var index = entries.FindIndex(e => e.Key == key);
             if (index < 0)
-                entries.Add(new YamlMappingEntry(key, at, value));
+                entries.Add(new YamlMappingEntry(key, position, value));
             else
                 entries[index] = entries[index] with { Value = value };
             return this with { Entries = entries };

@@ -25,7 +25,7 @@ internal sealed class YamlParser
     }
 
     /// <summary>Returns the documents of the text in order; null if it was rejected, with the reason in the log.</summary>
-    public static IReadOnlyList<YamlNode>? Read(string file, string text, ComposeProblemCollector log)
+    public static IReadOnlyList<YamlNode>? Read(string file, string text, ComposeProblemCollector problems)
     {
         try
         {
@@ -37,26 +37,26 @@ internal sealed class YamlParser
 
             return new YamlParser(file, text).ParseDocuments();
         }
-        catch (InvalidYamlException refused)
+        catch (InvalidYamlException ex)
         {
-            log.AddError(refused.At, refused.Code, refused.Message, refused.Hint);
+            problems.AddError(ex.At, ex.Code, ex.Message, ex.Hint);
         }
-        catch (YamlException e)
+        catch (YamlException ex)
         {
-            var at = new SourcePosition(file, (int)Math.Max(1, e.Start.Line), (int)Math.Max(1, e.Start.Column));
-            if (YamlSyntaxAdvisor.FindTab(text, at) is { } tab)
-                log.AddError(tab, "yaml_syntax", "Invalid YAML: the line starts with a tab.", "YAML does not allow tabs for indentation; use spaces.");
+            var position = new SourcePosition(file, (int)Math.Max(1, ex.Start.Line), (int)Math.Max(1, ex.Start.Column));
+            if (YamlSyntaxAdvisor.FindTab(text, position) is { } tab)
+                problems.AddError(tab, "yaml_syntax", "Invalid YAML: the line starts with a tab.", "YAML does not allow tabs for indentation; use spaces.");
             else
-                log.AddError(at, "yaml_syntax", $"Invalid YAML: {FormatMessage(e)}", YamlSyntaxAdvisor.Suggest(text, at.Line, e.Message));
+                problems.AddError(position, "yaml_syntax", $"Invalid YAML: {FormatMessage(ex)}", YamlSyntaxAdvisor.Suggest(text, position.Line, ex.Message));
         }
-        catch (EncoderFallbackException e)
+        catch (EncoderFallbackException ex)
         {
-            log.AddError(GetPositionAt(file, text, e.Index), "yaml_syntax", "Invalid YAML: incomplete Unicode character.", "Save the file as UTF-8.");
+            problems.AddError(GetPositionAt(file, text, ex.Index), "yaml_syntax", "Invalid YAML: incomplete Unicode character.", "Save the file as UTF-8.");
         }
-        catch (Exception e) when (e is ArgumentException or InvalidOperationException or FormatException or OverflowException)
+        catch (Exception ex) when (ex is ArgumentException or InvalidOperationException or FormatException or OverflowException)
         {
             // The YAML library throws these for some malformed texts, for example an escape beyond Unicode.
-            log.AddError(new SourcePosition(file, 1, 1), "yaml_syntax", $"Invalid YAML: {e.Message}");
+            problems.AddError(new SourcePosition(file, 1, 1), "yaml_syntax", $"Invalid YAML: {ex.Message}");
         }
 
         return null;
@@ -97,25 +97,25 @@ internal sealed class YamlParser
     private YamlNode ReadNode(int depth)
     {
         var parsed = _parser.Current ?? throw new InvalidOperationException("unexpected end of the file");
-        var at = GetPosition(parsed);
-        YamlSizeLimits.CheckDepth(depth, at);
+        var position = GetPosition(parsed);
+        YamlSizeLimits.CheckDepth(depth, position);
         if (parsed is AnchorAlias alias)
-            return Expand(alias, at);
+            return Expand(alias, position);
         if (parsed is not NodeEvent node)
-            throw new InvalidYamlException(at, "yaml_syntax", "Invalid YAML: a value is missing here.");
+            throw new InvalidYamlException(position, "yaml_syntax", "Invalid YAML: a value is missing here.");
 
         var name = node.Anchor.IsEmpty ? null : node.Anchor.Value;
         if (name is not null)
             _anchors[name] = AnchoredNode.Open;
 
         var (nodes, characters) = (_budget.Nodes, _budget.Characters);
-        _budget.Consume(1, 0, at);
-        var tag = YamlTagParser.ParseMergeTag(node, at);
+        _budget.Consume(1, 0, position);
+        var tag = YamlTagParser.ParseMergeTag(node, position);
         YamlNode read = node switch
         {
-            Scalar scalar => ReadScalar(scalar, at),
-            SequenceStart => ReadList(at, depth),
-            _ => ReadMap(at, depth),
+            Scalar scalar => ReadScalar(scalar, position),
+            SequenceStart => ReadList(position, depth),
+            _ => ReadMap(position, depth),
         };
         if (tag is not MergeTag.None)
             read = read with { Tag = tag };
@@ -124,33 +124,33 @@ internal sealed class YamlParser
         return read;
     }
 
-    private YamlNode Expand(AnchorAlias alias, SourcePosition at)
+    private YamlNode Expand(AnchorAlias alias, SourcePosition position)
     {
         if (!_anchors.TryGetValue(alias.Value.Value, out var anchored))
-            throw new InvalidYamlException(at, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} has no anchor defined before it.");
+            throw new InvalidYamlException(position, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} has no anchor defined before it.");
         if (anchored.Node is not { } node)
-            throw new InvalidYamlException(at, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} is used inside its own anchor.");
+            throw new InvalidYamlException(position, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} is used inside its own anchor.");
 
-        _budget.CountAlias(at);
-        _budget.Consume(anchored.Nodes, anchored.Characters, at);
+        _budget.CountAlias(position);
+        _budget.Consume(anchored.Nodes, anchored.Characters, position);
         return node;
     }
 
-    private YamlNode.Scalar ReadScalar(Scalar scalar, SourcePosition at)
+    private YamlNode.Scalar ReadScalar(Scalar scalar, SourcePosition position)
     {
-        _budget.Consume(0, scalar.Value.Length, at);
-        return new YamlNode.Scalar(at, YamlTagParser.GetText(scalar, at), YamlTagParser.ResolveKind(scalar, at));
+        _budget.Consume(0, scalar.Value.Length, position);
+        return new YamlNode.Scalar(position, YamlTagParser.GetText(scalar, position), YamlTagParser.ResolveKind(scalar, position));
     }
 
-    private YamlNode.Sequence ReadList(SourcePosition at, int depth)
+    private YamlNode.Sequence ReadList(SourcePosition position, int depth)
     {
         var items = new List<YamlNode>();
         while (ReadNext() is not SequenceEnd)
             items.Add(ReadNode(depth + 1));
-        return new YamlNode.Sequence(at, items);
+        return new YamlNode.Sequence(position, items);
     }
 
-    private YamlNode.Mapping ReadMap(SourcePosition at, int depth)
+    private YamlNode.Mapping ReadMap(SourcePosition position, int depth)
     {
         var entries = new List<YamlMappingEntry>();
         var keys = new Dictionary<string, SourcePosition>(StringComparer.Ordinal);
@@ -185,21 +185,21 @@ internal sealed class YamlParser
         foreach (var (index, map) in merged.Index())
             entries.AddRange(index == merged.Count - 1 ? map.Entries.Where(e => !keys.ContainsKey(e.Key)) : map.Entries.Where(e => keys.TryAdd(e.Key, e.KeyPosition)));
 
-        return new YamlNode.Mapping(at, entries);
+        return new YamlNode.Mapping(position, entries);
     }
 
-    private YamlNode.Scalar ReadKey(int depth, SourcePosition at) => ReadNode(depth + 1) switch
+    private YamlNode.Scalar ReadKey(int depth, SourcePosition position) => ReadNode(depth + 1) switch
     {
         YamlNode.Scalar { Kind: ScalarKind.Text } key => key,
-        YamlNode.Scalar { Kind: not ScalarKind.Null } key => throw new InvalidYamlException(at, "yaml_key", $"Keys must be strings, but {key.Text} is {key.KindName}.", $"Write it in quotes: \"{key.Text}\"."),
-        var other => throw new InvalidYamlException(at, "yaml_key", $"Keys must be strings, but this one is {other.KindName}."),
+        YamlNode.Scalar { Kind: not ScalarKind.Null } key => throw new InvalidYamlException(position, "yaml_key", $"Keys must be strings, but {key.Text} is {key.KindName}.", $"Write it in quotes: \"{key.Text}\"."),
+        var other => throw new InvalidYamlException(position, "yaml_key", $"Keys must be strings, but this one is {other.KindName}."),
     };
 
-    private static IEnumerable<YamlNode.Mapping> GetMergeSources(YamlNode value, SourcePosition at) => value switch
+    private static IEnumerable<YamlNode.Mapping> GetMergeSources(YamlNode value, SourcePosition position) => value switch
     {
         YamlNode.Mapping map => [map],
         YamlNode.Sequence list when list.Items.All(i => i is YamlNode.Mapping) => list.Items.Cast<YamlNode.Mapping>(),
-        _ => throw new InvalidYamlException(at, "yaml_merge", $"'<<' takes a mapping or a list of mappings, but this is {value.KindName}."),
+        _ => throw new InvalidYamlException(position, "yaml_merge", $"'<<' takes a mapping or a list of mappings, but this is {value.KindName}."),
     };
 
     private ParsingEvent ReadNext() =>

@@ -25,32 +25,32 @@ internal sealed class YamlSizeLimits
     /// <summary>Characters read so far, with aliases expanded.</summary>
     public long Characters { get; private set; }
 
-    public static void CheckDepth(int depth, SourcePosition at)
+    public static void CheckDepth(int depth, SourcePosition position)
     {
         if (depth > MaxDepth)
-            throw new InvalidYamlException(at, "yaml_too_deep", $"Lists and mappings are nested more than {MaxDepth} deep.");
+            throw new InvalidYamlException(position, "yaml_too_deep", $"Lists and mappings are nested more than {MaxDepth} deep.");
     }
 
-    public void CountAlias(SourcePosition at)
+    public void CountAlias(SourcePosition position)
     {
         if (++_aliases > MaxAliases)
-            throw new InvalidYamlException(at, "yaml_too_large", $"The file has more than {MaxAliases:N0} YAML aliases (*name).");
+            throw new InvalidYamlException(position, "yaml_too_large", $"The file has more than {MaxAliases:N0} YAML aliases (*name).");
     }
 
-    public void CountDocument(SourcePosition at)
+    public void CountDocument(SourcePosition position)
     {
         if (++_documents > MaxDocuments)
-            throw new InvalidYamlException(at, "yaml_too_large", $"The file has more than {MaxDocuments} documents.");
+            throw new InvalidYamlException(position, "yaml_too_large", $"The file has more than {MaxDocuments} documents.");
     }
 
-    public void Consume(int nodes, long characters, SourcePosition at)
+    public void Consume(int nodes, long characters, SourcePosition position)
     {
         Nodes += nodes;
         Characters += characters;
         if (Nodes > MaxNodes || Characters > MaxCharacters)
         {
             throw new InvalidYamlException(
-                at,
+                position,
                 "yaml_too_large",
                 $"The file is too large once its YAML aliases (*name) are expanded: the limit is {MaxNodes:N0} values or {MaxCharacters / (1024 * 1024)} MiB of text.");
         }

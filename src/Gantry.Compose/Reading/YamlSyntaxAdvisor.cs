@@ -6,14 +6,14 @@ namespace Gantry.Compose.Reading;
 internal static partial class YamlSyntaxAdvisor
 {
     /// <summary>Finds a tab used for indentation near the line that the parser reported.</summary>
-    public static SourcePosition? FindTab(string text, SourcePosition at)
+    public static SourcePosition? FindTab(string text, SourcePosition position)
     {
-        var first = Math.Max(1, at.Line - 1);
-        foreach (var (i, line) in GetNearbyLines(text, at.Line).Index())
+        var first = Math.Max(1, position.Line - 1);
+        foreach (var (i, line) in GetNearbyLines(text, position.Line).Index())
         {
             var indented = line.TrimStart(' ');
             if (indented.StartsWith('\t'))
-                return at with { Line = first + i, Column = line.Length - indented.Length + 1 };
+                return position with { Line = first + i, Column = line.Length - indented.Length + 1 };
         }
 
         return null;

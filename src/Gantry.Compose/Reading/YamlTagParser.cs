@@ -10,7 +10,7 @@ internal static partial class YamlTagParser
 {
     private const string CoreTagPrefix = "tag:yaml.org,2002:";
 
-    public static MergeTag ParseMergeTag(NodeEvent node, SourcePosition at) => GetTagName(node) switch
+    public static MergeTag ParseMergeTag(NodeEvent node, SourcePosition position) => GetTagName(node) switch
     {
         null => MergeTag.None,
         "!reset" => MergeTag.Reset,
@@ -20,7 +20,7 @@ internal static partial class YamlTagParser
         CoreTagPrefix + "seq" when node is SequenceStart => MergeTag.None,
         "!" => MergeTag.None,
         var name => throw new InvalidYamlException(
-            at,
+            position,
             "yaml_tag",
             $"The tag {ComposeProblemCollector.Quote(FormatTag(name))} is not allowed here.",
             "Compose files support !reset and !override; remove any other tag."),
@@ -35,7 +35,7 @@ internal static partial class YamlTagParser
     };
 
     /// <summary>Returns the text of a scalar; that of <c>!!binary</c>, which Python writes for bytes, is decoded.</summary>
-    public static string GetText(Scalar scalar, SourcePosition at)
+    public static string GetText(Scalar scalar, SourcePosition position)
     {
         if (GetTagName(scalar) is not CoreTagPrefix + "binary")
             return scalar.Value;
@@ -45,21 +45,21 @@ internal static partial class YamlTagParser
         }
         catch (FormatException)
         {
-            throw CreateMismatchError(scalar, at, "The value of a !!binary tag must be Base64.");
+            throw CreateMismatchError(scalar, position, "The value of a !!binary tag must be Base64.");
         }
         catch (DecoderFallbackException)
         {
-            throw CreateMismatchError(scalar, at, "The decoded bytes are not valid UTF-8 text. Put them in a file and mount the file.");
+            throw CreateMismatchError(scalar, position, "The decoded bytes are not valid UTF-8 text. Put them in a file and mount the file.");
         }
     }
 
-    public static ScalarKind ResolveKind(Scalar scalar, SourcePosition at)
+    public static ScalarKind ResolveKind(Scalar scalar, SourcePosition position)
     {
         var plain = YamlScalarKindResolver.Resolve(scalar.Value);
         var kind = GetTagName(scalar) switch
         {
             "!" or CoreTagPrefix + "str" or CoreTagPrefix + "binary" => ScalarKind.Text,
-            CoreTagPrefix + "timestamp" => TimestampRegex().IsMatch(scalar.Value) ? ScalarKind.Text : throw CreateMismatchError(scalar, at),
+            CoreTagPrefix + "timestamp" => TimestampRegex().IsMatch(scalar.Value) ? ScalarKind.Text : throw CreateMismatchError(scalar, position),
             CoreTagPrefix + "int" => ScalarKind.Integer,
             CoreTagPrefix + "float" => ScalarKind.Float,
             CoreTagPrefix + "bool" => ScalarKind.Bool,
@@ -68,11 +68,11 @@ internal static partial class YamlTagParser
         };
 
         var fits = kind is ScalarKind.Text || kind == plain || (kind, plain) is (ScalarKind.Float, ScalarKind.Integer);
-        return fits ? kind : throw CreateMismatchError(scalar, at);
+        return fits ? kind : throw CreateMismatchError(scalar, position);
     }
 
-    private static InvalidYamlException CreateMismatchError(Scalar scalar, SourcePosition at, string? hint = null) =>
-        new(at, "yaml_tag", $"{ComposeProblemCollector.Quote(scalar.Value)} does not match its tag {ComposeProblemCollector.Quote(FormatTag(GetTagName(scalar) ?? ""))}.", hint);
+    private static InvalidYamlException CreateMismatchError(Scalar scalar, SourcePosition position, string? hint = null) =>
+        new(position, "yaml_tag", $"{ComposeProblemCollector.Quote(scalar.Value)} does not match its tag {ComposeProblemCollector.Quote(FormatTag(GetTagName(scalar) ?? ""))}.", hint);
 
     private static string? GetTagName(NodeEvent node) => node.Tag.IsEmpty ? null : node.Tag.IsNonSpecific ? "!" : node.Tag.Value;
 

@@ -10,11 +10,11 @@ internal static partial class MisspelledUnitAdvisor
 
     /// <returns>A sentence; null if there is no good guess.</returns>
     public static string? SuggestDuration(string text) =>
-        SuggestUnit(text, Durations) is { } meant && DurationParser.Parse(meant) is not null ? $"Did you mean {meant}?" : null;
+        SuggestUnit(text, Durations) is { } suggestion && DurationParser.Parse(suggestion) is not null ? $"Did you mean {suggestion}?" : null;
 
     /// <returns>A sentence; null if there is no good guess.</returns>
     public static string? SuggestSize(string text) =>
-        SuggestUnit(text, [("k", "k"), ("m", "m"), ("g", "g"), ("t", "t"), ("b", "b")]) is { } meant && ByteSizeParser.Parse(meant) is not null ? $"Did you mean {meant}?" : null;
+        SuggestUnit(text, [("k", "k"), ("m", "m"), ("g", "g"), ("t", "t"), ("b", "b")]) is { } suggestion && ByteSizeParser.Parse(suggestion) is not null ? $"Did you mean {suggestion}?" : null;
 
     private static string? SuggestUnit(string text, (string Beginning, string Unit)[] units)
     {

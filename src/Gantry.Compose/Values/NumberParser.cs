@@ -40,8 +40,8 @@ internal static class NumberParser
     private static bool TryOctal(ReadOnlySpan<char> text, out long number)
     {
         number = 0;
-        const int longest = 20;
-        if (text.IsEmpty || text.Length > longest)
+        const int maxLength = 20;
+        if (text.IsEmpty || text.Length > maxLength)
             return false;
         foreach (var digit in text)
         {

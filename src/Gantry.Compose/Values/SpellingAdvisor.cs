@@ -14,10 +14,10 @@ internal static class SpellingAdvisor
 
         // camelCase and kebab-case, as in other systems: stopGracePeriod, read-only.
         var folded = Fold(word);
-        var most = Math.Max(1, folded.Length / 3);
+        var max = Math.Max(1, folded.Length / 3);
         return known
             .Select(k => (Key: k, Distance: GetEditDistance(folded, Fold(k))))
-            .Where(k => k.Distance <= most)
+            .Where(k => k.Distance <= max)
             .OrderBy(k => k.Distance)
             .ThenBy(k => k.Key, StringComparer.Ordinal)
             .Select(k => k.Key)

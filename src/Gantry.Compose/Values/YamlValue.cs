@@ -129,9 +129,9 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
         }
     }
 
-    public int? ReadInt(int least = 0)
+    public int? ReadInt(int min = 0)
     {
-        if (ReadLong(least) is not { } value)
+        if (ReadLong(min) is not { } value)
             return null;
         if (value <= int.MaxValue)
             return (int)value;
@@ -139,13 +139,13 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
         return null;
     }
 
-    public long? ReadLong(long least = 0)
+    public long? ReadLong(long min = 0)
     {
         if (Node is YamlNode.Scalar scalar && NumberParser.TryInteger(scalar.Text, out var number))
         {
-            if (number >= least)
+            if (number >= min)
                 return number;
-            ReportError("bad_number", $"{Path} must be {least} or more, but it is {number}.");
+            ReportError("bad_number", $"{Path} must be {min} or more, but it is {number}.");
             return null;
         }
 
@@ -192,8 +192,8 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
         if (Node is YamlNode.Scalar { Kind: not ScalarKind.Null } scalar && choices.TryGetValue(scalar.Text, out chosen))
             return true;
         var words = choices.Keys.Order(StringComparer.Ordinal).ToList();
-        var near = Node is YamlNode.Scalar { Text: var text } ? SpellingAdvisor.FindNearest(text, words) : null;
-        ReportError("bad_choice", $"{Path} must be one of {string.Join(", ", words)}, but it is {Shown}.", near is null ? advice : $"Did you mean `{near}`?");
+        var suggestion = Node is YamlNode.Scalar { Text: var text } ? SpellingAdvisor.FindNearest(text, words) : null;
+        ReportError("bad_choice", $"{Path} must be one of {string.Join(", ", words)}, but it is {Shown}.", suggestion is null ? advice : $"Did you mean `{suggestion}`?");
         return false;
     }
 

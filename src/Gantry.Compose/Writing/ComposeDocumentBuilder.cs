@@ -54,9 +54,9 @@ internal static class ComposeDocumentBuilder
     public static JsonObject WriteUlimits(IEnumerable<Ulimit> limits) =>
         new(limits.Select(u => CreateMember(u.Name, new JsonObject { ["hard"] = u.Hard, ["soft"] = u.Soft })));
 
-    public static JsonObject Add(this JsonObject tree, string key, bool isSaid, Func<JsonNode?> value)
+    public static JsonObject Add(this JsonObject tree, string key, bool isReported, Func<JsonNode?> value)
     {
-        if (isSaid)
+        if (isReported)
             tree[key] = value();
         return tree;
     }
@@ -90,10 +90,10 @@ internal static class ComposeDocumentBuilder
         return new JsonArray([.. pools.Where(p => p.Subnet is not null).Select(p => WritePool(p.Subnet!, p.Rules ?? new IpamSpec()))]);
     }
 
-    private static JsonObject WritePool(string subnet, IpamSpec rules) => new JsonObject { ["subnet"] = subnet }
-        .Add("aux_addresses", rules.Reserved.Count > 0, () => WriteTexts(rules.Reserved))
-        .Add("gateway", rules.Gateway is not null, () => rules.Gateway)
-        .Add("ip_range", rules.IpRange is not null, () => rules.IpRange);
+    private static JsonObject WritePool(string subnet, IpamSpec ipam) => new JsonObject { ["subnet"] = subnet }
+        .Add("aux_addresses", ipam.Reserved.Count > 0, () => WriteTexts(ipam.Reserved))
+        .Add("gateway", ipam.Gateway is not null, () => ipam.Gateway)
+        .Add("ip_range", ipam.IpRange is not null, () => ipam.IpRange);
 
     private static JsonObject WriteSecret(SecretSpec secret) => secret.External
         ? new JsonObject { ["external"] = true, ["name"] = secret.Name }

@@ -74,10 +74,10 @@ internal static class ServiceSectionWriter
         .Add("user", hook.User is not null, () => WriteText(hook.User!))
         .Add("working_dir", hook.WorkingDir is not null, () => WriteText(hook.WorkingDir!));
 
-    private static JsonObject ToJson(SecretOrConfigMount grant, string key) => new JsonObject { ["source"] = key, ["target"] = WriteText(grant.Target) }
-        .Add("gid", grant.Gid is not null, () => WriteText(grant.Gid!))
-        .Add("mode", grant.Mode is not null, () => NumberParser.FormatMode(grant.Mode!.Value))
-        .Add("uid", grant.Uid is not null, () => WriteText(grant.Uid!));
+    private static JsonObject ToJson(SecretOrConfigMount mount, string key) => new JsonObject { ["source"] = key, ["target"] = WriteText(mount.Target) }
+        .Add("gid", mount.Gid is not null, () => WriteText(mount.Gid!))
+        .Add("mode", mount.Mode is not null, () => NumberParser.FormatMode(mount.Mode!.Value))
+        .Add("uid", mount.Uid is not null, () => WriteText(mount.Uid!));
 
     private static JsonObject ToJson(Dependency dependency) => new JsonObject
     {

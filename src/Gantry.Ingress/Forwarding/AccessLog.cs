@@ -26,11 +26,11 @@ internal sealed class AccessLog(string path, TimeProvider time)
     private readonly Channel<string> _lines = Channel.CreateBounded<string>(new BoundedChannelOptions(MaxPendingLines) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
 
     /// <summary>Adds a failed action and its cause to the request's log line.</summary>
-    public static void RecordFailure(HttpContext http, string what, Exception? cause)
+    public static void RecordFailure(HttpContext http, string description, Exception? cause)
     {
         for (; cause is not null; cause = cause.InnerException)
-            what += what.Contains(cause.Message, StringComparison.Ordinal) ? "" : $": {cause.Message.TrimEnd('.')}";
-        http.Features.Set(new Failure(what));
+            description += description.Contains(cause.Message, StringComparison.Ordinal) ? "" : $": {cause.Message.TrimEnd('.')}";
+        http.Features.Set(new Failure(description));
     }
 
     public void Write(HttpContext http, string service, TimeSpan elapsed)
@@ -54,7 +54,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
             {
                 await WriteWaitingAsync();
             }
-            catch (Exception full) when (full is IOException or UnauthorizedAccessException)
+            catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
             {
                 // The disk is full or the node is gone. Requests are answered all the same.
                 await Task.Delay(TimeSpan.FromSeconds(1), time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

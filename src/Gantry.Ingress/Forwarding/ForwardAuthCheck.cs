@@ -63,9 +63,9 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
     private async Task<bool> AuthorizeAsync(HttpContext http, ForwardAuthPolicy policy, HttpMessageInvoker client, Uri url)
     {
         using var timeout = new CancellationTokenSource(Timeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, http.RequestAborted);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, http.RequestAborted);
         using var request = CreateRequest(http, policy, url);
-        using var response = await client.SendAsync(request, either.Token);
+        using var response = await client.SendAsync(request, linkedCts.Token);
         if (response.IsSuccessStatusCode)
         {
             CopyIdentity(response, policy, http.Request.Headers);
@@ -73,8 +73,8 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
         }
 
         http.Response.StatusCode = (int)response.StatusCode;
-        await HttpTransformer.Empty.TransformResponseAsync(http, response, either.Token);
-        await response.Content.CopyToAsync(http.Response.Body, either.Token);
+        await HttpTransformer.Empty.TransformResponseAsync(http, response, linkedCts.Token);
+        await response.Content.CopyToAsync(http.Response.Body, linkedCts.Token);
         return false;
     }
 

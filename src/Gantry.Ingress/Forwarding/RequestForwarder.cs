@@ -38,8 +38,8 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
             var failure = await TrySendAsync(http, route, destination);
             if (failure == Failure.None || http.Response.HasStarted || http.RequestAborted.IsCancellationRequested)
                 return null;
-            if (ToErrorResponse(failure, http.Response.StatusCode, route) is { } refusal)
-                return refusal;
+            if (ToErrorResponse(failure, http.Response.StatusCode, route) is { } rejection)
+                return rejection;
             if (!isRepeatable && failure != Failure.Unsent)
                 break;
 
@@ -54,13 +54,13 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
     {
         (http.Request.Body as ReplayableBody)?.Rewind();
         var limit = route.Rule.ResponseTimeout;
-        using var late = limit > TimeSpan.Zero ? new CancellationTokenSource(limit, time) : null;
-        using var any = late is null ? null : CancellationTokenSource.CreateLinkedTokenSource(destination.Ended, late.Token);
+        using var timeoutCts = limit > TimeSpan.Zero ? new CancellationTokenSource(limit, time) : null;
+        using var linkedCts = timeoutCts is null ? null : CancellationTokenSource.CreateLinkedTokenSource(destination.Ended, timeoutCts.Token);
         try
         {
             // The forwarder itself stops when the client is gone.
-            var transform = new RequestTransform(route, destination, late);
-            var error = await forwarder.SendAsync(http, destination.Prefix, destination.Client, GetRequestConfig(http.Request, route.Rule), transform, any?.Token ?? destination.Ended);
+            var transform = new RequestTransform(route, destination, timeoutCts);
+            var error = await forwarder.SendAsync(http, destination.Prefix, destination.Client, GetRequestConfig(http.Request, route.Rule), transform, linkedCts?.Token ?? destination.Ended);
             if (error == ForwarderError.None)
             {
                 destination.MarkWorking();
@@ -68,7 +68,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
             }
 
             AccessLog.RecordFailure(http, $"{destination.Prefix}: {error}", http.GetForwarderErrorFeature()?.Exception);
-            if (late is { IsCancellationRequested: true })
+            if (timeoutCts is { IsCancellationRequested: true })
                 return Failure.Late;
             if (error is ForwarderError.RequestBodyClient)
                 return Failure.Incomplete;

@@ -28,18 +28,18 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
 
     public async Task HandleAsync(HttpContext http)
     {
-        var begun = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         var service = "-";
         _current.Proxies?.Apply(http);
         try
         {
-            (var refusal, service) = await TryHandleAsync(http);
-            if (refusal is not null)
-                await WriteAsync(http, refusal);
+            (var rejection, service) = await TryHandleAsync(http);
+            if (rejection is not null)
+                await WriteAsync(http, rejection);
         }
         finally
         {
-            var elapsed = time.GetElapsedTime(begun);
+            var elapsed = time.GetElapsedTime(startedAt);
             counters.Count(service, http.Response.StatusCode, elapsed);
             log.Write(http, service, elapsed);
         }
@@ -53,9 +53,9 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
             return (new DirectResponse(StatusCodes.Status200OK, challenge.Answer), "-");
         if (await FindAsync(GetHostName(request), path, http.RequestAborted) is not { } route)
             return (new DirectResponse(StatusCodes.Status404NotFound, "No service is configured for this host and path."), "-");
-        var refusal = route.Upstream.IsPaused ? new DirectResponse(StatusCodes.Status503ServiceUnavailable, $"Service {route.Upstream.Service} is paused.", "Retry-After", "10")
+        var rejection = route.Upstream.IsPaused ? new DirectResponse(StatusCodes.Status503ServiceUnavailable, $"Service {route.Upstream.Service} is paused.", "Retry-After", "10")
             : FindRedirect(request, route.Rule) ?? RejectAmbiguousPath(http, route) ?? await route.Gate.CheckAsync(http) ?? await ProxyAsync(http, route);
-        return (refusal, route.Upstream.Service);
+        return (rejection, route.Upstream.Service);
     }
 
     // HttpRequest.Host would decode an international name, which routes have in its ASCII form.
@@ -92,10 +92,10 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
         {
             var current = _current;
             var route = current.Table.Find(host, path);
-            var left = MaxPause - time.GetElapsedTime(since);
-            if (route is not { Upstream.IsPaused: true } || left <= TimeSpan.Zero)
+            var remaining = MaxPause - time.GetElapsedTime(since);
+            if (route is not { Upstream.IsPaused: true } || remaining <= TimeSpan.Zero)
                 return route;
-            await current.Replaced.Task.WaitAsync(left, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await current.Replaced.Task.WaitAsync(remaining, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
         }
     }
@@ -114,15 +114,15 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
 
     private static DirectResponse CreateRedirect(int status, string location) => new(status, "Redirecting to the address in the Location header.", "Location", location);
 
-    private static async Task WriteAsync(HttpContext http, DirectResponse refusal)
+    private static async Task WriteAsync(HttpContext http, DirectResponse rejection)
     {
         http.Response.Clear();
-        http.Response.StatusCode = refusal.Status;
+        http.Response.StatusCode = rejection.Status;
         http.Response.ContentType = "text/plain; charset=utf-8";
         http.Response.Headers.CacheControl = "no-store";
-        if (refusal.Header is { } header)
-            http.Response.Headers[header] = RouteHeaders.ToWireText(refusal.Value ?? "");
-        var body = Encoding.UTF8.GetBytes(refusal.Text + (refusal.Status == StatusCodes.Status200OK ? "" : "\n"));
+        if (rejection.Header is { } header)
+            http.Response.Headers[header] = RouteHeaders.ToWireText(rejection.Value ?? "");
+        var body = Encoding.UTF8.GetBytes(rejection.Text + (rejection.Status == StatusCodes.Status200OK ? "" : "\n"));
         http.Response.ContentLength = body.Length;
         if (!HttpMethods.IsHead(http.Request.Method))
             await http.Response.Body.WriteAsync(body, http.RequestAborted);

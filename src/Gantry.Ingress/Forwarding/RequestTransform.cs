@@ -9,8 +9,8 @@ using Yarp.ReverseProxy.Forwarder;
 namespace Gantry.Ingress.Forwarding;
 
 /// <summary>Passes a request to a task, and its response to the client, with no other changes than the route asks for.</summary>
-/// <param name="late">Cancelled when the task has not begun its answer in time; null: it may take as long as it wants.</param>
-internal sealed class RequestTransform(ServiceRoute route, Destination destination, CancellationTokenSource? late) : HttpTransformer
+/// <param name="timeoutCts">Cancelled when the task has not begun its answer in time; null: it may take as long as it wants.</param>
+internal sealed class RequestTransform(ServiceRoute route, Destination destination, CancellationTokenSource? timeoutCts) : HttpTransformer
 {
     private static readonly UriCreationOptions VerbatimUriOptions = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
@@ -43,7 +43,7 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
     public override async ValueTask<bool> TransformResponseAsync(
         HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
     {
-        late?.CancelAfter(Timeout.InfiniteTimeSpan);
+        timeoutCts?.CancelAfter(Timeout.InfiniteTimeSpan);
         var isCopied = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
         if (proxyResponse is null)
             return isCopied;

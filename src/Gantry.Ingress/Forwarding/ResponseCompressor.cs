@@ -17,15 +17,15 @@ internal sealed class ResponseCompressor()
     /// <summary>Compresses what <paramref name="respond"/> writes, and returns its result.</summary>
     public async Task<DirectResponse?> RunAsync(HttpContext http, Func<Task<DirectResponse?>> respond)
     {
-        DirectResponse? refusal = null;
+        DirectResponse? rejection = null;
         await new ResponseCompressionMiddleware(
             async context =>
             {
                 context.Features.GetRequiredFeature<IHttpResponseBodyFeature>().DisableBuffering();
-                refusal = await respond();
+                rejection = await respond();
             },
             this).Invoke(http);
-        return refusal;
+        return rejection;
     }
 
     public override bool ShouldCompressResponse(HttpContext context) =>

@@ -12,16 +12,16 @@ internal sealed class CertificateTable
 {
     private volatile IReadOnlyDictionary<string, LoadedCertificate> _byHost = new Dictionary<string, LoadedCertificate>();
 
-    private volatile Dictionary<string, TlsAlpnChallengeCertificate> _proofs = [];
+    private volatile Dictionary<string, TlsAlpnChallengeCertificate> _challengeCertificates = [];
 
     /// <summary>Whether the table has ACME challenge certificates.</summary>
-    public bool HasProofs => _proofs.Count > 0;
+    public bool HasProofs => _challengeCertificates.Count > 0;
 
     /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
     public TlsHandshakeCallbackOptions Handshakes => new()
     {
-        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(_proofs.TryGetValue(GetServerName(context), out var proof) && TlsAlpnChallengeCertificate.IsRequestedBy(context.Connection)
-            ? proof.Options
+        OnConnection = context => new ValueTask<SslServerAuthenticationOptions>(_challengeCertificates.TryGetValue(GetServerName(context), out var challengeCertificate) && TlsAlpnChallengeCertificate.IsRequestedBy(context.Connection)
+            ? challengeCertificate.Options
             : CreateOptions(GetServerName(context), [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11])),
     };
 
@@ -34,14 +34,14 @@ internal sealed class CertificateTable
     /// <summary>Certificates that cannot be read are left out; the manager checks them before it stores them.</summary>
     public void Use(IReadOnlyList<IngressCertificate> certificates, IReadOnlyList<AcmeChallenge> challenges)
     {
-        _proofs = challenges.Where(c => c.TlsHost is not null).DistinctBy(c => c.TlsHost).ToDictionary(c => c.TlsHost!, c => new TlsAlpnChallengeCertificate(c), StringComparer.OrdinalIgnoreCase);
+        _challengeCertificates = challenges.Where(c => c.TlsHost is not null).DistinctBy(c => c.TlsHost).ToDictionary(c => c.TlsHost!, c => new TlsAlpnChallengeCertificate(c), StringComparer.OrdinalIgnoreCase);
         var before = _byHost.Values.DistinctBy(s => s.Pem).ToDictionary(s => s.Pem);
         var next = new Dictionary<string, LoadedCertificate>(StringComparer.Ordinal);
         foreach (var certificate in certificates.Where(c => c.Pem is not null))
         {
-            var shown = before.GetValueOrDefault(certificate.Pem!) ?? new LoadedCertificate(certificate.Pem!, CreateContext(certificate.Pem!));
+            var presented = before.GetValueOrDefault(certificate.Pem!) ?? new LoadedCertificate(certificate.Pem!, CreateContext(certificate.Pem!));
             foreach (var host in certificate.Hosts)
-                next.TryAdd(host, shown);
+                next.TryAdd(host, presented);
         }
 
         _byHost = next;
@@ -63,7 +63,7 @@ internal sealed class CertificateTable
     {
         var (name, known) = (IngressHostNameNormalizer.Normalize(host), _byHost);
         var dot = name.IndexOf('.', StringComparison.Ordinal);
-        return known.TryGetValue(name, out var shown) || (dot > 0 && known.TryGetValue($"*{name[dot..]}", out shown)) || known.TryGetValue("*", out shown) ? shown.Context : null;
+        return known.TryGetValue(name, out var presented) || (dot > 0 && known.TryGetValue($"*{name[dot..]}", out presented)) || known.TryGetValue("*", out presented) ? presented.Context : null;
     }
 
     private static SslStreamCertificateContext CreateContext(string pem)

@@ -43,25 +43,25 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
     /// <param name="create">Returns the server for an address, not started.</param>
     public async Task RunAsync(Func<IPEndPoint, WebApplication> create, CancellationToken finished)
     {
-        await using var turn = await AcquireLockAsync(finished);
-        if (turn is null)
+        await using var lease = await AcquireLockAsync(finished);
+        if (lease is null)
             return;
         await using var server = create(address);
         try
         {
             await server.StartAsync(CancellationToken.None);
         }
-        catch (Exception refused) when (refused is IOException or SocketException)
+        catch (Exception ex) when (ex is IOException or SocketException)
         {
-            LogNotListening(log, address, refused.Message);
+            LogNotListening(log, address, ex.Message);
             return;
         }
 
         _isListening = true;
         await Task.Delay(Timeout.InfiniteTimeSpan, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _isListening = false;
-        using var patience = new CancellationTokenSource(DrainTimeout, time);
-        await server.StopAsync(patience.Token);
+        using var timeoutCts = new CancellationTokenSource(DrainTimeout, time);
+        await server.StopAsync(timeoutCts.Token);
     }
 
     /// <returns>Null if this process was finished first.</returns>

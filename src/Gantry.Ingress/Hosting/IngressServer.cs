@@ -28,7 +28,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     private static readonly TimeSpan TaskDrainTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ILogger _log = logs.CreateLogger<IngressServer>();
-    private readonly SemaphoreSlim _applying = new(1);
+    private readonly SemaphoreSlim _applyLock = new(1);
     private readonly IngressRouteTableBuilder _tables = new(TaskDrainTimeout, time);
     private readonly CertificateTable _certificates = new();
     private readonly ServiceRequestCounters _counters = new();
@@ -39,7 +39,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     /// <param name="finished">
     /// Signals the server to stop accepting connections and exit when the last one closes.
     /// </param>
-    public async Task RunAsync(Action ready, CancellationToken finished)
+    public async Task RunAsync(Action onReady, CancellationToken finished)
     {
         var log = new AccessLog(Path.Combine(owner, "ingress-access.log"), time);
         await using var open = BuildApplication(ListenPublic, builder => builder.Services.AddHttpForwarder());
@@ -54,24 +54,24 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         await open.StartAsync(finished);
         await control.StartAsync(finished);
         IngressRuntimeFolder.ReplaceLink(folder.Control, socket);
-        ready();
+        onReady();
 
-        using var ended = new CancellationTokenSource();
-        var logging = log.RunAsync(ended.Token);
+        using var endedCts = new CancellationTokenSource();
+        var logging = log.RunAsync(endedCts.Token);
         var quic = http3?.RunAsync(BuildQuicApplication, finished) ?? Task.CompletedTask;
         await Task.Delay(Timeout.InfiniteTimeSpan, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await control.StopAsync(CancellationToken.None);
-        using var patience = new CancellationTokenSource(IngressServerProcess.DrainTimeout, time);
-        await open.StopAsync(patience.Token);
+        using var timeoutCts = new CancellationTokenSource(IngressServerProcess.DrainTimeout, time);
+        await open.StopAsync(timeoutCts.Token);
         await quic;
-        await ended.CancelAsync();
+        await endedCts.CancelAsync();
         await logging.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public void Dispose()
     {
         _tables.Dispose();
-        _applying.Dispose();
+        _applyLock.Dispose();
     }
 
     private void ListenPublic(KestrelServerOptions kestrel)
@@ -138,9 +138,9 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         {
             // The first process of this node.
         }
-        catch (JsonException damaged)
+        catch (JsonException ex)
         {
-            LogDamaged(damaged.Message);
+            LogDamaged(ex.Message);
         }
     }
 
@@ -163,7 +163,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     private async Task ApplyAsync(byte[] config, CancellationToken ct)
     {
         var next = JsonWithoutDefaults.Read<IngressConfig>(config);
-        await _applying.WaitAsync(ct);
+        await _applyLock.WaitAsync(ct);
         try
         {
             _listeners.Use(next.Limits ?? IngressLimits.Default);
@@ -173,7 +173,7 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         }
         finally
         {
-            _applying.Release();
+            _applyLock.Release();
         }
     }
 

@@ -37,7 +37,7 @@ internal sealed class IngressServerProcess : IDisposable
 
     public TimeSpan Age => _time.GetElapsedTime(_startedAt);
 
-    public static IngressServerProcess Start(IngressRuntimeFolder folder, string owner, IReadOnlyList<Listener> listeners, Action exited, TimeProvider time)
+    public static IngressServerProcess Start(IngressRuntimeFolder folder, string owner, IReadOnlyList<Listener> listeners, Action onExited, TimeProvider time)
     {
         var open = listeners.Where(l => l.Socket is not null).ToList();
         var process = new Process
@@ -50,7 +50,7 @@ internal sealed class IngressServerProcess : IDisposable
             },
             EnableRaisingEvents = true,
         };
-        process.Exited += (_, _) => exited();
+        process.Exited += (_, _) => onExited();
         foreach (var listener in open)
             NativeMethods.SetInherited(listener.Socket!.Handle, true);
         process.Start();
@@ -61,11 +61,11 @@ internal sealed class IngressServerProcess : IDisposable
 
     public async Task<bool> IsReadyAsync(CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(ReadyTimeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        using var timeoutCts = new CancellationTokenSource(ReadyTimeout, _time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            return await _process.StandardOutput.ReadLineAsync(either.Token) == Ready;
+            return await _process.StandardOutput.ReadLineAsync(linkedCts.Token) == Ready;
         }
         catch (OperationCanceledException)
         {
@@ -90,8 +90,8 @@ internal sealed class IngressServerProcess : IDisposable
     /// <summary>The node has no ingress any more: open connections are not waited for.</summary>
     public async Task WaitForRemovalAsync()
     {
-        using var patience = new CancellationTokenSource(ExitTimeout, _time);
-        await _process.WaitForExitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var timeoutCts = new CancellationTokenSource(ExitTimeout, _time);
+        await _process.WaitForExitAsync(timeoutCts.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_process.HasExited)
             _process.Kill();
     }

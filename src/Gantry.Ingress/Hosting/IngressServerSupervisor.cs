@@ -47,12 +47,12 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
         while (!ct.IsCancellationRequested && Directory.Exists(owner))
         {
             var isChanged = Listen();
-            if (current is { HasExited: true } died)
+            if (current is { HasExited: true } exited)
             {
-                LogDied(died.Id, died.ExitCode);
-                died.Dispose();
+                LogDied(exited.Id, exited.ExitCode);
+                exited.Dispose();
                 current = null;
-                if (died.Age < MinStableUptime)
+                if (exited.Age < MinStableUptime)
                     await WaitAsync(EarlyExitDelay, ct);
             }
 
@@ -127,11 +127,11 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
         }
     }
 
-    private async Task WaitAsync(TimeSpan longest, CancellationToken ct)
+    private async Task WaitAsync(TimeSpan maxDuration, CancellationToken ct)
     {
-        using var due = new CancellationTokenSource(longest, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
-        await _wake.WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var timeoutCts = new CancellationTokenSource(maxDuration, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        await _wake.WaitAsync(linkedCts.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     [LoggerMessage(LogLevel.Warning, "Ingress process {Id} exited with code {ExitCode}; starting a new one")]

@@ -44,7 +44,7 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
                 {
                     break;
                 }
-                catch (SocketException full) when (full.SocketErrorCode == SocketError.TooManyOpenSockets)
+                catch (SocketException ex) when (ex.SocketErrorCode == SocketError.TooManyOpenSockets)
                 {
                     // Clients wait in the kernel's queue until others have left.
                     await Task.Delay(RetryDelay, time, _unbound.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

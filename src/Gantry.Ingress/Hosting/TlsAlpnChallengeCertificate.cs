@@ -31,16 +31,16 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
     /// </summary>
     public static async Task DetectChallengeAsync(ConnectionContext connection)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
-        patience.CancelAfter(HelloTimeout);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
+        timeoutCts.CancelAfter(HelloTimeout);
         try
         {
-            while (!await HasReadAsync(connection, patience.Token))
+            while (!await HasReadAsync(connection, timeoutCts.Token))
             {
                 // The rest is on its way.
             }
         }
-        catch (Exception gone) when (gone is OperationCanceledException or IOException)
+        catch (Exception ex) when (ex is OperationCanceledException or IOException)
         {
             // The handshake will find out too, and ends the connection.
         }
@@ -72,10 +72,10 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
 
     private static X509Certificate2 CreateCertificate(AcmeChallenge challenge)
     {
-        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(challenge.TlsHost!);
-        var request = new CertificateRequest("CN=acme", pair, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest("CN=acme", keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(names.Build());
         var answer = new System.Formats.Asn1.AsnWriter(System.Formats.Asn1.AsnEncodingRules.DER);
         answer.WriteOctetString(SHA256.HashData(System.Text.Encoding.ASCII.GetBytes(challenge.Answer)));

@@ -25,7 +25,7 @@ internal sealed class Destination : IDisposable
     private static readonly TimeSpan FailureCooldown = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _time;
-    private readonly CancellationTokenSource _ended;
+    private readonly CancellationTokenSource _endedCts;
     private long _failedAt;
 
     // One for being in the configuration, and one for each request.
@@ -34,8 +34,8 @@ internal sealed class Destination : IDisposable
     public Destination(string address, int port, TimeProvider time)
     {
         _time = time;
-        _ended = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
-        Ended = _ended.Token;
+        _endedCts = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+        Ended = _endedCts.Token;
         Prefix = $"http://{NetworkSubnetCalculator.JoinHostPort(address, port)}/";
         Id = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(Prefix)).AsSpan(0, 8));
         var handler = CreateHandler();
@@ -105,21 +105,21 @@ internal sealed class Destination : IDisposable
     /// <param name="bound">How long its requests may continue.</param>
     public void Retire(TimeSpan bound)
     {
-        _ended.CancelAfter(bound);
+        _endedCts.CancelAfter(bound);
         End();
     }
 
     public void Dispose()
     {
         Client.Dispose();
-        _ended.Dispose();
+        _endedCts.Dispose();
     }
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken ct)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        using var patience = new CancellationTokenSource(ConnectTimeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        using var timeoutCts = new CancellationTokenSource(ConnectTimeout, _time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
             // A node that lost power never ends a stream.
@@ -127,7 +127,7 @@ internal sealed class Destination : IDisposable
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 15);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 3);
-            await socket.ConnectAsync(context.DnsEndPoint, either.Token);
+            await socket.ConnectAsync(context.DnsEndPoint, linkedCts.Token);
             return new EarlyResponseStream(socket);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)

@@ -28,8 +28,8 @@ internal sealed class DestinationHealthCheck : IDisposable
     {
         do
         {
-            using var late = new CancellationTokenSource(request.Check.Interval, time);
-            _isHealthy = await ProbeAsync(request, late.Token);
+            using var timeoutCts = new CancellationTokenSource(request.Check.Interval, time);
+            _isHealthy = await ProbeAsync(request, timeoutCts.Token);
         }
         while (await _timer.WaitForNextTickAsync(CancellationToken.None));
     }

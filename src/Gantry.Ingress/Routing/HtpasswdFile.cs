@@ -70,7 +70,7 @@ internal sealed class HtpasswdFile(string text)
         {
             return BCrypt.Net.BCrypt.Verify(password, hash);
         }
-        catch (Exception malformed) when (malformed is BCrypt.Net.SaltParseException or ArgumentException)
+        catch (Exception ex) when (ex is BCrypt.Net.SaltParseException or ArgumentException)
         {
             return false;
         }

@@ -10,18 +10,18 @@ namespace Gantry.Ingress.Routing;
 internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time) : IDisposable
 {
     private Dictionary<(string Address, int Port), Destination> _destinations = [];
-    private Dictionary<string, RouteAccessCheck> _gates = [];
+    private Dictionary<string, RouteAccessCheck> _accessChecks = [];
     private Dictionary<(Destination, HealthCheckRequest), DestinationHealthCheck> _checks = [];
 
     public IngressRouteTable Build(IngressConfig config)
     {
-        var (destinations, gates, checks) = (_destinations, _gates, _checks);
-        (_destinations, _gates, _checks) = ([], [], []);
+        var (destinations, accessChecks, checks) = (_destinations, _accessChecks, _checks);
+        (_destinations, _accessChecks, _checks) = ([], [], []);
         var passwords = config.Passwords.Where(p => p.Text is not null).ToDictionary(p => p.Secret, p => new HtpasswdFile(p.Text!), StringComparer.Ordinal);
         var table = new IngressRouteTable([.. config.Services.SelectMany(BuildRoutes)]);
         foreach (var (_, gone) in destinations.Where(d => !_destinations.ContainsKey(d.Key)))
             gone.Retire(drain);
-        foreach (var gone in gates.Where(g => !_gates.ContainsKey(g.Key)).Select(g => g.Value).Concat<IDisposable>(checks.Values.Except(_checks.Values)))
+        foreach (var gone in accessChecks.Where(g => !_accessChecks.ContainsKey(g.Key)).Select(g => g.Value).Concat<IDisposable>(checks.Values.Except(_checks.Values)))
             gone.Dispose();
         return table;
 
@@ -44,7 +44,7 @@ internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time
         {
             var key = $"{service.FullName} {string.Join(' ', route.Claims)}";
             var passwordFile = route.BasicAuth is { } secret ? passwords.GetValueOrDefault(secret) : null;
-            return _gates[key] = gates.GetValueOrDefault(key) is { } known && known.Matches(route, passwordFile) ? known : new RouteAccessCheck(route, passwordFile);
+            return _accessChecks[key] = accessChecks.GetValueOrDefault(key) is { } known && known.Matches(route, passwordFile) ? known : new RouteAccessCheck(route, passwordFile);
         }
     }
 
@@ -54,8 +54,8 @@ internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time
             check.Dispose();
         foreach (var destination in _destinations.Values)
             destination.Dispose();
-        foreach (var gate in _gates.Values)
-            gate.Dispose();
+        foreach (var accessCheck in _accessChecks.Values)
+            accessCheck.Dispose();
     }
 
     private static Upstream? FindAuthUpstream(

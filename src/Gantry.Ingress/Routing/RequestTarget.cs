@@ -94,19 +94,19 @@ internal readonly record struct RequestTarget(string Path, string Query)
     // RFC 3986, 5.2.4. The other segments keep their encoding.
     private static string RemoveDotSegments(string path)
     {
-        var (kept, isDotSegment) = (new Stack<string>(), false);
+        var (retained, isDotSegment) = (new Stack<string>(), false);
         foreach (var segment in path.Split('/').Skip(1))
         {
             var name = segment.Replace("%2E", ".", StringComparison.OrdinalIgnoreCase);
             isDotSegment = name is "." or "..";
             if (!isDotSegment)
-                kept.Push(segment);
+                retained.Push(segment);
             else if (name is "..")
-                kept.TryPop(out _);
+                retained.TryPop(out _);
         }
 
         if (isDotSegment)
-            kept.Push("");
-        return $"/{string.Join('/', kept.Reverse())}";
+            retained.Push("");
+        return $"/{string.Join('/', retained.Reverse())}";
     }
 }

@@ -13,11 +13,11 @@ internal sealed class AdminToken
     private readonly EncryptionKeyStore _keys;
     private readonly byte[] _hash;
 
-    private AdminToken(EncryptionKeyStore keys, byte[] hash, string? justMade)
+    private AdminToken(EncryptionKeyStore keys, byte[] hash, string? justCreated)
     {
         _keys = keys;
         _hash = hash;
-        JustMade = justMade;
+        JustMade = justCreated;
     }
 
     /// <summary>The token itself, until <see cref="Save"/> is called: written only to the caller's context file.</summary>

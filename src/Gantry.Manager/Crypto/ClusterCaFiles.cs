@@ -33,10 +33,10 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
         return new ClusterCaKeys(issuing, ReadCertificate(PreviousFile), ReadCertificate(CrossSignedFile));
     }
 
-    public void WriteFirst(ClusterCaKeys made)
+    public void WriteFirst(ClusterCaKeys created)
     {
-        keys.Write(KeyFile, ExportKey(made));
-        keys.Write(CertificateFile, made.Issuing.ExportCertificatePem());
+        keys.Write(KeyFile, ExportKey(created));
+        keys.Write(CertificateFile, created.Issuing.ExportCertificatePem());
     }
 
     /// <summary>Replaces the CA. The previous CA's private key is overwritten: it is not needed after signing its successor.</summary>

@@ -37,8 +37,8 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     /// <summary>Creates a self-signed CA, ECDSA P-256, valid for ten years.</summary>
     public static ClusterCaKeys Create(DateTimeOffset now)
     {
-        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        return new ClusterCaKeys(CreateAuthorityRequest(pair).CreateSelfSigned(now - ClusterCertificateAuthority.BackdateMargin, now + AuthorityLifetime));
+        using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return new ClusterCaKeys(CreateAuthorityRequest(keyPair).CreateSelfSigned(now - ClusterCertificateAuthority.BackdateMargin, now + AuthorityLifetime));
     }
 
     /// <summary>
@@ -48,11 +48,11 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     /// </summary>
     public ClusterCaKeys CreateSuccessor(DateTimeOffset now)
     {
-        var made = Create(now).Issuing;
-        using var pair = made.GetECDsaPrivateKey() ?? throw new InvalidOperationException("The new CA certificate has no private key.");
-        var request = CreateAuthorityRequest(pair);
+        var created = Create(now).Issuing;
+        using var keyPair = created.GetECDsaPrivateKey() ?? throw new InvalidOperationException("The new CA certificate has no private key.");
+        var request = CreateAuthorityRequest(keyPair);
         request.CertificateExtensions.Add(CreateAuthorityKeyIdentifier(Issuing));
-        return new ClusterCaKeys(made, WithoutPrivateKey(Issuing), Sign(request, now, AuthorityLifetime));
+        return new ClusterCaKeys(created, WithoutPrivateKey(Issuing), Sign(request, now, AuthorityLifetime));
     }
 
     public ClusterCaKeys WithoutBefore() => new(Issuing, null, CrossSigned);
@@ -60,24 +60,24 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     /// <summary>A certificate for this server's API.</summary>
     public X509Certificate2 IssueServer(IEnumerable<string> names, IEnumerable<IPAddress> addresses, DateTimeOffset now)
     {
-        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var alternatives = new SubjectAlternativeNameBuilder();
         foreach (var name in names.Distinct(StringComparer.OrdinalIgnoreCase))
             alternatives.AddDnsName(name);
         foreach (var address in addresses.Distinct())
             alternatives.AddIpAddress(address);
-        var request = CreateRequest("gantry-server", new PublicKey(pair), ServerAuthOid);
+        var request = CreateRequest("gantry-server", new PublicKey(keyPair), ServerAuthOid);
         request.CertificateExtensions.Add(alternatives.Build());
         using var issued = Sign(request, now, ClusterCertificateAuthority.ServerLifetime);
-        return issued.CopyWithPrivateKey(pair);
+        return issued.CopyWithPrivateKey(keyPair);
     }
 
     /// <summary>
     /// Issues a certificate that identifies a node. The name is set by the cluster: only the key is taken from the
     /// request.
     /// </summary>
-    public X509Certificate2 IssueNode(PublicKey key, NodeId node, TimeSpan life, DateTimeOffset now) =>
-        Sign(CreateRequest(node.ToString(), key, ClientAuthOid), now, life);
+    public X509Certificate2 IssueNode(PublicKey key, NodeId node, TimeSpan lifetime, DateTimeOffset now) =>
+        Sign(CreateRequest(node.ToString(), key, ClientAuthOid), now, lifetime);
 
     /// <summary>
     /// Finds the CA that issued a node's certificate. The caller must check whether it is currently valid and not
@@ -104,9 +104,9 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
 
     private static X509Certificate2 WithoutPrivateKey(X509Certificate2 certificate) => X509CertificateLoader.LoadCertificate(certificate.RawData);
 
-    private static CertificateRequest CreateAuthorityRequest(ECDsa pair)
+    private static CertificateRequest CreateAuthorityRequest(ECDsa keyPair)
     {
-        var request = new CertificateRequest(Name, pair, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(Name, keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));

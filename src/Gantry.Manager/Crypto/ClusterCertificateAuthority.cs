@@ -40,9 +40,9 @@ internal sealed class ClusterCertificateAuthority
         var files = new ClusterCaFiles(keys);
         if (files.Read() is { } known)
             return new ClusterCertificateAuthority(files, known);
-        var made = ClusterCaKeys.Create(now);
-        files.WriteFirst(made);
-        return new ClusterCertificateAuthority(files, made);
+        var created = ClusterCaKeys.Create(now);
+        files.WriteFirst(created);
+        return new ClusterCertificateAuthority(files, created);
     }
 
     /// <summary>
@@ -79,5 +79,5 @@ internal sealed class ClusterCertificateAuthority
     public X509Certificate2 IssueServer(IEnumerable<string> names, IEnumerable<IPAddress> addresses, DateTimeOffset now) =>
         Keys.IssueServer(names, addresses, now);
 
-    public X509Certificate2 IssueNode(PublicKey key, NodeId node, TimeSpan life, DateTimeOffset now) => Keys.IssueNode(key, node, life, now);
+    public X509Certificate2 IssueNode(PublicKey key, NodeId node, TimeSpan lifetime, DateTimeOffset now) => Keys.IssueNode(key, node, lifetime, now);
 }

@@ -53,38 +53,38 @@ internal sealed class DataKeyCipher
         _ring = new KeyRing(Keys, save);
     }
 
-    public byte[] Seal(ReadOnlySpan<byte> plain)
+    public byte[] Seal(ReadOnlySpan<byte> plaintext)
     {
-        var box = new byte[HeaderLength + plain.Length];
-        box[0] = Version;
-        var nonce = box.AsSpan(1, NonceLength);
+        var ciphertext = new byte[HeaderLength + plaintext.Length];
+        ciphertext[0] = Version;
+        var nonce = ciphertext.AsSpan(1, NonceLength);
         RandomNumberGenerator.Fill(nonce);
         using var cipher = new AesGcm(Keys[0], TagLength);
-        cipher.Encrypt(nonce, plain, box.AsSpan(HeaderLength), box.AsSpan(1 + NonceLength, TagLength), box.AsSpan(0, 1));
-        return box;
+        cipher.Encrypt(nonce, plaintext, ciphertext.AsSpan(HeaderLength), ciphertext.AsSpan(1 + NonceLength, TagLength), ciphertext.AsSpan(0, 1));
+        return ciphertext;
     }
 
     /// <summary>Equal for equal values, and useless for guessing them without the key. Changes with the data key.</summary>
-    public string ComputeFingerprint(ReadOnlySpan<byte> plain) => Convert.ToHexStringLower(HMACSHA256.HashData(Keys[0], plain));
+    public string ComputeFingerprint(ReadOnlySpan<byte> plaintext) => Convert.ToHexStringLower(HMACSHA256.HashData(Keys[0], plaintext));
 
     /// <exception cref="CryptographicException">Encrypted with another key, or modified since.</exception>
-    public byte[] Open(ReadOnlySpan<byte> box)
+    public byte[] Open(ReadOnlySpan<byte> ciphertext)
     {
-        if (box.Length < HeaderLength || box[0] != Version)
+        if (ciphertext.Length < HeaderLength || ciphertext[0] != Version)
             throw new CryptographicException("The data was not encrypted by Gantry: its first byte is not a known version.");
         foreach (var key in Keys)
         {
-            if (TryOpen(box, key) is { } plain)
-                return plain;
+            if (TryOpen(ciphertext, key) is { } plaintext)
+                return plaintext;
         }
 
         throw new AuthenticationTagMismatchException("The data was encrypted with another key, or has been modified.");
     }
 
-    public bool CanOpen(ReadOnlySpan<byte> box) => IsOpenedBy(box, Keys);
+    public bool CanOpen(ReadOnlySpan<byte> ciphertext) => IsOpenedBy(ciphertext, Keys);
 
     /// <summary>Whether the newest key encrypted it.</summary>
-    public bool IsCurrent(ReadOnlySpan<byte> box) => IsOpenedBy(box, [Keys[0]]);
+    public bool IsCurrent(ReadOnlySpan<byte> ciphertext) => IsOpenedBy(ciphertext, [Keys[0]]);
 
     /// <summary>Encrypts with a new key from now on. The previous ones still open what they encrypted.</summary>
     public void AddKey()
@@ -98,27 +98,27 @@ internal sealed class DataKeyCipher
     /// <summary>Forgets the previous keys on disk. In memory they stay: a reader may hold an older snapshot of the store.</summary>
     public void DropOldKeys() => Ring.Save([Keys[0]]);
 
-    private static bool IsOpenedBy(ReadOnlySpan<byte> box, IReadOnlyList<byte[]> keys)
+    private static bool IsOpenedBy(ReadOnlySpan<byte> ciphertext, IReadOnlyList<byte[]> keys)
     {
-        if (box.Length < HeaderLength || box[0] != Version)
+        if (ciphertext.Length < HeaderLength || ciphertext[0] != Version)
             return false;
         foreach (var key in keys)
         {
-            if (TryOpen(box, key) is not null)
+            if (TryOpen(ciphertext, key) is not null)
                 return true;
         }
 
         return false;
     }
 
-    private static byte[]? TryOpen(ReadOnlySpan<byte> box, byte[] key)
+    private static byte[]? TryOpen(ReadOnlySpan<byte> ciphertext, byte[] key)
     {
-        var plain = new byte[box.Length - HeaderLength];
+        var plaintext = new byte[ciphertext.Length - HeaderLength];
         using var cipher = new AesGcm(key, TagLength);
         try
         {
-            cipher.Decrypt(box.Slice(1, NonceLength), box[HeaderLength..], box.Slice(1 + NonceLength, TagLength), plain, box[..1]);
-            return plain;
+            cipher.Decrypt(ciphertext.Slice(1, NonceLength), ciphertext[HeaderLength..], ciphertext.Slice(1 + NonceLength, TagLength), plaintext, ciphertext[..1]);
+            return plaintext;
         }
         catch (AuthenticationTagMismatchException)
         {

@@ -67,20 +67,20 @@ internal sealed class EncryptionKeyStore
     }
 
     /// <summary>Encrypts the keys with a passphrase, which every start needs from then on.</summary>
-    public void SetPassphrase(DataKeyCipher box, string passphrase)
+    public void SetPassphrase(DataKeyCipher cipher, string passphrase)
     {
         var master = new PassphraseDerivedKey(RandomNumberGenerator.GetBytes(PassphraseDerivedKey.SaltLength), passphrase);
-        box.MoveTo(keys => Write(ProtectedFile, master.Wrap(keys)));
+        cipher.MoveTo(keys => Write(ProtectedFile, master.Wrap(keys)));
         Delete(DataFile);
         Delete(MasterFile);
     }
 
     /// <summary>Keeps the keys beside their master key again.</summary>
-    public void RemovePassphrase(DataKeyCipher box)
+    public void RemovePassphrase(DataKeyCipher cipher)
     {
         var master = RandomNumberGenerator.GetBytes(DataKeyCipher.KeyLength);
         Write(MasterFile, master);
-        box.MoveTo(CreateKeySaver(new DataKeyCipher(master)));
+        cipher.MoveTo(CreateKeySaver(new DataKeyCipher(master)));
         Delete(ProtectedFile);
     }
 
@@ -89,9 +89,9 @@ internal sealed class EncryptionKeyStore
     {
         if (!File.Exists(GetPath(MasterFile)))
             Write(MasterFile, RandomNumberGenerator.GetBytes(DataKeyCipher.KeyLength));
-        var box = CreateCipher([], new DataKeyCipher(File.ReadAllBytes(GetPath(MasterFile))));
-        box.AddKey();
-        return box;
+        var cipher = CreateCipher([], new DataKeyCipher(File.ReadAllBytes(GetPath(MasterFile))));
+        cipher.AddKey();
+        return cipher;
     }
 
     /// <returns>Null when the file does not exist.</returns>

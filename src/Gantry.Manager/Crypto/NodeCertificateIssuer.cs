@@ -5,8 +5,8 @@ using Gantry.Model.Ids;
 namespace Gantry.Manager.Crypto;
 
 /// <summary>Validates certificate signing requests of machines and issues their certificates.</summary>
-/// <param name="life">How long a certificate is valid.</param>
-internal sealed class NodeCertificateIssuer(ClusterCertificateAuthority authority, Func<TimeSpan> life, TimeProvider time)
+/// <param name="lifetime">How long a certificate is valid.</param>
+internal sealed class NodeCertificateIssuer(ClusterCertificateAuthority authority, Func<TimeSpan> lifetime, TimeProvider time)
 {
     /// <returns>Null when it is not a signing request, or was not signed with its own key.</returns>
     public static string? ComputeKeyHash(string pem) => TryRead(pem) is { } key ? NodeAuthenticator.ComputeKeyHash(key) : null;
@@ -15,7 +15,7 @@ internal sealed class NodeCertificateIssuer(ClusterCertificateAuthority authorit
     public string Issue(string pem, NodeId node)
     {
         var key = TryRead(pem) ?? throw new InvalidOperationException("The certificate signing request is invalid.");
-        using var certificate = authority.IssueNode(key, node, life(), time.GetUtcNow());
+        using var certificate = authority.IssueNode(key, node, lifetime(), time.GetUtcNow());
         return certificate.ExportCertificatePem();
     }
 
@@ -26,7 +26,7 @@ internal sealed class NodeCertificateIssuer(ClusterCertificateAuthority authorit
             var request = CertificateRequest.LoadSigningRequestPem(pem, HashAlgorithmName.SHA256);
             return request.PublicKey.GetECDsaPublicKey() is { KeySize: 256 } ? request.PublicKey : null;
         }
-        catch (Exception unreadable) when (unreadable is CryptographicException or ArgumentException)
+        catch (Exception ex) when (ex is CryptographicException or ArgumentException)
         {
             return null;
         }

@@ -15,7 +15,7 @@ internal sealed class ServerCertificateProvider(
     ClusterCertificateAuthority authority, IReadOnlyList<string> names, IReadOnlyList<IPAddress> addresses, TimeProvider time)
 {
     private readonly Lock _lock = new();
-    private IssuedServerCertificate? _shown;
+    private IssuedServerCertificate? _presented;
 
     /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
     public TlsHandshakeCallbackOptions Handshakes => new()
@@ -45,9 +45,9 @@ internal sealed class ServerCertificateProvider(
         lock (_lock)
         {
             // If the clock was set back, the current time may be before the start of validity.
-            if (_shown is null || !ReferenceEquals(_shown.Keys, authority.Keys) || now >= _shown.RenewAt || now < _shown.IssuedAt - ClusterCertificateAuthority.BackdateMargin)
-                _shown = Issue(now);
-            return _shown.Context;
+            if (_presented is null || !ReferenceEquals(_presented.Keys, authority.Keys) || now >= _presented.RenewAt || now < _presented.IssuedAt - ClusterCertificateAuthority.BackdateMargin)
+                _presented = Issue(now);
+            return _presented.Context;
         }
     }
 

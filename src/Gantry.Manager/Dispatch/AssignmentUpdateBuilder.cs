@@ -9,7 +9,7 @@ namespace Gantry.Manager.Dispatch;
 /// <see cref="DnsUpdateThrottle"/> allows it.
 /// </summary>
 /// <param name="isEverywhere">Whether all connected nodes have applied the state of a revision, given by its number. Null: there are no others.</param>
-internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pace, TimeProvider time, Func<long, bool>? isEverywhere = null)
+internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle throttle, TimeProvider time, Func<long, bool>? isEverywhere = null)
 {
     private readonly AppliedRevisionTracker _applied = new();
 
@@ -17,7 +17,7 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
     private readonly Dictionary<TaskId, long> _stopping = [];
 
     // Written by the session, read when looking for sessions to wake.
-    private volatile NodeAssignments? _told;
+    private volatile NodeAssignments? _lastSent;
     private long _version;
     private int _reserved;
 
@@ -29,8 +29,8 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
 
     /// <summary>Whether there is certainly nothing to send now.</summary>
     public bool IsUpToDate(ClusterWideAssignments shared) =>
-        _told is { } told && shared.State.Find(node) is not null && told.IsUpToDate(shared, node) && (NamesDue is { IsCompleted: false } || told.HasSameDnsNames(shared))
-        && !(IsAnnouncing && told.Tasks.Values.Any(t => t.IsAnnounced && IsEverywhere(t.Id)));
+        _lastSent is { } lastSent && shared.State.Find(node) is not null && lastSent.IsUpToDate(shared, node) && (NamesDue is { IsCompleted: false } || lastSent.HasSameDnsNames(shared))
+        && !(IsAnnouncing && lastSent.Tasks.Values.Any(t => t.IsAnnounced && IsEverywhere(t.Id)));
 
     /// <summary>Whether the node is waiting for other nodes to stop routing to one of its tasks.</summary>
     public bool IsAnnouncing { get; private set; }
@@ -42,7 +42,7 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
     /// <summary>Whether the node has applied the state of a revision, given by its number.</summary>
     public bool HasApplied(ClusterWideAssignments shared, long revision) =>
         _applied.HasApplied(revision)
-        || (_told is { } told && NamesDue is null && told.IsUpToDate(shared, node) && told.HasSameDnsNames(shared) && _applied.IsUpToDate);
+        || (_lastSent is { } lastSent && NamesDue is null && lastSent.IsUpToDate(shared, node) && lastSent.HasSameDnsNames(shared) && _applied.IsUpToDate);
 
     /// <returns>Everything the first time, later only the changes. Null: nothing changed for this node.</returns>
     /// <exception cref="WorkerConnectionException">The node was removed.</exception>
@@ -53,47 +53,47 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
         if (IsUpToDate(shared))
             return null;
 
-        var (told, term) = (_told, shared.State.Revision.Epoch);
-        var now = NodeAssignments.Build(shared, node);
-        if (!TryAcquireSendSlot(now.CountChangedAddresses(told), ct))
-            now = now.WithDnsNames(told);
-        now = MarkAnnouncedTasks(now, shared.State.Revision.Number);
-        var next = told is null ? now.ToFullUpdate(term, _version + 1) : now.ToIncrementalUpdate(told, term, _version + 1);
+        var (lastSent, term) = (_lastSent, shared.State.Revision.Epoch);
+        var current = NodeAssignments.Build(shared, node);
+        if (!TryAcquireSendSlot(current.CountChangedAddresses(lastSent), ct))
+            current = current.WithDnsNames(lastSent);
+        current = MarkAnnouncedTasks(current, shared.State.Revision.Number);
+        var next = lastSent is null ? current.ToFullUpdate(term, _version + 1) : current.ToIncrementalUpdate(lastSent, term, _version + 1);
         if (Version < WorkerProtocolVersion.PartialParts && next is not null)
-            next = AdaptForOlderWorker(next, now, hasMesh: shared.State.Find(node)?.Mesh is not null);
+            next = AdaptForOlderWorker(next, current, hasMesh: shared.State.Find(node)?.Mesh is not null);
 
         // The order matters: other sessions may check at any time whether this node has applied its assignments.
         if (next is not null)
             _applied.RecordSent(++_version, shared.State.Revision.Number);
-        _told = now;
+        _lastSent = current;
         return next;
     }
 
     // A worker from before the mesh cannot tell which backends are on other nodes, and would send clients there in vain.
-    private static Assignments AdaptForOlderWorker(Assignments next, NodeAssignments now, bool hasMesh) => next with
+    private static Assignments AdaptForOlderWorker(Assignments next, NodeAssignments current, bool hasMesh) => next with
     {
-        Networks = next.Networks?.Select(n => n with { Parts = now.Networks.Single(o => o.Spec.Name == n.Spec.Name).Parts, GoneParts = null }).ToList(),
+        Networks = next.Networks?.Select(n => n with { Parts = current.Networks.Single(o => o.Spec.Name == n.Spec.Name).Parts, GoneParts = null }).ToList(),
         Routes = hasMesh ? next.Routes : next.Routes?.Select(r => r with { Backends = [.. r.Backends.Where(b => !b.IsRemote)] }).ToList(),
     };
 
     private bool IsEverywhere(TaskId task) => isEverywhere is null || isEverywhere(_stopping.GetValueOrDefault(task));
 
     // A container gets its stop signal only after all nodes have stopped routing to it.
-    private NodeAssignments MarkAnnouncedTasks(NodeAssignments now, long revision)
+    private NodeAssignments MarkAnnouncedTasks(NodeAssignments current, long revision)
     {
-        var leaving = now.Tasks.Values.Where(t => t.DrainFor is not null).ToList();
-        foreach (var gone in _stopping.Keys.Except(leaving.Select(t => t.Id)).ToList())
-            _stopping.Remove(gone);
+        var leaving = current.Tasks.Values.Where(t => t.DrainFor is not null).ToList();
+        foreach (var removed in _stopping.Keys.Except(leaving.Select(t => t.Id)).ToList())
+            _stopping.Remove(removed);
         foreach (var task in leaving)
             _stopping.TryAdd(task.Id, revision);
         var announced = leaving.Where(t => !IsEverywhere(t.Id)).ToList();
         IsAnnouncing = announced.Count > 0;
         if (!IsAnnouncing)
-            return now;
-        var tasks = new Dictionary<TaskId, AssignedTask>(now.Tasks);
+            return current;
+        var tasks = new Dictionary<TaskId, AssignedTask>(current.Tasks);
         foreach (var task in announced)
             tasks[task.Id] = task with { IsAnnounced = true };
-        return now with { Tasks = tasks };
+        return current with { Tasks = tasks };
     }
 
     // When its turn comes, an update may be larger than what was reserved: later updates wait for the difference.
@@ -101,7 +101,7 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle pac
     {
         if (NamesDue is { IsCompleted: false })
             return false;
-        var wait = pace.ReserveDelay(replicas - _reserved);
+        var wait = throttle.ReserveDelay(replicas - _reserved);
         if (NamesDue is null && wait > TimeSpan.Zero)
         {
             (NamesDue, _reserved) = (Task.Delay(wait, time, ct), replicas);

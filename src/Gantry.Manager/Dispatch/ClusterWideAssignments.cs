@@ -22,7 +22,7 @@ internal sealed class ClusterWideAssignments
         _endpoints = ServiceRoutingTables.Build(state, before?._endpoints);
         ImagesToKeep = same?.ImagesToKeep ?? GetRetainedImages(state).ReuseIfEqual(before?.ImagesToKeep);
         FixedAddresses = same?.FixedAddresses ?? GetFixedAddresses(state);
-        _volumes = same?._volumes ?? state.Volumes.SelectMany(v => v.Nodes.Select(n => (Node: n, Volume: v))).ToLookup(of => of.Node, of => of.Volume);
+        _volumes = same?._volumes ?? state.Volumes.SelectMany(v => v.Nodes.Select(n => (Node: n, Volume: v))).ToLookup(entry => entry.Node, entry => entry.Volume);
     }
 
     public static ClusterWideAssignments Build(Snapshot state, ClusterWideAssignments? before = null) => new(state, before);

@@ -5,7 +5,7 @@ using Gantry.Model.Nodes;
 namespace Gantry.Manager.Dispatch;
 
 /// <summary>Decides from missed heartbeats which nodes change state. Not thread-safe: used by a single loop.</summary>
-internal sealed class HeartbeatMonitor(NodeHeartbeatTracker pulse)
+internal sealed class HeartbeatMonitor(NodeHeartbeatTracker heartbeats)
 {
     private bool _isMass;
 
@@ -13,42 +13,42 @@ internal sealed class HeartbeatMonitor(NodeHeartbeatTracker pulse)
     public NodeLivenessDecision Evaluate(Snapshot state)
     {
         var liveness = state.Settings.Liveness;
-        var plan = Plan(node => pulse.GetHeartbeatAge(node, liveness));
-        if (IsOver(plan))
-            plan = Plan(GetHeartbeatAgeAfterRestart);
-        return plan with { Turns = [.. plan.Turns.Select(t => t with { IsWorkerStopped = pulse.IsStopped(t.Node) })] };
+        var decision = Plan(node => heartbeats.GetHeartbeatAge(node, liveness));
+        if (IsOver(decision))
+            decision = Plan(GetHeartbeatAgeAfterRestart);
+        return decision with { Turns = [.. decision.Turns.Select(t => t with { IsWorkerStopped = heartbeats.IsStopped(t.Node) })] };
 
-        NodeLivenessDecision Plan(Func<NodeId, TimeSpan?> silence) => NodeLivenessDecision.Decide(state.Nodes, silence, pulse.SinceStart, liveness);
+        NodeLivenessDecision Plan(Func<NodeId, TimeSpan?> getHeartbeatAge) => NodeLivenessDecision.Decide(state.Nodes, getHeartbeatAge, heartbeats.SinceStart, liveness);
 
         // The manager's network is back, but not all nodes respond at the same instant: the timeout of the others restarts.
         TimeSpan? GetHeartbeatAgeAfterRestart(NodeId node)
         {
-            var silence = pulse.GetHeartbeatAge(node, liveness);
-            return silence < liveness.SuspectAfter || state.Find(node)?.State == NodeState.Down ? silence : TimeSpan.Zero;
+            var heartbeatAge = heartbeats.GetHeartbeatAge(node, liveness);
+            return heartbeatAge < liveness.SuspectAfter || state.Find(node)?.State == NodeState.Down ? heartbeatAge : TimeSpan.Zero;
         }
     }
 
     /// <summary>Whether a decision contains anything to store.</summary>
-    public bool IsNews(NodeLivenessDecision plan) => plan.Turns.Count > 0 || plan.IsMassSilence != _isMass;
+    public bool IsNews(NodeLivenessDecision decision) => decision.Turns.Count > 0 || decision.IsMassSilence != _isMass;
 
     /// <summary>Stores the changes that are due now, with their events.</summary>
     public async Task ApplyAsync(StateStore store, TimeProvider time, CancellationToken ct)
     {
-        var plan = await store.UpdateAsync(
+        var decision = await store.UpdateAsync(
             tx =>
             {
-                var plan = Evaluate(tx.State);
-                NodeStateChangeWriter.Apply(tx, plan, _isMass, time.GetUtcNow());
-                return plan;
+                var decision = Evaluate(tx.State);
+                NodeStateChangeWriter.Apply(tx, decision, _isMass, time.GetUtcNow());
+                return decision;
             },
             ct);
 
         // Only now: the transaction may run again, and would take the loss for one that is already recorded.
         var state = store.Current;
-        if (IsOver(plan))
-            pulse.CountAnew(state.Nodes.Where(n => n.State != NodeState.Down).Select(n => n.Id), state.Settings.Liveness.SuspectAfter);
-        _isMass = plan.IsMassSilence;
+        if (IsOver(decision))
+            heartbeats.CountAnew(state.Nodes.Where(n => n.State != NodeState.Down).Select(n => n.Id), state.Settings.Liveness.SuspectAfter);
+        _isMass = decision.IsMassSilence;
     }
 
-    private bool IsOver(NodeLivenessDecision plan) => _isMass && !plan.IsMassSilence;
+    private bool IsOver(NodeLivenessDecision decision) => _isMass && !decision.IsMassSilence;
 }

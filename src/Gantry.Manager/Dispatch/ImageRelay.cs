@@ -38,10 +38,10 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
 
             await ServeAsync(node, request, receiver, open);
         }
-        catch (Exception failure)
+        catch (Exception ex)
         {
             // Boundary: the receiver sees that the stream ended early, and asks again.
-            LogBroken(node, failure.Message);
+            LogBroken(node, ex.Message);
         }
     }
 
@@ -63,9 +63,9 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
                     return;
                 }
             }
-            catch (WorkerConnectionException away)
+            catch (WorkerConnectionException ex)
             {
-                LogBroken(source, away.Message);
+                LogBroken(source, ex.Message);
             }
             finally
             {

@@ -107,25 +107,25 @@ internal sealed record NodeAssignments(
     /// Returns the same assignments with the DNS names last sent to the node. Initially that is none: a reconnecting
     /// worker remembers its names, and when all workers reconnect at once they must not all be sent everything.
     /// </summary>
-    public NodeAssignments WithDnsNames(NodeAssignments? told)
+    public NodeAssignments WithDnsNames(NodeAssignments? lastSent)
     {
-        var known = GetKnownDnsNames(told);
-        return this with { Networks = [.. Networks.Select(n => told is null || known.ContainsKey(n.Spec.Name) ? n with { Services = known.GetValueOrDefault(n.Spec.Name) } : n)] };
+        var known = GetKnownDnsNames(lastSent);
+        return this with { Networks = [.. Networks.Select(n => lastSent is null || known.ContainsKey(n.Spec.Name) ? n with { Services = known.GetValueOrDefault(n.Spec.Name) } : n)] };
     }
 
     /// <summary>
     /// How many addresses must be sent for changed networks that the node already knows; at least one for each such
     /// network.
     /// </summary>
-    public int CountChangedAddresses(NodeAssignments? told)
+    public int CountChangedAddresses(NodeAssignments? lastSent)
     {
-        var known = GetKnownDnsNames(told);
-        return Networks.Where(n => told is null || (known.TryGetValue(n.Spec.Name, out var services) && !ReferenceEquals(services, n.Services)))
+        var known = GetKnownDnsNames(lastSent);
+        return Networks.Where(n => lastSent is null || (known.TryGetValue(n.Spec.Name, out var services) && !ReferenceEquals(services, n.Services)))
             .Sum(n => Math.Max(1, (n.Services ?? []).Except(known.GetValueOrDefault(n.Spec.Name) ?? []).Sum(s => s.Replicas.Count)));
     }
 
-    private static Dictionary<string, IReadOnlyList<ServiceNetworkEndpoints>?> GetKnownDnsNames(NodeAssignments? told) =>
-        (told?.Networks ?? []).ToDictionary(n => n.Spec.Name, n => n.Services, StringComparer.Ordinal);
+    private static Dictionary<string, IReadOnlyList<ServiceNetworkEndpoints>?> GetKnownDnsNames(NodeAssignments? lastSent) =>
+        (lastSent?.Networks ?? []).ToDictionary(n => n.Spec.Name, n => n.Services, StringComparer.Ordinal);
 
     /// <summary>Everything, for the first message of a session.</summary>
     public Assignments ToFullUpdate(long term, long version) => new(term, version, IsFull: true, [.. Tasks.Values], [])
@@ -140,21 +140,21 @@ internal sealed record NodeAssignments(
     };
 
     /// <returns>Null when nothing has changed for the node.</returns>
-    public Assignments? ToIncrementalUpdate(NodeAssignments told, long term, long version)
+    public Assignments? ToIncrementalUpdate(NodeAssignments lastSent, long term, long version)
     {
-        var changed = Tasks.Values.Where(t => !told.Tasks.TryGetValue(t.Id, out var before) || IsNews(t, before)).ToList();
-        var gone = told.Tasks.Keys.Where(id => !Tasks.ContainsKey(id)).Order().ToList();
-        var next = new Assignments(term, version, IsFull: false, changed, gone)
+        var changed = Tasks.Values.Where(t => !lastSent.Tasks.TryGetValue(t.Id, out var before) || IsNews(t, before)).ToList();
+        var removed = lastSent.Tasks.Keys.Where(id => !Tasks.ContainsKey(id)).Order().ToList();
+        var next = new Assignments(term, version, IsFull: false, changed, removed)
         {
-            Networks = DiffNetworks(told),
-            Routes = GetIfChanged(Routes, told.Routes),
-            Mesh = ReferenceEquals(Mesh, told.Mesh) ? null : Mesh,
-            Volumes = GetIfChanged(Volumes, told.Volumes),
-            VolumesToRemove = GetIfChanged(VolumesToRemove, told.VolumesToRemove),
-            ImagesToKeep = GetIfChanged(ImagesToKeep, told.ImagesToKeep),
-            Ingress = GetIfChanged([Ingress], [told.Ingress]) is null ? null : Ingress,
+            Networks = DiffNetworks(lastSent),
+            Routes = GetIfChanged(Routes, lastSent.Routes),
+            Mesh = ReferenceEquals(Mesh, lastSent.Mesh) ? null : Mesh,
+            Volumes = GetIfChanged(Volumes, lastSent.Volumes),
+            VolumesToRemove = GetIfChanged(VolumesToRemove, lastSent.VolumesToRemove),
+            ImagesToKeep = GetIfChanged(ImagesToKeep, lastSent.ImagesToKeep),
+            Ingress = GetIfChanged([Ingress], [lastSent.Ingress]) is null ? null : Ingress,
         };
-        var isNothing = changed.Count == 0 && gone.Count == 0
+        var isNothing = changed.Count == 0 && removed.Count == 0
             && next is { Networks: null, Routes: null, Mesh: null, Volumes: null, VolumesToRemove: null, ImagesToKeep: null, Ingress: null };
         return isNothing ? null : next;
     }
@@ -181,19 +181,19 @@ internal sealed record NodeAssignments(
             Mounts = [.. container.Mounts.Select(m => m is { Type: MountType.Volume, Source: { } name } ? m with { Source = VolumeNameTemplate.Expand(name, task.Slot, task.NodeId) } : m)],
         };
 
-    private static bool IsNews(AssignedTask task, AssignedTask told) =>
-        told.Desired != task.Desired || told.Image != task.Image || told.StopAfter != task.StopAfter || told.DrainFor != task.DrainFor || told.IsAnnounced != task.IsAnnounced;
+    private static bool IsNews(AssignedTask task, AssignedTask reported) =>
+        reported.Desired != task.Desired || reported.Image != task.Image || reported.StopAfter != task.StopAfter || reported.DrainFor != task.DrainFor || reported.IsAnnounced != task.IsAnnounced;
 
     /// <returns>Null when both are equal.</returns>
-    private static IReadOnlyList<T>? GetIfChanged<T>(IReadOnlyList<T> now, IReadOnlyList<T> told) =>
-        JsonWithoutDefaults.AreEqual(now, told) ? null : now;
+    private static IReadOnlyList<T>? GetIfChanged<T>(IReadOnlyList<T> current, IReadOnlyList<T> reported) =>
+        JsonWithoutDefaults.AreEqual(current, reported) ? null : current;
 
     /// <returns>Null when no network has changed; within a network, what the node already knows is left out.</returns>
-    private List<AssignedNetwork>? DiffNetworks(NodeAssignments told)
+    private List<AssignedNetwork>? DiffNetworks(NodeAssignments lastSent)
     {
-        if (Networks.SequenceEqual(told.Networks))
+        if (Networks.SequenceEqual(lastSent.Networks))
             return null;
-        var known = told.Networks.ToDictionary(n => n.Spec.Name, StringComparer.Ordinal);
+        var known = lastSent.Networks.ToDictionary(n => n.Spec.Name, StringComparer.Ordinal);
         return [.. Networks.Select(n => known.TryGetValue(n.Spec.Name, out var before) ? n.DiffFrom(before) : n)];
     }
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Dispatch;
 
 /// <summary>Detects nodes that stop sending heartbeats, and those that return.</summary>
-internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbeatTracker pulse, TimeProvider time, ILogger<NodeFailureDetector> log) : LeaderLoop(time, log)
+internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbeatTracker heartbeats, TimeProvider time, ILogger<NodeFailureDetector> log) : LeaderLoop(time, log)
 {
     /// <summary>If a wait took this much longer than planned, the manager itself was suspended and may have missed heartbeats.</summary>
     private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(2);
@@ -15,31 +15,31 @@ internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbea
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     private readonly TimeProvider _time = time;
-    private readonly HeartbeatMonitor _silence = new(pulse);
+    private readonly HeartbeatMonitor _monitor = new(heartbeats);
 
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         while (!leadership.IsCancellationRequested)
         {
-            if (_silence.IsNews(_silence.Evaluate(store.Current)) || NodeStateChangeWriter.FindStabilizedNodes(store.Current, _time.GetUtcNow()).Any())
-                await _silence.ApplyAsync(store, _time, leadership);
+            if (_monitor.IsNews(_monitor.Evaluate(store.Current)) || NodeStateChangeWriter.FindStabilizedNodes(store.Current, _time.GetUtcNow()).Any())
+                await _monitor.ApplyAsync(store, _time, leadership);
 
-            var wait = Wait(_silence.Evaluate(store.Current));
+            var wait = Wait(_monitor.Evaluate(store.Current));
             var asleep = _time.GetTimestamp();
-            await pulse.WaitAsync(store.Current.Nodes.Where(n => n.State is NodeState.Down or NodeState.Suspected).Select(n => n.Id), wait, leadership);
+            await heartbeats.WaitAsync(store.Current.Nodes.Where(n => n.State is NodeState.Down or NodeState.Suspected).Select(n => n.Id), wait, leadership);
             if (_time.GetElapsedTime(asleep) > wait + StallThreshold)
             {
                 LogOverslept(_time.GetElapsedTime(asleep).TotalSeconds);
-                pulse.Reset();
+                heartbeats.Reset();
             }
         }
     }
 
-    private TimeSpan Wait(NodeLivenessDecision plan)
+    private TimeSpan Wait(NodeLivenessDecision decision)
     {
         var now = _time.GetUtcNow();
         var settles = store.Current.Nodes.Select(n => n.SettledAt - now).Where(w => w is not null).DefaultIfEmpty().Min();
-        var wait = settles is null || plan.NextLook < settles ? plan.NextLook ?? MaxWait : settles.Value;
+        var wait = settles is null || decision.NextLook < settles ? decision.NextLook ?? MaxWait : settles.Value;
         return wait < MinWait ? MinWait : wait > MaxWait ? MaxWait : wait;
     }
 

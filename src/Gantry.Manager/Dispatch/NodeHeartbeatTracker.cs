@@ -10,8 +10,8 @@ namespace Gantry.Manager.Dispatch;
 /// </summary>
 internal sealed class NodeHeartbeatTracker(TimeProvider time)
 {
-    private readonly ConcurrentDictionary<NodeId, long> _heard = new();
-    private readonly ConcurrentDictionary<NodeId, TimeSpan> _every = new();
+    private readonly ConcurrentDictionary<NodeId, long> _lastHeartbeats = new();
+    private readonly ConcurrentDictionary<NodeId, TimeSpan> _intervals = new();
     private readonly ConcurrentDictionary<NodeId, bool> _missed = new();
     private readonly ConcurrentDictionary<NodeId, bool> _stopped = new();
     private long _startedAt = time.GetTimestamp();
@@ -19,7 +19,7 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
 
     public void RecordHeartbeat(NodeId node)
     {
-        _heard[node] = time.GetTimestamp();
+        _lastHeartbeats[node] = time.GetTimestamp();
         if (_missed.TryRemove(node, out _))
             Volatile.Read(ref _returned).TrySetResult();
     }
@@ -30,7 +30,7 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     {
         // Written in this order and read in reverse, so that a shorter interval is never combined with the previous heartbeat.
         RecordHeartbeat(node);
-        return _every[node] = liveness.HeartbeatEvery;
+        return _intervals[node] = liveness.HeartbeatEvery;
     }
 
     /// <summary>
@@ -62,7 +62,7 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     {
         if (IsStopped(node) && GetHeartbeatAge(node) - (liveness.RestartGrace - liveness.SuspectAfter) is { } afterGrace)
             return afterGrace > liveness.SuspectAfter ? afterGrace : liveness.SuspectAfter;
-        var more = _every.GetValueOrDefault(node) - liveness.HeartbeatEvery;
+        var more = _intervals.GetValueOrDefault(node) - liveness.HeartbeatEvery;
         return GetHeartbeatAge(node) - (more > TimeSpan.Zero ? more : TimeSpan.Zero);
     }
 
@@ -74,19 +74,19 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     /// </summary>
     public void Reset()
     {
-        _heard.Clear();
+        _lastHeartbeats.Clear();
         _startedAt = time.GetTimestamp();
     }
 
     /// <summary>Treats nodes that have been silent for longer than this as if their heartbeat had just arrived.</summary>
     public void CountAnew(IEnumerable<NodeId> nodes, TimeSpan longerThan)
     {
-        foreach (var node in nodes.Where(n => GetHeartbeatAge(n) is not { } silence || silence >= longerThan))
-            _heard[node] = time.GetTimestamp();
+        foreach (var node in nodes.Where(n => GetHeartbeatAge(n) is not { } heartbeatAge || heartbeatAge >= longerThan))
+            _lastHeartbeats[node] = time.GetTimestamp();
     }
 
     /// <summary>Waits until the time is over, or until one of the missed nodes sends a heartbeat again.</summary>
-    public async Task WaitAsync(IEnumerable<NodeId> missed, TimeSpan most, CancellationToken ct)
+    public async Task WaitAsync(IEnumerable<NodeId> missed, TimeSpan max, CancellationToken ct)
     {
         var returned = CreateSignal();
         Volatile.Write(ref _returned, returned);
@@ -96,15 +96,15 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
             _missed[node] = true;
 
             // The heartbeat may have arrived just before the node was added to the missed ones.
-            if (_heard.TryGetValue(node, out var at) && at >= since)
+            if (_lastHeartbeats.TryGetValue(node, out var at) && at >= since)
                 returned.TrySetResult();
         }
 
-        await Task.WhenAny(returned.Task, Task.Delay(most, time, ct));
+        await Task.WhenAny(returned.Task, Task.Delay(max, time, ct));
         ct.ThrowIfCancellationRequested();
     }
 
-    private TimeSpan? GetHeartbeatAge(NodeId node) => _heard.TryGetValue(node, out var at) ? time.GetElapsedTime(at) : null;
+    private TimeSpan? GetHeartbeatAge(NodeId node) => _lastHeartbeats.TryGetValue(node, out var at) ? time.GetElapsedTime(at) : null;
 
     private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -69,13 +69,13 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             },
             ct);
 
-    public async Task RecordDuplicateWorkerAsync(NodeId node, string refusal, CancellationToken ct) =>
-        await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRefused, refusal) { NodeId = node }), ct);
+    public async Task RecordDuplicateWorkerAsync(NodeId node, string rejection, CancellationToken ct) =>
+        await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRefused, rejection) { NodeId = node }), ct);
 
     public async Task ApplyReportAsync(NodeReport report, CancellationToken ct)
     {
         // Every ten seconds, a node repeats what it reported before.
-        if (report.Images is null && store.Current.Find(report.NodeId) is { } known && ApplyReport(known, report) == known && DeriveState(known, report) == known.State)
+        if (report.Images is null && store.Current.Find(report.NodeId) is { } existing && ApplyReport(existing, report) == existing && DeriveState(existing, report) == existing.State)
             return;
         await store.UpdateAsync(
             tx =>
@@ -105,7 +105,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
         MadeVolumes = MergeSpecs(node.MadeVolumes, report.MadeVolumes),
         VolumeCopies = MergeSpecs(node.VolumeCopies, report.VolumeCopies) ?? [],
         RulesRepairedAt = report.RulesRepairedAt ?? node.RulesRepairedAt,
-        HeldPorts = report.HeldPorts is { } held && !held.SequenceEqual(node.HeldPorts) ? held : node.HeldPorts,
+        HeldPorts = report.HeldPorts is { } conflicts && !conflicts.SequenceEqual(node.HeldPorts) ? conflicts : node.HeldPorts,
         IngressProblem = report.IngressProblem,
     };
 
@@ -129,15 +129,15 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
     private Node CreateNode(Snapshot state, NodeId id, string hostname, string address) => new(
         id, state.FindFreeNodeName(hostname), NodeState.Unknown, NodeAvailability.Active, address, ReportedNodeProperties.Unknown, state.FindFreeNodeIndex(), time.GetUtcNow());
 
-    private void AddEvents(Transaction tx, Node node, IReadOnlyList<ConflictingPort> held)
+    private void AddEvents(Transaction tx, Node node, IReadOnlyList<ConflictingPort> conflicts)
     {
-        foreach (var port in held.Except(node.HeldPorts))
+        foreach (var port in conflicts.Except(node.HeldPorts))
             Add(port, EventType.ServicePortHeld, $"is not published: it is in use by {port.Holder}.");
-        foreach (var port in node.HeldPorts.Where(p => !held.Any(h => h with { Holder = p.Holder } == p)))
+        foreach (var port in node.HeldPorts.Where(p => !conflicts.Any(h => h with { Holder = p.Holder } == p)))
             Add(port, EventType.ServicePortReleased, $"is no longer in use by {port.Holder}.");
 
-        void Add(ConflictingPort port, string type, string what) =>
-            tx.AddEvent(new ClusterEvent(time.GetUtcNow(), type, $"Port {port.Port}/{port.Protocol} of {port.Stack}_{port.Service} {what}")
+        void Add(ConflictingPort port, string type, string description) =>
+            tx.AddEvent(new ClusterEvent(time.GetUtcNow(), type, $"Port {port.Port}/{port.Protocol} of {port.Stack}_{port.Service} {description}")
             {
                 Stack = port.Stack,
                 Service = port.Service,
@@ -155,17 +155,17 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
 
     // A worker whose engine is down reports neither: the known values stay valid. Equal lists keep their identity,
     // because a record with a different list object counts as changed, and would be stored with every report.
-    private static Node WithProperties(Node node, ReportedNodeProperties facts, IReadOnlyList<string>? foreignRanges) => node with
+    private static Node WithProperties(Node node, ReportedNodeProperties properties, IReadOnlyList<string>? foreignRanges) => node with
     {
-        Facts = facts == ReportedNodeProperties.Unknown || facts == node.Facts || JsonWithoutDefaults.Write(facts) == JsonWithoutDefaults.Write(node.Facts) ? node.Facts : facts,
+        Facts = properties == ReportedNodeProperties.Unknown || properties == node.Facts || JsonWithoutDefaults.Write(properties) == JsonWithoutDefaults.Write(node.Facts) ? node.Facts : properties,
         ForeignRanges = MergeList(node.ForeignRanges, foreignRanges),
     };
 
-    private static IReadOnlyList<T> MergeList<T>(IReadOnlyList<T> known, IReadOnlyList<T>? said) =>
-        said?.ReuseIfEqual(known) ?? known;
+    private static IReadOnlyList<T> MergeList<T>(IReadOnlyList<T> known, IReadOnlyList<T>? reported) =>
+        reported?.ReuseIfEqual(known) ?? known;
 
-    private static IReadOnlyList<T>? MergeSpecs<T>(IReadOnlyList<T>? known, IReadOnlyList<T>? said) =>
-        said is null || (known is not null && JsonWithoutDefaults.AreEqual(known, said)) ? known : said;
+    private static IReadOnlyList<T>? MergeSpecs<T>(IReadOnlyList<T>? known, IReadOnlyList<T>? reported) =>
+        reported is null || (known is not null && JsonWithoutDefaults.AreEqual(known, reported)) ? known : reported;
 
     private static Node WithUsage(Node node, NodeResourceUsage usage)
     {

@@ -11,19 +11,19 @@ internal static class NodeStateChangeWriter
     public const string HeldBack = NodeLossTracker.HeldBack;
 
     /// <param name="wasMassSilence">The value of the previous decision.</param>
-    public static void Apply(Transaction tx, NodeLivenessDecision plan, bool wasMassSilence, DateTimeOffset now)
+    public static void Apply(Transaction tx, NodeLivenessDecision decision, bool wasMassSilence, DateTimeOffset now)
     {
         foreach (var settled in FindStabilizedNodes(tx.State, now).ToList())
             tx.Put(settled with { SettledAt = null, Problem = settled.EngineProblem });
-        foreach (var turn in plan.Turns)
+        foreach (var change in decision.Turns)
         {
-            if (tx.State.Find(turn.Node) is { } node)
-                ApplyStateChange(tx, node, turn, now);
+            if (tx.State.Find(change.Node) is { } node)
+                ApplyStateChange(tx, node, change, now);
         }
 
-        if (plan.IsMassSilence == wasMassSilence)
+        if (decision.IsMassSilence == wasMassSilence)
             return;
-        tx.AddEvent(plan.IsMassSilence
+        tx.AddEvent(decision.IsMassSilence
             ? new ClusterEvent(now, EventType.ClusterMassSilence, "More than half of the nodes became unreachable at once. This manager has probably lost its network connection, so it does not replace any tasks until a node responds. If a node is really gone, run 'gantry node declare-lost NODE'.")
             : new ClusterEvent(now, EventType.ClusterSilenceOver, "Task replacement has resumed, after a pause because too many nodes were unreachable. Nodes that are still unreachable are now marked as down."));
     }
@@ -31,10 +31,10 @@ internal static class NodeStateChangeWriter
     /// <summary>Flapping nodes that have now been stable for long enough.</summary>
     public static IEnumerable<Node> FindStabilizedNodes(Snapshot state, DateTimeOffset now) => state.Nodes.Where(n => NodeLossTracker.HasSettled(n, now));
 
-    private static void ApplyStateChange(Transaction tx, Node node, NodeStateChange turn, DateTimeOffset now)
+    private static void ApplyStateChange(Transaction tx, Node node, NodeStateChange change, DateTimeOffset now)
     {
-        var next = node with { State = turn.To, StateSince = now, Problem = node.EngineProblem };
-        switch (turn)
+        var next = node with { State = change.To, StateSince = now, Problem = node.EngineProblem };
+        switch (change)
         {
             case { IsHeldBack: true }:
                 tx.Put(next with { Problem = HeldBack });
@@ -56,7 +56,7 @@ internal static class NodeStateChangeWriter
                 break;
             default:
                 tx.Put(node.State == NodeState.Down ? NodeLossTracker.MarkReturned(next, now) : next);
-                tx.AddEvent(CreateEvent(turn.To == NodeState.Ready ? EventType.NodeReady : EventType.NodeEngineDown, $"Node {node.Name} is reachable again."));
+                tx.AddEvent(CreateEvent(change.To == NodeState.Ready ? EventType.NodeReady : EventType.NodeEngineDown, $"Node {node.Name} is reachable again."));
                 break;
         }
 

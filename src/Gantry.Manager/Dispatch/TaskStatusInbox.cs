@@ -66,9 +66,9 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
 
             return Task.WhenAll(stored);
         }
-        catch (Exception failure)
+        catch (Exception ex)
         {
-            return Task.FromException(failure);
+            return Task.FromException(ex);
         }
     }
 
@@ -79,17 +79,17 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
             await stored;
             batch.ForEach(p => p.Stored.TrySetResult());
         }
-        catch (Exception failure) when (failure is StoreUnavailableException or StoreConflictException)
+        catch (Exception ex) when (ex is StoreUnavailableException or StoreConflictException)
         {
             // The worker keeps reports that were not stored, and sends them again.
-            LogNotStored(failure.Message);
-            batch.ForEach(p => p.Stored.TrySetException(new WorkerConnectionException(failure.Message, failure)));
+            LogNotStored(ex.Message);
+            batch.ForEach(p => p.Stored.TrySetException(new WorkerConnectionException(ex.Message, ex)));
         }
-        catch (Exception failure) when (!ct.IsCancellationRequested)
+        catch (Exception ex) when (!ct.IsCancellationRequested)
         {
             // Last resort of the loop: the reporting workers must be notified, or they would wait for ever.
-            LogFailed(failure);
-            batch.ForEach(p => p.Stored.TrySetException(new WorkerConnectionException($"The status report could not be stored: {failure.Message}", failure)));
+            LogFailed(ex);
+            batch.ForEach(p => p.Stored.TrySetException(new WorkerConnectionException($"The status report could not be stored: {ex.Message}", ex)));
         }
     }
 
@@ -116,8 +116,8 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
             var next = ApplyStatus(task, report.Observed, now);
             tx.Put(next);
             Pin(tx, task, report.Observed);
-            if (CreateTransitionEvent(task, next, now) is { } happened)
-                tx.AddEvent(happened);
+            if (CreateTransitionEvent(task, next, now) is { } clusterEvent)
+                tx.AddEvent(clusterEvent);
             foreach (var warning in warnings.GetNewWarnings(next))
                 tx.AddEvent(CreateEvent(next, EventType.TaskEngineWarned, $"Engine warning: {warning}", now));
         }
@@ -182,7 +182,7 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
         return type is null ? null : CreateEvent(after, type, after.Observed.Reason, now);
     }
 
-    private static ClusterEvent CreateEvent(ServiceTask task, string type, string words, DateTimeOffset now) => new(now, type, $"{task.Name}: {words}")
+    private static ClusterEvent CreateEvent(ServiceTask task, string type, string message, DateTimeOffset now) => new(now, type, $"{task.Name}: {message}")
     {
         Stack = task.Stack,
         Service = task.Service,

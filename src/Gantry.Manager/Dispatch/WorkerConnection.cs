@@ -6,12 +6,12 @@ namespace Gantry.Manager.Dispatch;
 /// <summary>The open connection of one worker: the assignments sent, pending stream requests, and when it ends.</summary>
 internal sealed class WorkerConnection : IDisposable
 {
-    private readonly CancellationTokenSource _ended = new();
+    private readonly CancellationTokenSource _endedCts = new();
     private readonly Channel<WorkerStreamRequest> _requests = Channel.CreateBounded<WorkerStreamRequest>(64);
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite });
 
-    public WorkerConnection(AssignmentUpdateBuilder feed) => (Feed, Ended) = (feed, _ended.Token);
+    public WorkerConnection(AssignmentUpdateBuilder updateBuilder) => (Feed, Ended) = (updateBuilder, _endedCts.Token);
 
     public AssignmentUpdateBuilder Feed { get; }
 
@@ -51,7 +51,7 @@ internal sealed class WorkerConnection : IDisposable
     {
         try
         {
-            _ended.Cancel();
+            _endedCts.Cancel();
         }
         catch (ObjectDisposedException)
         {
@@ -59,5 +59,5 @@ internal sealed class WorkerConnection : IDisposable
         }
     }
 
-    public void Dispose() => _ended.Dispose();
+    public void Dispose() => _endedCts.Dispose();
 }

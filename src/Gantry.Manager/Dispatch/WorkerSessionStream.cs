@@ -10,10 +10,10 @@ internal sealed class WorkerSessionStream(Stream stream, CancellationToken ended
 {
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, ended);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, ended);
         try
         {
-            return await stream.ReadAsync(buffer, either.Token);
+            return await stream.ReadAsync(buffer, linkedCts.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -18,8 +18,8 @@ namespace Gantry.Manager.Dispatch;
 internal sealed class WorkerSessions(
     StateStore store,
     TaskStatusInbox inbox,
-    NodeRecordUpdater registration,
-    NodeHeartbeatTracker pulse,
+    NodeRecordUpdater nodeUpdater,
+    NodeHeartbeatTracker heartbeats,
     NodeResourceUsageCache usages,
     PendingWorkerStreams streams,
     Func<string, RegistryLogin?> openLogin,
@@ -34,34 +34,34 @@ internal sealed class WorkerSessions(
     /// <summary>Timeout for the old connection's response; shorter than workers wait for the response to their first message.</summary>
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly ConcurrentDictionary<NodeId, WorkerConnection> _lines = new();
-    private readonly ConcurrentDictionary<NodeId, WorkerInstance> _greeted = new();
+    private readonly ConcurrentDictionary<NodeId, WorkerConnection> _connections = new();
+    private readonly ConcurrentDictionary<NodeId, WorkerInstance> _registered = new();
     private readonly ConcurrentDictionary<NodeId, TaskCompletionSource> _reconnected = new(store.Current.Nodes
         .ToDictionary(node => node.Id, _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
-    private readonly DnsUpdateThrottle _pace = new(time);
-    private readonly Lock _sharing = new();
+    private readonly DnsUpdateThrottle _throttle = new(time);
+    private readonly Lock _sharingLock = new();
     private int _isWaking;
-    private int _looked;
+    private int _examined;
     private ClusterWideAssignments? _shared;
 
     public async Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct)
     {
         if (hello.MinVersion > WorkerProtocolVersion.Newest || hello.MaxVersion < WorkerProtocolVersion.Oldest)
         {
-            await registration.RecordUnsupportedVersionAsync(hello, ct);
+            await nodeUpdater.RecordUnsupportedVersionAsync(hello, ct);
             throw new WorkerConnectionException($"This manager supports versions {WorkerProtocolVersion.Oldest} to {WorkerProtocolVersion.Newest} of the worker protocol, but the worker supports {hello.MinVersion} to {hello.MaxVersion}. Install the same version of Gantry on both machines. The containers of the worker keep running.") { IsRefused = true, IsOnRecord = true };
         }
 
-        if (_greeted.TryGetValue(hello.NodeId, out var speaker) && speaker.IsAnother(hello) && await IsThereAsync(hello.NodeId, ct))
-            throw await RejectDuplicateWorkerAsync(speaker, hello, ct);
+        if (_registered.TryGetValue(hello.NodeId, out var worker) && worker.IsAnother(hello) && await IsThereAsync(hello.NodeId, ct))
+            throw await RejectDuplicateWorkerAsync(worker, hello, ct);
 
-        pulse.RecordStart(hello.NodeId);
-        _greeted.AddOrUpdate(hello.NodeId, _ => new WorkerInstance(hello), (_, before) => before.IsAnother(hello) ? new WorkerInstance(hello) : before);
-        var node = await registration.RegisterAsync(hello, ct);
+        heartbeats.RecordStart(hello.NodeId);
+        _registered.AddOrUpdate(hello.NodeId, _ => new WorkerInstance(hello), (_, before) => before.IsAnother(hello) ? new WorkerInstance(hello) : before);
+        var node = await nodeUpdater.RegisterAsync(hello, ct);
         var state = store.Current;
         return new WorkerHelloResponse(Math.Min(hello.MaxVersion, WorkerProtocolVersion.Newest), state.Settings.ClusterId.ToString(), node.Name, state.Revision.Epoch)
         {
-            HeartbeatEvery = pulse.RecordHeartbeat(hello.NodeId, state.Settings.Liveness),
+            HeartbeatEvery = heartbeats.RecordHeartbeat(hello.NodeId, state.Settings.Liveness),
             Managers = managers(),
             Authorities = authority.CertificatePem,
         };
@@ -73,35 +73,35 @@ internal sealed class WorkerSessions(
     /// </summary>
     public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, [EnumeratorCancellation] CancellationToken ct)
     {
-        using var line = new WorkerConnection(new AssignmentUpdateBuilder(node, _pace, time, IsEverywhere) { Version = _greeted.GetValueOrDefault(node)?.Version ?? WorkerProtocolVersion.Oldest });
-        _lines.AddOrUpdate(node, line, (_, before) =>
+        using var connection = new WorkerConnection(new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere) { Version = _registered.GetValueOrDefault(node)?.Version ?? WorkerProtocolVersion.Oldest });
+        _connections.AddOrUpdate(node, connection, (_, before) =>
         {
             before.End();
-            return line;
+            return connection;
         });
         _reconnected.GetValueOrDefault(node)?.TrySetResult();
         if (Interlocked.Exchange(ref _isWaking, 1) == 0)
             _ = WakeAsync();
-        using var open = CancellationTokenSource.CreateLinkedTokenSource(ct, line.Ended);
+        using var open = CancellationTokenSource.CreateLinkedTokenSource(ct, connection.Ended);
         try
         {
             while (!open.IsCancellationRequested)
             {
-                while (line.DequeueRequest() is { } request)
+                while (connection.DequeueRequest() is { } request)
                     yield return new ManagerToWorkerMessage(Stream: request);
-                if (line.Feed.BuildNext(GetSharedAssignments(), open.Token) is { } next)
+                if (connection.Feed.BuildNext(GetSharedAssignments(), open.Token) is { } next)
                     yield return new ManagerToWorkerMessage(Assignments: next);
                 else
-                    await line.WaitAsync(open.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                    await connection.WaitAsync(open.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             }
 
-            if (line.Ended.IsCancellationRequested)
+            if (connection.Ended.IsCancellationRequested)
                 throw new WorkerConnectionException("This connection was closed, because a newer connection uses the key of this node. Each machine needs its own data directory: if you copied it, use a new one for the copy and join again.");
         }
         finally
         {
-            _lines.TryRemove(KeyValuePair.Create(node, line));
-            line.End();
+            _connections.TryRemove(KeyValuePair.Create(node, connection));
+            connection.End();
         }
     }
 
@@ -110,33 +110,33 @@ internal sealed class WorkerSessions(
     public Task<HeartbeatResponse> SendHeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct)
     {
         // A restarted manager does not know the session: after a new hello, the worker gets the full set.
-        if (!_greeted.ContainsKey(node))
+        if (!_registered.ContainsKey(node))
             throw new WorkerConnectionException("The worker has no session with this manager yet. It must send a 'hello' request first.");
         if (heartbeat.IsStopping)
-            pulse.RecordStop(node);
-        if (_lines.TryGetValue(node, out var line))
+            heartbeats.RecordStop(node);
+        if (_connections.TryGetValue(node, out var connection))
         {
             // Other sessions may be waiting for this acknowledgement. This session also rechecks at each heartbeat, in
             // case it missed one of theirs.
-            if (line.Feed.Acknowledge(heartbeat.Version))
+            if (connection.Feed.Acknowledge(heartbeat.Version))
             {
-                foreach (var (_, waiting) in _lines)
+                foreach (var (_, waiting) in _connections)
                     waiting.WakeIfAnnouncing();
             }
             else
             {
-                line.WakeIfAnnouncing();
+                connection.WakeIfAnnouncing();
             }
         }
 
-        return Task.FromResult(new HeartbeatResponse { HeartbeatEvery = pulse.RecordHeartbeat(node, store.Current.Settings.Liveness) });
+        return Task.FromResult(new HeartbeatResponse { HeartbeatEvery = heartbeats.RecordHeartbeat(node, store.Current.Settings.Liveness) });
     }
 
     public Task ReportAsync(NodeReport report, CancellationToken ct)
     {
-        pulse.RecordHeartbeat(report.NodeId);
+        heartbeats.RecordHeartbeat(report.NodeId);
         usages.Put(report);
-        return registration.ApplyReportAsync(report, ct);
+        return nodeUpdater.ApplyReportAsync(report, ct);
     }
 
     /// <exception cref="WorkerConnectionException">
@@ -182,17 +182,17 @@ internal sealed class WorkerSessions(
             await first.Task.WaitAsync(StreamOpenTimeout, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         var name = store.Current.Find(node)?.Name ?? $"{node}";
-        if (!_lines.TryGetValue(node, out var line))
+        if (!_connections.TryGetValue(node, out var connection))
             throw new WorkerConnectionException($"Node {name} is not connected, so its tasks cannot be reached. Run 'gantry node ls' to see how long it has been unreachable.");
         var opened = streams.Expect(node, request.Id);
         try
         {
-            await line.EnqueueRequestAsync(request, ct);
-            return new WorkerSessionStream(await opened.WaitAsync(StreamOpenTimeout, ct), line.Ended);
+            await connection.EnqueueRequestAsync(request, ct);
+            return new WorkerSessionStream(await opened.WaitAsync(StreamOpenTimeout, ct), connection.Ended);
         }
-        catch (TimeoutException late)
+        catch (TimeoutException ex)
         {
-            throw new WorkerConnectionException($"The worker of node {name} did not respond within {StreamOpenTimeout.TotalSeconds:0} s. Check its state with 'gantry node ls'.", late);
+            throw new WorkerConnectionException($"The worker of node {name} did not respond within {StreamOpenTimeout.TotalSeconds:0} s. Check its state with 'gantry node ls'.", ex);
         }
         finally
         {
@@ -206,28 +206,28 @@ internal sealed class WorkerSessions(
     /// </summary>
     private async Task<bool> IsThereAsync(NodeId node, CancellationToken ct)
     {
-        if (!_lines.TryGetValue(node, out var line))
+        if (!_connections.TryGetValue(node, out var connection))
             return false;
-        using var patience = new CancellationTokenSource(PingTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token, line.Ended);
+        using var timeoutCts = new CancellationTokenSource(PingTimeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token, connection.Ended);
         try
         {
-            await using var answer = await OpenAsync(node, new WorkerStreamRequest($"there{Interlocked.Increment(ref _looked)}", WorkerStreamType.Presence), either.Token);
+            await using var answer = await OpenAsync(node, new WorkerStreamRequest($"there{Interlocked.Increment(ref _examined)}", WorkerStreamType.Presence), linkedCts.Token);
             return true;
         }
-        catch (Exception away) when (away is WorkerConnectionException || (away is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception ex) when (ex is WorkerConnectionException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
         {
             return false;
         }
     }
 
-    private async Task<WorkerConnectionException> RejectDuplicateWorkerAsync(WorkerInstance speaker, WorkerHello copy, CancellationToken ct)
+    private async Task<WorkerConnectionException> RejectDuplicateWorkerAsync(WorkerInstance worker, WorkerHello copy, CancellationToken ct)
     {
         var name = store.Current.Find(copy.NodeId)?.Name ?? copy.Hostname;
-        var refusal = $"Two machines use the key of node {name}: {speaker.Address} is connected, so {copy.Address} was rejected. One data directory is a copy of the other. Delete node.key and node.json in the copy, and join that machine with its own token (gantry node token create).";
-        if (speaker.IsNewCopy(copy))
-            await registration.RecordDuplicateWorkerAsync(copy.NodeId, refusal, ct);
-        return new WorkerConnectionException(refusal) { IsRefused = true, IsOnRecord = true };
+        var rejection = $"Two machines use the key of node {name}: {worker.Address} is connected, so {copy.Address} was rejected. One data directory is a copy of the other. Delete node.key and node.json in the copy, and join that machine with its own token (gantry node token create).";
+        if (worker.IsNewCopy(copy))
+            await nodeUpdater.RecordDuplicateWorkerAsync(copy.NodeId, rejection, ct);
+        return new WorkerConnectionException(rejection) { IsRefused = true, IsOnRecord = true };
     }
 
     // A node keeps its rules while its worker reconnects or restarts. One that is down cannot be waited for: it may be gone for good.
@@ -235,13 +235,13 @@ internal sealed class WorkerSessions(
     {
         var shared = GetSharedAssignments();
         return shared.State.Nodes.All(node => node.State is NodeState.Down or NodeState.Incompatible
-            || (_lines.TryGetValue(node.Id, out var line) ? line.Feed.HasApplied(shared, revision) : node.State is NodeState.Unknown));
+            || (_connections.TryGetValue(node.Id, out var connection) ? connection.Feed.HasApplied(shared, revision) : node.State is NodeState.Unknown));
     }
 
     /// <summary>The shared assignments for the newest snapshot, computed by the first session that needs them.</summary>
     private ClusterWideAssignments GetSharedAssignments()
     {
-        lock (_sharing)
+        lock (_sharingLock)
         {
             var state = store.Current;
             return _shared?.State == state ? _shared : _shared = ClusterWideAssignments.Build(state, _shared);
@@ -256,17 +256,17 @@ internal sealed class WorkerSessions(
     {
         try
         {
-            for (var seen = ClusterRevision.None; ;)
+            for (var seenRevision = ClusterRevision.None; ;)
             {
-                await store.WaitForChangeAsync(seen, CancellationToken.None);
+                await store.WaitForChangeAsync(seenRevision, CancellationToken.None);
                 var shared = GetSharedAssignments();
-                if (shared.State.Revision == seen)
+                if (shared.State.Revision == seenRevision)
                     return;
-                seen = shared.State.Revision;
-                foreach (var (_, line) in _lines)
+                seenRevision = shared.State.Revision;
+                foreach (var (_, connection) in _connections)
                 {
-                    if (!line.Feed.IsUpToDate(shared))
-                        line.Wake();
+                    if (!connection.Feed.IsUpToDate(shared))
+                        connection.Wake();
                 }
             }
         }
@@ -274,8 +274,8 @@ internal sealed class WorkerSessions(
         {
             // The same failure occurs in each session and is reported there; the next session restarts this loop.
             Volatile.Write(ref _isWaking, 0);
-            foreach (var (_, line) in _lines)
-                line.Wake();
+            foreach (var (_, connection) in _connections)
+                connection.Wake();
         }
     }
 }

@@ -38,23 +38,23 @@ internal static class ControlApiRoutes
         var log = app.Services.GetRequiredService<ILoggerFactory>();
         var access = new AccessLog(api.Time, log.CreateLogger<AccessLog>());
         var problems = new ProblemResponseMiddleware(log.CreateLogger<ProblemResponseMiddleware>());
-        var refused = new DeniedRequestRecorder(api.Store, api.Time);
+        var deniedRequests = new DeniedRequestRecorder(api.Store, api.Time);
         var refusals = new DeniedNodeRequestRecorder(api.Store, api.Time, log.CreateLogger<DeniedNodeRequestRecorder>());
         var webhooks = new WebhookAuthenticator(credentials);
-        var gate = new RouteAccessCheck(authenticate, credentials, api.Store, api.Time, refusals.Record);
+        var accessCheck = new RouteAccessCheck(authenticate, credentials, api.Store, api.Time, refusals.Record);
         app.Use(next => http => access.InvokeAsync(http, next));
-        app.Use(next => http => refused.InvokeAsync(http, next));
+        app.Use(next => http => deniedRequests.InvokeAsync(http, next));
         app.Use(next => http => problems.InvokeAsync(http, next));
         app.UseWebSockets();
         app.Use(next => http => webhooks.InvokeAsync(http, next));
-        app.Use(next => http => gate.InvokeAsync(http, next));
+        app.Use(next => http => accessCheck.InvokeAsync(http, next));
 
         var table = new ApiRouteTable(app, api, new IdempotencyCache(api.Time), app.Services.GetRequiredService<WriteConcurrencyLimiter>(), app.Lifetime.ApplicationStopping);
         foreach (var routes in app.Services.GetServices<IApiRoutes>())
             routes.Map(table);
-        var quota = new NodeRateLimiter(api.Time);
-        var pulses = new HeartbeatEndpoint(api.Link, authenticate, api.Authority, refusals, quota);
-        new WorkerApiRoutes(api.Link, app.Services.GetRequiredService<JoinNodeOperation>(), api.Authority, api.Store, pulses, refusals, quota).Map(table);
+        var rateLimiter = new NodeRateLimiter(api.Time);
+        var heartbeatEndpoint = new HeartbeatEndpoint(api.Link, authenticate, api.Authority, refusals, rateLimiter);
+        new WorkerApiRoutes(api.Link, app.Services.GetRequiredService<JoinNodeOperation>(), api.Authority, api.Store, heartbeatEndpoint, refusals, rateLimiter).Map(table);
         RouteMetadata.RequireOnAllRoutes(app);
     }
 }

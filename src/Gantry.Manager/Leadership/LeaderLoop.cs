@@ -21,16 +21,16 @@ internal abstract partial class LeaderLoop(TimeProvider time, ILogger log)
             {
                 return;
             }
-            catch (StoreUnavailableException unavailable)
+            catch (StoreUnavailableException ex)
             {
                 // Usually a full disk: a known problem, reported in one line, and over as soon as there is space again.
-                LogPutOff(GetType().Name, unavailable.Message);
+                LogPutOff(GetType().Name, ex.Message);
                 await Task.Delay(RestartDelay, time, leadership).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            catch (Exception failure)
+            catch (Exception ex)
             {
                 // Last resort of the loop: if it died silently, the cluster would appear to be managed when it is not.
-                LogFailed(GetType().Name, failure);
+                LogFailed(GetType().Name, ex);
                 await Task.Delay(RestartDelay, time, leadership).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

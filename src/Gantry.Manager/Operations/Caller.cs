@@ -52,11 +52,11 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// Checks whether the caller may deploy what needs access to the nodes. Runs before anything is done on their
     /// behalf: no image is resolved for services that they may not run.
     /// </summary>
-    /// <param name="reach">The result of <see cref="StackHostPrivilegeDetector"/>.</param>
+    /// <param name="privileges">The result of <see cref="StackHostPrivilegeDetector"/>.</param>
     /// <returns>Null when they may, or when no special access is needed.</returns>
-    public StackChangeOutcome.Forbidden? CheckHostAccess(IEnumerable<Privilege> reach) =>
-        GetDeniedPrivileges(reach) is { Count: > 0 } refused
-            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Format(refused)}. Remove these settings, or ask a user with the role operator to deploy the stack. {FormatRuleHint(refused)}")
+    public StackChangeOutcome.Forbidden? CheckHostAccess(IEnumerable<Privilege> privileges) =>
+        GetDeniedPrivileges(privileges) is { Count: > 0 } denied
+            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings, or ask a user with the role operator to deploy the stack. {FormatRuleHint(denied)}")
             : null;
 
     /// <summary>
@@ -64,9 +64,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// shell in one, they would have that access too.
     /// </summary>
     /// <inheritdoc cref="CheckHostAccess"/>
-    public StackChangeOutcome.Forbidden? CheckPrivilegedUse(IEnumerable<Privilege> reach) =>
-        GetDeniedPrivileges(reach) is { Count: > 0 } refused
-            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Format(refused)}. Ask a user with the role operator. {FormatRuleHint(refused)}")
+    public StackChangeOutcome.Forbidden? CheckPrivilegedUse(IEnumerable<Privilege> privileges) =>
+        GetDeniedPrivileges(privileges) is { Count: > 0 } denied
+            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Format(denied)}. Ask a user with the role operator. {FormatRuleHint(denied)}")
             : null;
 
     /// <summary>
@@ -75,20 +75,20 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <param name="foreign">The result of <see cref="CrossStackReferenceFinder"/>.</param>
     /// <returns>Null when they may.</returns>
     public StackChangeOutcome.Forbidden? CheckCrossStackAccess(IEnumerable<Privilege> foreign) =>
-        Stack is not null && GetDeniedPrivileges(foreign) is { Count: > 0 } refused
-            ? new StackChangeOutcome.Forbidden($"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Format(refused)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {FormatRuleHint(refused)}")
+        Stack is not null && GetDeniedPrivileges(foreign) is { Count: > 0 } denied
+            ? new StackChangeOutcome.Forbidden($"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Format(denied)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {FormatRuleHint(denied)}")
             : null;
 
     /// <summary>Checks whether the caller may give an image a name on the nodes: all stacks that use the name would run it.</summary>
     /// <returns>Why not, for display; null when they may.</returns>
     public string? CheckImageName(string image) =>
-        GetDeniedPrivileges([Privilege.Create("image.name", ImageReferenceParser.GetRepository(ImageReferenceParser.ToFamiliarName(image)))]) is { Count: > 0 } refused
-            ? $"The nodes know the image only by its ID, because {Name} has no permission to set the name {image} for all stacks. A deploy from this machine uses it anyway. {FormatRuleHint(refused)}"
+        GetDeniedPrivileges([Privilege.Create("image.name", ImageReferenceParser.GetRepository(ImageReferenceParser.ToFamiliarName(image)))]) is { Count: > 0 } denied
+            ? $"The nodes know the image only by its ID, because {Name} has no permission to set the name {image} for all stacks. A deploy from this machine uses it anyway. {FormatRuleHint(denied)}"
             : null;
 
     private List<Privilege> GetDeniedPrivileges(IEnumerable<Privilege> privileges) => Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
 
     // To be pasted into an administrator's shell, and the values are the caller's: they are quoted.
-    private string FormatRuleHint(List<Privilege> refused) =>
-        $"An administrator can allow it with: gantry user update {Name} {string.Join(' ', refused.Select(p => $"--allow-add '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct())}";
+    private string FormatRuleHint(List<Privilege> denied) =>
+        $"An administrator can allow it with: gantry user update {Name} {string.Join(' ', denied.Select(p => $"--allow-add '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct())}";
 }

@@ -45,7 +45,7 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
 
     private static string? GetStackName(StackChangeOutcome outcome) => outcome switch
     {
-        StackChangeOutcome.DeploymentStarted made => made.Stack,
+        StackChangeOutcome.DeploymentStarted created => created.Stack,
         StackChangeOutcome.Unchanged unchanged => unchanged.Stack,
         _ => null,
     };

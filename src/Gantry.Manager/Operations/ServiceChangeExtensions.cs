@@ -27,11 +27,11 @@ internal static class ServiceChangeExtensions
         }
 
         /// <summary>Records a change of the service.</summary>
-        /// <param name="what">Follows the actor's name, for example <c>scaled shop_web to 3</c>.</param>
-        public StackChangeOutcome RecordChange(Service service, DeploymentTrigger kind, string type, string what, int? replicas = null)
+        /// <param name="description">Follows the actor's name, for example <c>scaled shop_web to 3</c>.</param>
+        public StackChangeOutcome RecordChange(Service service, DeploymentTrigger kind, string type, string description, int? replicas = null)
         {
             var deployment = context.Begin(kind, service, replicas);
-            context.RecordEvent(type, $"{context.Actor} {what}.", service.Stack, service.Name);
+            context.RecordEvent(type, $"{context.Actor} {description}.", service.Stack, service.Name);
             return new StackChangeOutcome.DeploymentStarted(service.Stack, deployment.Id);
         }
     }

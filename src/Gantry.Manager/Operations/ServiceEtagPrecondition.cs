@@ -12,9 +12,9 @@ internal sealed record ServiceEtagPrecondition(ClusterRevision? Seen)
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Check(Snapshot state, Service service)
     {
-        var now = state.GetModifiedRevision(StoredObjectKey.FromId(service.Id));
-        return Seen is { } seen && now != seen
-            ? $"Service '{service.FullName}' has changed: it is at revision {now}, but the request expects {seen}. Read the service again, then retry."
+        var current = state.GetModifiedRevision(StoredObjectKey.FromId(service.Id));
+        return Seen is { } seenRevision && current != seenRevision
+            ? $"Service '{service.FullName}' has changed: it is at revision {current}, but the request expects {seenRevision}. Read the service again, then retry."
             : null;
     }
 }

@@ -35,9 +35,9 @@ internal static class ServiceOverrideFormatter
         var environment = next.Container.Environment;
         foreach (var (name, value) in overrides.EnvAdd.OrderBy(v => v.Key, StringComparer.Ordinal))
         {
-            if (!environment.TryGetValue(name, out var written))
+            if (!environment.TryGetValue(name, out var rawText))
                 yield return $"{service.FullName}: variable {name} {OverrideNote} removed, because it is not in the compose file.";
-            else if (written != value)
+            else if (rawText != value)
                 yield return $"{service.FullName}: variable {name} {OverrideNote} reset to the value from the compose file.";
         }
 

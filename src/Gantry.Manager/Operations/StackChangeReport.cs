@@ -19,7 +19,7 @@ internal sealed record StackChangeReport(StackChangeOutcome Outcome, bool IsDryR
     /// <summary>The deployment to follow; null when none is in progress.</summary>
     public DeploymentId? DeploymentId => IsDryRun ? null : Outcome switch
     {
-        StackChangeOutcome.DeploymentStarted made => made.DeploymentId,
+        StackChangeOutcome.DeploymentStarted created => created.DeploymentId,
         StackChangeOutcome.Unchanged unchanged => unchanged.UnderWay,
         _ => null,
     };

@@ -37,14 +37,14 @@ internal sealed record RegistryLoginEtagPrecondition(ClusterRevision? Seen, bool
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Check(Snapshot state, string host)
     {
-        var now = state.GetModifiedRevision(StoredObjectKey.FromRegistry(host));
-        if (MustBeNew && now is not null)
+        var current = state.GetModifiedRevision(StoredObjectKey.FromRegistry(host));
+        if (MustBeNew && current is not null)
             return $"A login for registry '{host}' already exists. Retry without If-None-Match to replace it.";
-        if (Seen is not { } seen || now == seen)
+        if (Seen is not { } seenRevision || current == seenRevision)
             return null;
-        return now is { } changed
-            ? $"The login for registry '{host}' has changed: it is at revision {changed}, but the request expects {seen}. Read the login again, then retry."
-            : $"The login for registry '{host}' was removed after you read it (revision {seen}), so nothing was changed. List logins with 'gantry registry ls'.";
+        return current is { } changed
+            ? $"The login for registry '{host}' has changed: it is at revision {changed}, but the request expects {seenRevision}. Read the login again, then retry."
+            : $"The login for registry '{host}' was removed after you read it (revision {seenRevision}), so nothing was changed. List logins with 'gantry registry ls'.";
     }
 }
 
@@ -56,9 +56,9 @@ internal readonly record struct JoinTokenEtagPrecondition(ClusterRevision? Seen)
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Check(Snapshot state, JoinTokenId? id)
     {
-        if (Seen is not { } seen)
+        if (Seen is not { } seenRevision)
             return null;
-        var now = id is { } token ? state.GetModifiedRevision(StoredObjectKey.FromId(token)) : null;
-        return now == seen ? null : $"The request expects a join token at revision {seen}, but {(now is null ? "there is none yet" : $"it is of {now}")}. List join tokens with 'gantry node token ls', then retry.";
+        var current = id is { } token ? state.GetModifiedRevision(StoredObjectKey.FromId(token)) : null;
+        return current == seenRevision ? null : $"The request expects a join token at revision {seenRevision}, but {(current is null ? "there is none yet" : $"it is of {current}")}. List join tokens with 'gantry node token ls', then retry.";
     }
 }

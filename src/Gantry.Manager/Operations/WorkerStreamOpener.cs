@@ -11,16 +11,16 @@ internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, Cance
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-    /// <param name="make">Creates the request from the stream's id.</param>
+    /// <param name="createRequest">Creates the request from the stream's id.</param>
     /// <exception cref="WorkerConnectionException">The node's worker cannot be reached.</exception>
-    public Task<Stream> OpenAsync(NodeId node, Func<string, WorkerStreamRequest> make, CancellationToken ct) => open(node, make(ids.CreateTaskId().ToString()), ct);
+    public Task<Stream> OpenAsync(NodeId node, Func<string, WorkerStreamRequest> createRequest, CancellationToken ct) => open(node, createRequest(ids.CreateTaskId().ToString()), ct);
 
     /// <summary>Like <see cref="OpenAsync"/>, for short responses that are read as one text.</summary>
-    /// <param name="longest">Maximum length in bytes; the rest is cut off.</param>
-    public async Task<ReadOnlyMemory<byte>> ReadAsync(NodeId node, Func<string, WorkerStreamRequest> make, int longest, CancellationToken ct)
+    /// <param name="maxLength">Maximum length in bytes; the rest is cut off.</param>
+    public async Task<ReadOnlyMemory<byte>> ReadAsync(NodeId node, Func<string, WorkerStreamRequest> createRequest, int maxLength, CancellationToken ct)
     {
-        await using var stream = await OpenAsync(node, make, ct);
-        var answer = new byte[longest];
+        await using var stream = await OpenAsync(node, createRequest, ct);
+        var answer = new byte[maxLength];
         var length = await stream.ReadAtLeastAsync(answer, answer.Length, throwOnEndOfStream: false, ct);
         return answer.AsMemory(0, length);
     }
@@ -32,8 +32,8 @@ internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, Cance
     /// <returns>Null when there is none.</returns>
     public static async Task<Node?> WaitForReachableNodeAsync(StateStore store, TimeProvider time, CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(ConnectTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        using var timeoutCts = new CancellationTokenSource(ConnectTimeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
             while (true)
@@ -41,7 +41,7 @@ internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, Cance
                 var state = store.Current;
                 if (GetReachableNodes(state).FirstOrDefault() is { } node)
                     return node;
-                await store.WaitForChangeAsync(state.Revision, either.Token);
+                await store.WaitForChangeAsync(state.Revision, linkedCts.Token);
             }
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)

@@ -11,7 +11,7 @@ namespace Gantry.Manager.State;
 internal sealed class CommitGroup(Snapshot durable, CommitSizeLimits limits)
 {
     private readonly List<CommitRequest> _accepted = [];
-    private readonly List<CommitRequest> _refused = [];
+    private readonly List<CommitRequest> _rejected = [];
     private int _operations;
     private long _bytes;
 
@@ -27,7 +27,7 @@ internal sealed class CommitGroup(Snapshot durable, CommitSizeLimits limits)
     {
         if (request.Conflict is not null)
         {
-            _refused.Add(request);
+            _rejected.Add(request);
             return;
         }
 
@@ -42,13 +42,13 @@ internal sealed class CommitGroup(Snapshot durable, CommitSizeLimits limits)
 
     public void Complete()
     {
-        foreach (var request in _accepted.Concat(_refused))
+        foreach (var request in _accepted.Concat(_rejected))
             request.Complete();
     }
 
     public void Fail(Exception reason)
     {
-        foreach (var request in _accepted.Concat(_refused))
+        foreach (var request in _accepted.Concat(_rejected))
             request.Fail(reason);
     }
 
@@ -68,8 +68,8 @@ internal sealed class CommitGroup(Snapshot durable, CommitSizeLimits limits)
         {
             if (positions is null || positions.TryAdd(next.Write.Key, writes.Count))
                 writes.Add(next);
-            else if (positions[next.Write.Key] is var at)
-                writes[at] = next with { Write = next.Write with { Old = writes[at].Write.Old, Guard = writes[at].Write.Guard } };
+            else if (positions[next.Write.Key] is var index)
+                writes[index] = next with { Write = next.Write with { Old = writes[index].Write.Old, Guard = writes[index].Write.Guard } };
         }
     }
 

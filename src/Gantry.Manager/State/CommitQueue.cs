@@ -11,17 +11,17 @@ internal sealed class CommitQueue(Snapshot durable)
 {
     private readonly Lock _lock = new();
     private readonly Channel<CommitRequest> _requests = Channel.CreateUnbounded<CommitRequest>(new UnboundedChannelOptions { SingleReader = true });
-    private Snapshot _ahead = durable;
+    private Snapshot _pendingState = durable;
     private Task _aheadSaved = Task.CompletedTask;
 
     /// <summary>The newest state including everything that was accepted, durable or not.</summary>
-    public Snapshot Ahead => Volatile.Read(ref _ahead);
+    public Snapshot Ahead => Volatile.Read(ref _pendingState);
 
     /// <summary>Returns <see cref="Ahead"/>, and a task that completes when it is durable, or fails if it never will be.</summary>
     public (Snapshot State, Task Saved) GetAhead()
     {
         lock (_lock)
-            return (_ahead, _aheadSaved);
+            return (_pendingState, _aheadSaved);
     }
 
     /// <summary>Like <see cref="Add"/>, for a transaction on the state of <see cref="GetAhead"/>.</summary>
@@ -37,10 +37,10 @@ internal sealed class CommitQueue(Snapshot durable)
     {
         lock (_lock)
         {
-            var request = new CommitRequest(tx, _ahead);
+            var request = new CommitRequest(tx, _pendingState);
             if (!_requests.Writer.TryWrite(request))
                 throw new ObjectDisposedException(nameof(StateStore), "The store is closing; the change was not saved.");
-            Volatile.Write(ref _ahead, request.Ahead);
+            Volatile.Write(ref _pendingState, request.Ahead);
             if (request.Conflict is null)
                 _aheadSaved = request.Answer;
             return request;
@@ -67,7 +67,7 @@ internal sealed class CommitQueue(Snapshot durable)
     {
         lock (_lock)
         {
-            Volatile.Write(ref _ahead, durable);
+            Volatile.Write(ref _pendingState, durable);
             _aheadSaved = Task.CompletedTask;
             group.Fail(reason);
             while (_requests.Reader.TryRead(out var behind))

@@ -8,14 +8,14 @@ internal sealed class CommitRequest
     // Continuations must not run on the loop: it owns the state, and callers may take their time.
     private readonly TaskCompletionSource<Snapshot> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <param name="ahead">The state including everything that was accepted before.</param>
-    public CommitRequest(Transaction transaction, Snapshot ahead)
+    /// <param name="pendingState">The state including everything that was accepted before.</param>
+    public CommitRequest(Transaction transaction, Snapshot pendingState)
     {
         Transaction = transaction;
-        Conflict = FindConflict(transaction, ahead);
-        Ahead = Conflict is not null ? ahead
-            : ReferenceEquals(transaction.Base, ahead) ? transaction.State
-            : Rebase(transaction, ahead);
+        Conflict = FindConflict(transaction, pendingState);
+        Ahead = Conflict is not null ? pendingState
+            : ReferenceEquals(transaction.Base, pendingState) ? transaction.State
+            : Rebase(transaction, pendingState);
     }
 
     public Transaction Transaction { get; }
@@ -43,22 +43,22 @@ internal sealed class CommitRequest
     /// </summary>
     public void Fail(Exception reason) => _answer.SetException(reason);
 
-    private static StoreConflictException? FindConflict(Transaction tx, Snapshot ahead)
+    private static StoreConflictException? FindConflict(Transaction tx, Snapshot pendingState)
     {
-        if (ReferenceEquals(tx.Base, ahead))
+        if (ReferenceEquals(tx.Base, pendingState))
             return null;
 
         foreach (var write in tx.Writes)
         {
-            if (ahead.Read(write.Key).ModifiedAt != write.Guard)
+            if (pendingState.Read(write.Key).ModifiedAt != write.Guard)
                 return CreateConflictError(write.Key);
-            if (FindClaimHolder(ahead, write) is { } holder && holder != FindClaimHolder(tx.Base, write))
+            if (FindClaimHolder(pendingState, write) is { } holder && holder != FindClaimHolder(tx.Base, write))
                 return new StoreConflictException(write.Key, $"Conflict: {holder.Key} already uses {holder.Claim}, which {write.Key} needs too.");
         }
 
         foreach (var key in tx.Expectations)
         {
-            if (ahead.Read(key).ModifiedAt != tx.Base.Read(key).ModifiedAt)
+            if (pendingState.Read(key).ModifiedAt != tx.Base.Read(key).ModifiedAt)
                 return CreateConflictError(key);
         }
 
@@ -72,12 +72,12 @@ internal sealed class CommitRequest
     private static ResourceClaimHolder? FindClaimHolder(Snapshot snapshot, StoreWrite write) =>
         snapshot.Tables.Claims.FindOther(write.Key, ObjectTypeRegistry.GetDescriptor(write.Key.Kind).GetClaims(write.Value));
 
-    private static Snapshot Rebase(Transaction tx, Snapshot ahead)
+    private static Snapshot Rebase(Transaction tx, Snapshot pendingState)
     {
-        var revision = ahead.Revision.Next;
-        var draft = new StateTablesBuilder(ahead.Tables);
+        var revision = pendingState.Revision.Next;
+        var builder = new StateTablesBuilder(pendingState.Tables);
         foreach (var write in tx.Writes)
-            draft.Set(write.Key, draft.Read(write.Key).Value, write.Value, revision.Number);
-        return new Snapshot(revision, draft.Freeze());
+            builder.Set(write.Key, builder.Read(write.Key).Value, write.Value, revision.Number);
+        return new Snapshot(revision, builder.Freeze());
     }
 }

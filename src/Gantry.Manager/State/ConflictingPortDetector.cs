@@ -10,7 +10,7 @@ internal static class ConflictingPortDetector
     {
         if (service.Spec.Ports.Count == 0 || service.IsStopped || service.IsRemoved)
             return null;
-        var held = from task in state.GetTasks(service.Id)
+        var conflicts = from task in state.GetTasks(service.Id)
                    where task.IsLive
                    let node = task.NodeId is { } id ? state.Find(id) : null
                    where node is not null
@@ -18,6 +18,6 @@ internal static class ConflictingPortDetector
                    where port.Stack == service.Stack && port.Service == service.Name
                        && service.PublishedPorts.Any(p => p.Published == port.Port && p.Protocol == port.Protocol)
                    select $"port {port.Port}/{port.Protocol} of node {node.Name} is in use by {port.Holder}";
-        return held.FirstOrDefault();
+        return conflicts.FirstOrDefault();
     }
 }

@@ -21,6 +21,6 @@ internal sealed record EventQuery(ClusterRevision After, int Limit)
     /// </summary>
     public Func<ClusterEvent, bool>? Wanted { get; init; }
 
-    public bool Matches(ClusterEvent happened) =>
-        !(happened.At < Since) && !(happened.At >= Until) && (Wanted is null || Wanted(happened));
+    public bool Matches(ClusterEvent clusterEvent) =>
+        !(clusterEvent.At < Since) && !(clusterEvent.At >= Until) && (Wanted is null || Wanted(clusterEvent));
 }

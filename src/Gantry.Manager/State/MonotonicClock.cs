@@ -19,24 +19,24 @@ internal sealed class MonotonicClock : TimeProvider
     /// <summary>The clock's speed while it catches up: an hour is made up for in ten, and no wait takes noticeably longer.</summary>
     private const double CatchUpRate = 0.9;
 
-    private readonly TimeProvider _machine;
+    private readonly TimeProvider _systemClock;
     private readonly Lock _lock = new();
     private long _readAt;
     private DateTimeOffset _now;
     private DateTimeOffset _runsSince;
 
     /// <param name="stored">The newest time stored by an earlier run.</param>
-    public MonotonicClock(TimeProvider machine, DateTimeOffset stored)
+    public MonotonicClock(TimeProvider systemClock, DateTimeOffset stored)
     {
-        _machine = machine;
-        _readAt = machine.GetTimestamp();
-        var now = machine.GetUtcNow();
+        _systemClock = systemClock;
+        _readAt = systemClock.GetTimestamp();
+        var now = systemClock.GetUtcNow();
         _now = stored > now && stored - now <= MaxClockLead ? stored : now;
         _runsSince = _now;
     }
 
-    public static MonotonicClock FromSnapshot(Snapshot state, TimeProvider machine) =>
-        new(machine, state.Tasks.SelectMany(t => new[] { t.CreatedAt, t.EndedAt ?? t.CreatedAt }).Concat(state.Deployments.Select(d => d.CreatedAt)).Concat(state.JobRuns.Select(r => r.CreatedAt)).DefaultIfEmpty().Max());
+    public static MonotonicClock FromSnapshot(Snapshot state, TimeProvider systemClock) =>
+        new(systemClock, state.Tasks.SelectMany(t => new[] { t.CreatedAt, t.EndedAt ?? t.CreatedAt }).Concat(state.Deployments.Select(d => d.CreatedAt)).Concat(state.JobRuns.Select(r => r.CreatedAt)).DefaultIfEmpty().Max());
 
     /// <summary>Start of the period without clock changes or interruptions. Durations that began earlier are unreliable.</summary>
     public DateTimeOffset RunsSince
@@ -48,15 +48,15 @@ internal sealed class MonotonicClock : TimeProvider
         }
     }
 
-    public override long TimestampFrequency => _machine.TimestampFrequency;
+    public override long TimestampFrequency => _systemClock.TimestampFrequency;
 
     public override DateTimeOffset GetUtcNow()
     {
         lock (_lock)
         {
-            var passed = _machine.GetElapsedTime(_readAt);
-            _readAt = _machine.GetTimestamp();
-            var there = _machine.GetUtcNow();
+            var passed = _systemClock.GetElapsedTime(_readAt);
+            _readAt = _systemClock.GetTimestamp();
+            var there = _systemClock.GetUtcNow();
             var slowed = _now + (passed * CatchUpRate);
             if (there < slowed && slowed - there <= MaxClockLead)
                 return _now = slowed;
@@ -66,8 +66,8 @@ internal sealed class MonotonicClock : TimeProvider
         }
     }
 
-    public override long GetTimestamp() => _machine.GetTimestamp();
+    public override long GetTimestamp() => _systemClock.GetTimestamp();
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-        _machine.CreateTimer(callback, state, dueTime, period);
+        _systemClock.CreateTimer(callback, state, dueTime, period);
 }

@@ -12,20 +12,20 @@ namespace Gantry.Manager.State;
 /// </summary>
 internal sealed class NodeResourceUsageCache
 {
-    private readonly ConcurrentDictionary<NodeId, NodeReport> _told = new();
+    private readonly ConcurrentDictionary<NodeId, NodeReport> _reports = new();
 
     public ResourceUsageSeriesStore History { get; } = new();
 
-    public void Put(NodeReport report) => _told[report.NodeId] = report;
+    public void Put(NodeReport report) => _reports[report.NodeId] = report;
 
     /// <returns>Null if the node has not reported since this manager started.</returns>
-    public NodeReport? FindReport(NodeId node) => _told.GetValueOrDefault(node);
+    public NodeReport? FindReport(NodeId node) => _reports.GetValueOrDefault(node);
 
     /// <returns>The usage last reported by the node, or else the stored one.</returns>
-    public NodeResourceUsage GetUsage(Node node) => _told.TryGetValue(node.Id, out var told) ? told.Usage : node.Usage;
+    public NodeResourceUsage GetUsage(Node node) => _reports.TryGetValue(node.Id, out var report) ? report.Usage : node.Usage;
 
     /// <summary>What the node's ingress has answered since it started.</summary>
-    public IReadOnlyList<ServiceIngressTraffic> GetIngressTraffic(NodeId node) => _told.TryGetValue(node, out var told) ? told.Ingress : [];
+    public IReadOnlyList<ServiceIngressTraffic> GetIngressTraffic(NodeId node) => _reports.TryGetValue(node, out var report) ? report.Ingress : [];
 
-    public IReadOnlyList<TaskCgroupUsage> GetTaskUsage(NodeId node) => _told.TryGetValue(node, out var told) ? told.Tasks : [];
+    public IReadOnlyList<TaskCgroupUsage> GetTaskUsage(NodeId node) => _reports.TryGetValue(node, out var report) ? report.Tasks : [];
 }

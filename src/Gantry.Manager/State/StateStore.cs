@@ -109,9 +109,9 @@ internal sealed partial class StateStore : IAsyncDisposable
                 if (await TryUpdateAsync(change, ct) is (true, var result))
                     return result;
             }
-            catch (StoreConflictException conflict) when (attempt < MaxAttempts)
+            catch (StoreConflictException ex) when (attempt < MaxAttempts)
             {
-                LogAgain(conflict.Key, attempt);
+                LogAgain(ex.Key, attempt);
             }
         }
     }
@@ -141,16 +141,16 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     /// <summary>Like <see cref="WaitForChangeAsync"/>, with a timeout.</summary>
     /// <returns>False when the time has passed without a change.</returns>
-    public async Task<bool> TryWaitForChangeAsync(ClusterRevision after, TimeSpan patience, TimeProvider time, CancellationToken ct)
+    public async Task<bool> TryWaitForChangeAsync(ClusterRevision after, TimeSpan timeout, TimeProvider time, CancellationToken ct)
     {
-        using var silence = new CancellationTokenSource(patience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, silence.Token);
+        using var idleCts = new CancellationTokenSource(timeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, idleCts.Token);
         try
         {
-            await WaitForChangeAsync(after, either.Token);
+            await WaitForChangeAsync(after, linkedCts.Token);
             return true;
         }
-        catch (OperationCanceledException) when (silence.IsCancellationRequested && !ct.IsCancellationRequested)
+        catch (OperationCanceledException) when (idleCts.IsCancellationRequested && !ct.IsCancellationRequested)
         {
             return false;
         }
@@ -209,22 +209,22 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     private static Snapshot Restore(StoredState stored)
     {
-        var draft = new StateTablesBuilder(StateTables.Empty);
+        var builder = new StateTablesBuilder(StateTables.Empty);
         foreach (var row in stored.Objects)
         {
             try
             {
                 var entity = ObjectTypeRegistry.GetDescriptor(row.Kind).Read(row.Bytes);
-                draft.Set(StoredObjectKey.FromObject(entity), null, entity, row.ModifiedAt);
+                builder.Set(StoredObjectKey.FromObject(entity), null, entity, row.ModifiedAt);
             }
-            catch (JsonException unreadable)
+            catch (JsonException ex)
             {
                 throw new StoreOpenException(
-                    $"Cannot read an object of kind {row.Kind} from the database (revision {row.ModifiedAt}): {unreadable.Message} Restore the database from a backup.", unreadable);
+                    $"Cannot read an object of kind {row.Kind} from the database (revision {row.ModifiedAt}): {ex.Message} Restore the database from a backup.", ex);
             }
         }
 
-        return new Snapshot(stored.Revision, draft.Freeze());
+        return new Snapshot(stored.Revision, builder.Freeze());
     }
 
     private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -309,10 +309,10 @@ internal sealed partial class StateStore : IAsyncDisposable
 
             group.Complete();
         }
-        catch (Exception reason)
+        catch (Exception ex)
         {
             // Last resort of the loop: the failure is reported to the callers of this group, and the next group may succeed.
-            _commits.Fail(group, reason, _current);
+            _commits.Fail(group, ex, _current);
         }
     }
 

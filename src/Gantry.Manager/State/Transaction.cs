@@ -14,7 +14,7 @@ internal sealed class Transaction
 {
     private readonly CommitSizeLimits _limits;
     private readonly Action _countIllegalMove;
-    private readonly StateTablesBuilder _draft;
+    private readonly StateTablesBuilder _builder;
     private readonly WriteSet _writes = new();
     private readonly List<StoredObjectKey> _expectations = [];
     private readonly List<ClusterEvent> _events = [];
@@ -27,23 +27,23 @@ internal sealed class Transaction
         Base = @base;
         _limits = limits;
         _countIllegalMove = countIllegalMove;
-        _draft = new StateTablesBuilder(@base.Tables);
+        _builder = new StateTablesBuilder(@base.Tables);
         _state = @base;
     }
 
     public Snapshot Base { get; }
 
     /// <summary>The base including all changes so far, with indexes.</summary>
-    public Snapshot State => _state ??= new Snapshot(Base.Revision.Next, _draft.Freeze());
+    public Snapshot State => _state ??= new Snapshot(Base.Revision.Next, _builder.Freeze());
 
     /// <summary>
     /// The task including changes so far. Unlike <see cref="State"/>, which creates an immutable snapshot, it does not
     /// make the next Put more expensive.
     /// </summary>
-    public ServiceTask? Find(TaskId id) => _draft.Current.Tasks.Find(id.Value);
+    public ServiceTask? Find(TaskId id) => _builder.Current.Tasks.Find(id.Value);
 
     /// <summary>As <see cref="Find(TaskId)"/>.</summary>
-    public ServiceRevision? FindRevision(ServiceId id, int number) => _draft.Current.ServiceRevisions.Find(id.Value, number);
+    public ServiceRevision? FindRevision(ServiceId id, int number) => _builder.Current.ServiceRevisions.Find(id.Value, number);
 
     /// <summary>The number of operations that count towards the backend's limit: writes, expectations, and one for the events.</summary>
     public int Operations => _writes.Count + _expectations.Count + (_events.Count > 0 ? 1 : 0);
@@ -77,7 +77,7 @@ internal sealed class Transaction
     {
         var declared = ObjectTypeRegistry.GetDescriptor(entity);
         var key = declared.GetKey(entity);
-        if (_draft.Current.Claims.FindOther(key, declared.GetClaims(entity)) is { } taken)
+        if (_builder.Current.Claims.FindOther(key, declared.GetClaims(entity)) is { } taken)
             throw new InvalidOperationException($"Conflict: the {taken.Key} already uses {taken.Claim}, which the {key} needs too.");
         Write(key, entity);
     }
@@ -86,7 +86,7 @@ internal sealed class Transaction
     public void Put(ServiceTask task)
     {
         var key = StoredObjectKey.FromId(task.Id);
-        var current = _draft.Read(key);
+        var current = _builder.Read(key);
         if ((ServiceTask?)(current.Value ?? Base.Read(key).Value) is { } previous)
             CheckMove(previous, task);
         Write(key, current, task);
@@ -108,10 +108,10 @@ internal sealed class Transaction
 
     public void Remove(JoinTokenId id) => Remove(StoredObjectKey.FromId(id));
 
-    public void AddEvent(ClusterEvent happened)
+    public void AddEvent(ClusterEvent clusterEvent)
     {
         ThrowIfSealed();
-        _events.Add(happened);
+        _events.Add(clusterEvent);
         _state = null;
     }
 
@@ -158,7 +158,7 @@ internal sealed class Transaction
             $"Invalid state change of task {task.Id} ({task.Name}): from {previous.State}, desired {previous.Desired}, to {task.State}, desired {task.Desired}.");
     }
 
-    private void Write(in StoredObjectKey key, object? value) => Write(key, _draft.Read(key), value);
+    private void Write(in StoredObjectKey key, object? value) => Write(key, _builder.Read(key), value);
 
     private void Write(in StoredObjectKey key, VersionedValue<object> current, object? value)
     {
@@ -174,7 +174,7 @@ internal sealed class Transaction
         _writes.Put(slot, earlier is null
             ? new StoreWrite(key, current.Value, value, current.ModifiedAt, bytes)
             : earlier with { Value = value, Bytes = bytes });
-        _draft.Set(key, current.Value, value, Base.Revision.Number + 1);
+        _builder.Set(key, current.Value, value, Base.Revision.Number + 1);
         _state = null;
     }
 

@@ -15,10 +15,10 @@ internal sealed partial class AccessLog(TimeProvider time, ILogger<AccessLog> lo
             return;
         }
 
-        var begun = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         await next(http);
         var caller = http.Features.Get<Caller>()?.Name ?? "-";
-        LogAnswered(http.Request.Method, http.Request.Path, http.Response.StatusCode, caller, (long)time.GetElapsedTime(begun).TotalMilliseconds);
+        LogAnswered(http.Request.Method, http.Request.Path, http.Response.StatusCode, caller, (long)time.GetElapsedTime(startedAt).TotalMilliseconds);
     }
 
     [LoggerMessage(LogLevel.Debug, "{Method} {Path} {Status} {Caller} {Milliseconds} ms")]

@@ -23,12 +23,12 @@ internal static class ApiProblemFactory
 
     public static ApiProblemException CreateForbidden(string detail) => Create(403, "Not allowed", "forbidden", detail);
 
-    /// <param name="refusal">What a check of <see cref="Caller"/> returned.</param>
+    /// <param name="rejection">What a check of <see cref="Caller"/> returned.</param>
     /// <exception cref="ApiProblemException">It is not null.</exception>
-    public static void ThrowIf(StackChangeOutcome.Forbidden? refusal)
+    public static void ThrowIf(StackChangeOutcome.Forbidden? rejection)
     {
-        if (refusal is not null)
-            throw CreateForbidden(refusal.Reason);
+        if (rejection is not null)
+            throw CreateForbidden(rejection.Reason);
     }
 
     public static ApiProblemException CreateNotFound(string detail) => Create(404, "Not found", "not_found", detail);

@@ -13,7 +13,7 @@ namespace Gantry.Manager.Transport;
 
 /// <summary>Registers routes. Each must declare who may use it and what it returns, or it is not served.</summary>
 /// <param name="stopping">Signals that the server is shutting down: streams end, and their clients reconnect.</param>
-internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDependencies api, IdempotencyCache repeats, WriteConcurrencyLimiter changes, CancellationToken stopping)
+internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDependencies api, IdempotencyCache idempotencyCache, WriteConcurrencyLimiter writeLimiter, CancellationToken stopping)
 {
     /// <summary>For resources that can only be watched from their current state on, not resumed.</summary>
     public static readonly (string, string) WatchFlag = ("watch", "If true, streams server-sent events: first the current state, then every change.");
@@ -43,27 +43,27 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     private static readonly int[] ChangeProblems = [404, 409, 412, 413, 422, 503, 507];
 
     /// <summary>Maps a list that can be watched.</summary>
-    /// <param name="feed">Creates the feed from the query.</param>
+    /// <param name="getList">Creates the feed from the query.</param>
     /// <param name="problems">Statuses for errors in the query or the URL.</param>
-    public void List<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> feed, int[] problems, params (string, string)[] query)
+    public void List<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> getList, int[] problems, params (string, string)[] query)
         where T : class =>
-        List(AccessLevel.Read, pattern, summary, feed, problems, query);
+        List(AccessLevel.Read, pattern, summary, getList, problems, query);
 
     /// <param name="access">Below <see cref="AccessLevel.Read"/>, the feed itself must contain only what the caller may see.</param>
-    public void List<T>(AccessLevel access, string pattern, string summary, Func<HttpContext, WatchableList<T>> feed, int[] problems, params (string, string)[] query)
+    public void List<T>(AccessLevel access, string pattern, string summary, Func<HttpContext, WatchableList<T>> getList, int[] problems, params (string, string)[] query)
         where T : class =>
         MapStream(pattern, ListRule<T>(summary, problems, query) with { Access = access }, (http, ct) =>
         {
-            var asked = access == AccessLevel.Read ? feed(http).FilterForCaller(http.Caller) : feed(http);
+            var requested = access == AccessLevel.Read ? getList(http).FilterForCaller(http.Caller) : getList(http);
             if (http.WantsEvents)
-                return new ListWatchStream<T>(asked, api.Store, api.Time).RunAsync(http, http.ResumesAfter, ct);
+                return new ListWatchStream<T>(requested, api.Store, api.Time).RunAsync(http, http.ResumesAfter, ct);
             var state = api.Store.Current;
-            return WriteAsync(http, new ListResponse<T>([.. asked.List(state)], state.Revision.ToString()), asked.ListType);
+            return WriteAsync(http, new ListResponse<T>([.. requested.List(state)], state.Revision.ToString()), requested.ListType);
         });
 
-    public void List<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> feed)
+    public void List<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> getList)
         where T : class =>
-        List(pattern, summary, feed, []);
+        List(pattern, summary, getList, []);
 
     /// <param name="read">
     /// Returns the item and its ETag; a null ETag is omitted. The ETag is only for conditional changes (If-Match):
@@ -128,23 +128,23 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     /// Maps any other change. Like all changes, it must respect <see cref="MutatingApiRequest.IsDryRun"/> and
     /// <c>If-Match</c>.
     /// </summary>
-    public void MapMutation(string method, string pattern, RouteMetadata rule, Func<MutatingApiRequest, Task<ApiResponse>> change) =>
+    public void MapMutation(string method, string pattern, RouteMetadata metadata, Func<MutatingApiRequest, Task<ApiResponse>> change) =>
         Map(
             [method],
             pattern,
-            rule with { Query = [.. ChangeQuery, .. rule.Query], Headers = [.. ChangeHeaders, .. rule.Headers], Problems = ChangeProblems },
-            http => HandleMutationAsync(http, rule, change));
+            metadata with { Query = [.. ChangeQuery, .. metadata.Query], Headers = [.. ChangeHeaders, .. metadata.Headers], Problems = ChangeProblems },
+            http => HandleMutationAsync(http, metadata, change));
 
     /// <summary>Maps a response that may continue until the client disconnects.</summary>
-    public void MapStream(string pattern, RouteMetadata rule, Func<HttpContext, CancellationToken, Task> stream, params string[] methods) =>
-        Map(methods.Length > 0 ? methods : [HttpMethods.Get], pattern, rule, async http =>
+    public void MapStream(string pattern, RouteMetadata metadata, Func<HttpContext, CancellationToken, Task> stream, params string[] methods) =>
+        Map(methods.Length > 0 ? methods : [HttpMethods.Get], pattern, metadata, async http =>
         {
-            using var ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
+            using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
             try
             {
-                await stream(http, ending.Token);
+                await stream(http, stopCts.Token);
             }
-            catch (OperationCanceledException) when (ending.IsCancellationRequested)
+            catch (OperationCanceledException) when (stopCts.IsCancellationRequested)
             {
                 // Aborted, not ended: the client notices that there is more, and reconnects.
                 http.Abort();
@@ -180,32 +180,32 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
         ? [404, 409]
         : pattern.Contains('{') ? [404] : [];
 
-    private async Task HandleMutationAsync(HttpContext http, RouteMetadata rule, Func<MutatingApiRequest, Task<ApiResponse>> change)
+    private async Task HandleMutationAsync(HttpContext http, RouteMetadata metadata, Func<MutatingApiRequest, Task<ApiResponse>> change)
     {
         var request = await MutatingApiRequest.ReadAsync(http);
-        if (rule.Request is null)
+        if (metadata.Request is null)
             request.RejectBody();
-        await WriteAsync(http, await repeats.ExecuteOnceAsync(request, async () =>
+        await WriteAsync(http, await idempotencyCache.ExecuteOnceAsync(request, async () =>
         {
-            using var turn = await changes.BeginAsync(rule.IsExclusive, request.Aborted);
+            using var lease = await writeLimiter.BeginAsync(metadata.IsExclusive, request.Aborted);
             return await change(request);
         }));
     }
 
-    private static Task WriteAsync(HttpContext http, ApiResponse answer)
+    private static Task WriteAsync(HttpContext http, ApiResponse response)
     {
-        http.Response.StatusCode = answer.Status;
-        if (answer.Body.Length == 0)
+        http.Response.StatusCode = response.Status;
+        if (response.Body.Length == 0)
             return Task.CompletedTask;
-        http.Response.ContentType = answer.ContentType;
-        http.Response.Headers.ContentLength = answer.Body.Length;
-        return http.Response.Body.WriteAsync(answer.Body, http.RequestAborted).AsTask();
+        http.Response.ContentType = response.ContentType;
+        http.Response.Headers.ContentLength = response.Body.Length;
+        return http.Response.Body.WriteAsync(response.Body, http.RequestAborted).AsTask();
     }
 
     // OpenAPI looks for the method behind a route; a plain delegate avoids compiling forty handlers at startup.
-    private void Map(string[] methods, string pattern, RouteMetadata rule, RequestDelegate handler)
+    private void Map(string[] methods, string pattern, RouteMetadata metadata, RequestDelegate handler)
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"{methods[0]} {pattern}");
-        routes.MapMethods(pattern, methods, handler).WithMetadata([rule, handler.Method, .. rule.GetOpenApiMetadata()]).WithDisplayName(name);
+        routes.MapMethods(pattern, methods, handler).WithMetadata([metadata, handler.Method, .. metadata.GetOpenApiMetadata()]).WithDisplayName(name);
     }
 }

@@ -39,8 +39,8 @@ internal static class ChangeResponseMapper
         var plan = report.Plan(isMinimal) ?? throw new UnreachableException("A successful change has no plan.");
         var warnings = report.Warnings.Union(report.Outcome.Warnings);
         List<string> notes = report.Outcome is StackChangeOutcome.Unchanged { Reason: { } reason } ? [.. warnings, reason] : [.. warnings];
-        var answer = new StackChangeResponse(report.DeploymentId, report.Revision.ToString(), plan, notes);
+        var response = new StackChangeResponse(report.DeploymentId, report.Revision.ToString(), plan, notes);
         var status = report.DeploymentId is null ? 200 : 202;
-        return new ApiResponse(status, JsonSerializer.SerializeToUtf8Bytes(answer, ApiJsonContext.Default.StackChangeResponse));
+        return new ApiResponse(status, JsonSerializer.SerializeToUtf8Bytes(response, ApiJsonContext.Default.StackChangeResponse));
     }
 }

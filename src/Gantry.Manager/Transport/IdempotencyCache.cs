@@ -14,7 +14,7 @@ internal sealed class IdempotencyCache(TimeProvider time)
     private const int MaxBytes = 32 << 20;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(string Caller, string Key), CachedResponse> _kept = [];
+    private readonly Dictionary<(string Caller, string Key), CachedResponse> _retained = [];
     private readonly Queue<(string Caller, string Key)> _order = [];
     private long _bytes;
 
@@ -25,38 +25,38 @@ internal sealed class IdempotencyCache(TimeProvider time)
 
         while (true)
         {
-            var (kept, isFirst) = Claim((request.Caller.Name, key), request.Fingerprint);
+            var (cached, isFirst) = Claim((request.Caller.Name, key), request.Fingerprint);
             if (isFirst)
-                return await ChangeAsync(request, key, kept, change);
-            if (await kept.Answer.Task.WaitAsync(request.Aborted) is { } answer)
-                return answer;
+                return await ChangeAsync(request, key, cached, change);
+            if (await cached.Answer.Task.WaitAsync(request.Aborted) is { } response)
+                return response;
         }
     }
 
-    private async Task<ApiResponse> ChangeAsync(MutatingApiRequest request, string key, CachedResponse kept, Func<Task<ApiResponse>> change)
+    private async Task<ApiResponse> ChangeAsync(MutatingApiRequest request, string key, CachedResponse cached, Func<Task<ApiResponse>> change)
     {
         try
         {
-            var answer = await change();
-            Store((request.Caller.Name, key), kept, answer);
-            kept.Answer.SetResult(answer);
-            return answer;
+            var response = await change();
+            Store((request.Caller.Name, key), cached, response);
+            cached.Answer.SetResult(response);
+            return response;
         }
-        catch (Exception failure)
+        catch (Exception ex)
         {
             // Nothing was changed: the key may be used again.
-            Forget((request.Caller.Name, key), kept);
+            Forget((request.Caller.Name, key), cached);
 
             // A client that lost its connection retries while its first request is still being cancelled: the retry
             // must make the change, not fail with the cancellation of a request that nobody waits for.
             if (request.Aborted.IsCancellationRequested)
             {
-                kept.Answer.SetResult(null);
+                cached.Answer.SetResult(null);
                 throw;
             }
 
-            kept.Answer.SetException(failure);
-            _ = kept.Answer.Task.Exception;
+            cached.Answer.SetException(ex);
+            _ = cached.Answer.Task.Exception;
             throw;
         }
     }
@@ -66,38 +66,38 @@ internal sealed class IdempotencyCache(TimeProvider time)
         lock (_lock)
         {
             DropOld();
-            if (_kept.TryGetValue(key, out var known))
+            if (_retained.TryGetValue(key, out var known))
             {
                 return known.Fingerprint == fingerprint
                     ? (known, false)
                     : throw ApiProblemFactory.CreateRefused($"Idempotency-Key '{key.Key}' was already used for a different request within the last ten minutes. Use a new key.");
             }
 
-            var kept = new CachedResponse(fingerprint, time.GetUtcNow(), new TaskCompletionSource<ApiResponse?>(TaskCreationOptions.RunContinuationsAsynchronously));
-            _kept[key] = kept;
+            var cached = new CachedResponse(fingerprint, time.GetUtcNow(), new TaskCompletionSource<ApiResponse?>(TaskCreationOptions.RunContinuationsAsynchronously));
+            _retained[key] = cached;
             _order.Enqueue(key);
-            return (kept, true);
+            return (cached, true);
         }
     }
 
     // A response that arrives after its key was forgotten is not stored.
-    private void Store((string Caller, string Key) key, CachedResponse kept, ApiResponse answer)
+    private void Store((string Caller, string Key) key, CachedResponse cached, ApiResponse response)
     {
         lock (_lock)
         {
-            if (_kept.GetValueOrDefault(key) != kept)
+            if (_retained.GetValueOrDefault(key) != cached)
                 return;
-            kept.Bytes = answer.Body.Length;
-            _bytes += kept.Bytes;
+            cached.Bytes = response.Body.Length;
+            _bytes += cached.Bytes;
         }
     }
 
-    private void Forget((string Caller, string Key) key, CachedResponse kept)
+    private void Forget((string Caller, string Key) key, CachedResponse cached)
     {
         lock (_lock)
         {
-            if (_kept.GetValueOrDefault(key) == kept)
-                _kept.Remove(key);
+            if (_retained.GetValueOrDefault(key) == cached)
+                _retained.Remove(key);
         }
     }
 
@@ -106,25 +106,25 @@ internal sealed class IdempotencyCache(TimeProvider time)
         var since = time.GetUtcNow() - Retention;
         while (_order.TryPeek(out var oldest))
         {
-            var isGone = !_kept.TryGetValue(oldest, out var kept);
-            if (!isGone && kept!.At >= since && _order.Count <= MaxEntries && _bytes <= MaxBytes)
+            var isGone = !_retained.TryGetValue(oldest, out var cached);
+            if (!isGone && cached!.At >= since && _order.Count <= MaxEntries && _bytes <= MaxBytes)
                 return;
             _order.Dequeue();
             if (isGone)
                 continue;
-            _kept.Remove(oldest);
-            _bytes -= kept!.Bytes;
+            _retained.Remove(oldest);
+            _bytes -= cached!.Bytes;
         }
     }
 
-    private sealed class CachedResponse(string fingerprint, DateTimeOffset at, TaskCompletionSource<ApiResponse?> answer)
+    private sealed class CachedResponse(string fingerprint, DateTimeOffset timestamp, TaskCompletionSource<ApiResponse?> response)
     {
         public string Fingerprint => fingerprint;
 
-        public DateTimeOffset At => at;
+        public DateTimeOffset At => timestamp;
 
         /// <summary>Null when the client disconnected before anything was changed.</summary>
-        public TaskCompletionSource<ApiResponse?> Answer => answer;
+        public TaskCompletionSource<ApiResponse?> Answer => response;
 
         /// <summary>0 until there is a response.</summary>
         public int Bytes { get; set; }

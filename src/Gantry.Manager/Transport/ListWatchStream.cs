@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Transport;
 
 /// <summary>Streams one list to one client: first the whole list, then changes, until the client or the server ends it.</summary>
-internal sealed class ListWatchStream<T>(WatchableList<T> feed, StateStore store, TimeProvider time)
+internal sealed class ListWatchStream<T>(WatchableList<T> list, StateStore store, TimeProvider time)
     where T : class
 {
     /// <summary>Proxies close a connection that is idle for a minute.</summary>
@@ -19,60 +19,60 @@ internal sealed class ListWatchStream<T>(WatchableList<T> feed, StateStore store
     public async Task RunAsync(HttpContext http, ClusterRevision? after, CancellationToken ct)
     {
         var events = new ServerSentEventWriter(http.Response);
-        var at = after ?? store.Current.Revision;
+        var revision = after ?? store.Current.Revision;
         if (after is { } resumed)
             store.GetChangesAfter(resumed);
 
         events.Begin();
         if (after is null)
-            at = await SendListAsync(events, ct);
+            revision = await SendListAsync(events, ct);
         await events.FlushAsync(ct);
 
         // A client that is too slow is disconnected; when it reconnects, it is told that its revision is gone.
         while (true)
-            at = await SendNextChangesAsync(events, at, ct);
+            revision = await SendNextChangesAsync(events, revision, ct);
     }
 
     private async Task<ClusterRevision> SendListAsync(ServerSentEventWriter events, CancellationToken ct)
     {
         var state = store.Current;
-        var items = feed.List(state).ToList();
-        _known.UnionWith(items.Select(feed.IdOf));
+        var items = list.List(state).ToList();
+        _known.UnionWith(items.Select(list.IdOf));
         _knowsAll = true;
-        await events.SendListAsync(state.Revision, new ListResponse<T>(items, state.Revision.ToString()), feed.ListType, ct);
+        await events.SendListAsync(state.Revision, new ListResponse<T>(items, state.Revision.ToString()), list.ListType, ct);
         return state.Revision;
     }
 
-    private async Task<ClusterRevision> SendNextChangesAsync(ServerSentEventWriter events, ClusterRevision at, CancellationToken ct)
+    private async Task<ClusterRevision> SendNextChangesAsync(ServerSentEventWriter events, ClusterRevision revision, CancellationToken ct)
     {
-        if (!await store.TryWaitForChangeAsync(at, KeepAliveInterval, time, ct))
+        if (!await store.TryWaitForChangeAsync(revision, KeepAliveInterval, time, ct))
         {
-            await events.SendKeepAliveAsync(at, ct);
-            return at;
+            await events.SendKeepAliveAsync(revision, ct);
+            return revision;
         }
 
         // Several commits since the last check are merged into one event per item: only the newest state counts.
-        var sets = store.GetChangesAfter(at);
+        var sets = store.GetChangesAfter(revision);
         var state = store.Current;
         if (sets.Count == 0)
-            return at;
-        at = sets[^1].Revision;
-        var touched = sets.SelectMany(s => s.Changes).SelectMany(c => feed.Touched(state, c)).Distinct();
-        var changes = touched.Select(id => ToWatchEvent(state, id, at)).OfType<WatchEvent<T>>().ToList();
-        await events.SendChangesAsync(at, changes, feed.ChangeType, ct);
+            return revision;
+        revision = sets[^1].Revision;
+        var touched = sets.SelectMany(s => s.Changes).SelectMany(c => list.Touched(state, c)).Distinct();
+        var changes = touched.Select(id => ToWatchEvent(state, id, revision)).OfType<WatchEvent<T>>().ToList();
+        await events.SendChangesAsync(revision, changes, list.ChangeType, ct);
         await events.FlushAsync(ct);
-        return at;
+        return revision;
     }
 
-    private WatchEvent<T>? ToWatchEvent(Snapshot state, string id, ClusterRevision at)
+    private WatchEvent<T>? ToWatchEvent(Snapshot state, string id, ClusterRevision revision)
     {
-        if (feed.Find(state, id) is { } item)
+        if (list.Find(state, id) is { } item)
         {
             _known.Add(id);
-            return new WatchEvent<T>("put", id, at.ToString(), item);
+            return new WatchEvent<T>("put", id, revision.ToString(), item);
         }
 
         // A client that resumed may know the item from before.
-        return _known.Remove(id) || !_knowsAll ? new WatchEvent<T>("removed", id, at.ToString(), null) : null;
+        return _known.Remove(id) || !_knowsAll ? new WatchEvent<T>("removed", id, revision.ToString(), null) : null;
     }
 }

@@ -86,10 +86,10 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
     private bool MustBeNew => Http.Request.Headers.IfNoneMatch.ToString() == "*";
 
     /// <summary>Refuses <c>If-Match</c> for objects without an ETag, instead of silently ignoring it.</summary>
-    public void RejectPrecondition(string thing)
+    public void RejectPrecondition(string subject)
     {
         if (Seen is not null)
-            throw ApiProblemFactory.CreatePreconditionFailed($"{thing} has no ETag: send the request without If-Match.");
+            throw ApiProblemFactory.CreatePreconditionFailed($"{subject} has no ETag: send the request without If-Match.");
     }
 
     public T Read<T>() => RequestParser.Read<T>(Body);
@@ -126,13 +126,13 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
             : new MutatingApiRequest(http, bytes);
     }
 
-    private ClusterRevision? GetExpectedRevision(string thing)
+    private ClusterRevision? GetExpectedRevision(string subject)
     {
         if (Seen is not { } text)
             return null;
         return ClusterRevision.TryParse(text, out var revision)
             ? revision
-            : throw ApiProblemFactory.CreatePreconditionFailed($"If-Match '{text}' is not a valid ETag of a {thing}. Use the ETag that the server returned for the {thing}.");
+            : throw ApiProblemFactory.CreatePreconditionFailed($"If-Match '{text}' is not a valid ETag of a {subject}. Use the ETag that the server returned for the {subject}.");
     }
 
     private static BadHttpRequestException CreateTooLargeError() => new("Too large", StatusCodes.Status413PayloadTooLarge);

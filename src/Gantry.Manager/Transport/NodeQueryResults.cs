@@ -10,27 +10,27 @@ namespace Gantry.Manager.Transport;
 internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> All, IReadOnlyList<string> Missing)
     where T : class
 {
-    /// <param name="make">Creates the request from the stream's id. The worker answers with one <typeparamref name="T"/> as JSON.</param>
-    /// <param name="longest">Maximum length of an answer in bytes.</param>
-    public static async Task<NodeQueryResults<T>> ReadAsync(ControlApiDependencies api, Func<string, WorkerStreamRequest> make, int longest, CancellationToken ct)
+    /// <param name="createRequest">Creates the request from the stream's id. The worker answers with one <typeparamref name="T"/> as JSON.</param>
+    /// <param name="maxLength">Maximum length of an answer in bytes.</param>
+    public static async Task<NodeQueryResults<T>> ReadAsync(ControlApiDependencies api, Func<string, WorkerStreamRequest> createRequest, int maxLength, CancellationToken ct)
     {
         var nodes = WorkerStreamOpener.GetReachableNodes(api.Store.Current).OrderBy(n => n.Name, StringComparer.Ordinal).ToList();
-        var answers = nodes.Zip(await Task.WhenAll(nodes.Select(n => QueryNodeAsync(api, n, make, longest, ct)))).ToList();
+        var answers = nodes.Zip(await Task.WhenAll(nodes.Select(n => QueryNodeAsync(api, n, createRequest, maxLength, ct)))).ToList();
         var away = api.Store.Current.Nodes.Where(n => n.State is not (NodeState.Ready or NodeState.Unknown)).Select(n => n.Name);
         return new NodeQueryResults<T>(
-            [.. from answer in answers where answer.Second is not null select (answer.First, answer.Second)],
+            [.. from result in answers where result.Second is not null select (result.First, result.Second)],
             [.. answers.Where(a => a.Second is null).Select(a => a.First.Name).Concat(away).Order(StringComparer.Ordinal)]);
     }
 
     /// <returns>Null if the node did not answer.</returns>
-    private static async Task<T?> QueryNodeAsync(ControlApiDependencies api, Node node, Func<string, WorkerStreamRequest> make, int longest, CancellationToken ct)
+    private static async Task<T?> QueryNodeAsync(ControlApiDependencies api, Node node, Func<string, WorkerStreamRequest> createRequest, int maxLength, CancellationToken ct)
     {
         try
         {
-            var answer = await api.Streams.ReadAsync(node.Id, make, longest, ct);
-            return answer.Length == 0 ? null : JsonWithoutDefaults.Read<T>(answer.Span);
+            var response = await api.Streams.ReadAsync(node.Id, createRequest, maxLength, ct);
+            return response.Length == 0 ? null : JsonWithoutDefaults.Read<T>(response.Span);
         }
-        catch (Exception broken) when (broken is WorkerConnectionException or IOException)
+        catch (Exception ex) when (ex is WorkerConnectionException or IOException)
         {
             return null;
         }

@@ -36,8 +36,8 @@ internal static class ObjectNameResolver
         /// </param>
         public Service ResolveService(string text, Caller? caller = null)
         {
-            if (RandomId.TryParse(text, out var id) && state.Find(new ServiceId(id)) is { } known && CanSee(caller, known.Stack))
-                return known;
+            if (RandomId.TryParse(text, out var id) && state.Find(new ServiceId(id)) is { } existing && CanSee(caller, existing.Stack))
+                return existing;
             var services = state.Services.Where(s => CanSee(caller, s.Stack)).ToList();
             return GetSingleMatch("service", text, [.. services.Where(s => s.FullName == text)], s => s.FullName)
                 ?? GetSingleMatch("service", text, [.. services.Where(s => s.Name == text)], s => s.FullName)
@@ -48,8 +48,8 @@ internal static class ObjectNameResolver
         /// <inheritdoc cref="ResolveService"/>
         public ServiceTask ResolveTask(string text, Caller? caller = null)
         {
-            if (RandomId.TryParse(text, out var id) && state.Find(new TaskId(id)) is { } known && CanSee(caller, known.Stack))
-                return known;
+            if (RandomId.TryParse(text, out var id) && state.Find(new TaskId(id)) is { } existing && CanSee(caller, existing.Stack))
+                return existing;
             var services = state.Services.Where(s => CanSee(caller, s.Stack)).ToList();
             return FindTaskByName(state, services, text)
                 ?? GetSingleMatch("task", text, [.. state.Tasks.Where(t => IsPrefix(text, t.Id.Value) && CanSee(caller, t.Stack))], t => $"{TaskSlotQueries.GetName(state, t)} ({t.Id})")
@@ -58,8 +58,8 @@ internal static class ObjectNameResolver
 
         public Node ResolveNode(string text)
         {
-            if (RandomId.TryParse(text, out var id) && state.Find(new NodeId(id)) is { } known)
-                return known;
+            if (RandomId.TryParse(text, out var id) && state.Find(new NodeId(id)) is { } existing)
+                return existing;
             return state.FindNode(text)
                 ?? GetSingleMatch("node", text, [.. state.Nodes.Where(n => IsPrefix(text, n.Id.Value))], n => $"{n.Name} ({n.Id})")
                 ?? throw ApiProblemFactory.CreateNotFound($"Node '{text}' not found. List nodes with 'gantry node ls'.");
@@ -127,12 +127,12 @@ internal static class ObjectNameResolver
     private static bool IsPrefix(string text, RandomId id) =>
         text.Length is >= MinPrefixLength and < RandomId.Length && id.ToString().StartsWith(text, StringComparison.Ordinal);
 
-    private static T? GetSingleMatch<T>(string kind, string text, List<T> found, Func<T, string> nameOf)
+    private static T? GetSingleMatch<T>(string kind, string text, List<T> found, Func<T, string> getName)
         where T : class
     {
         if (found.Count <= 1)
             return found.FirstOrDefault();
-        var names = string.Join(", ", found.Select(nameOf).Order(StringComparer.Ordinal).Take(MaxCandidates));
+        var names = string.Join(", ", found.Select(getName).Order(StringComparer.Ordinal).Take(MaxCandidates));
         var more = found.Count > MaxCandidates ? $" and {found.Count - MaxCandidates} more" : "";
         throw ApiProblemFactory.CreateAmbiguous($"'{text}' is ambiguous: it matches {found.Count} {kind}s: {names}{more}. Use one of these.");
     }

@@ -28,17 +28,17 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
             if (!http.Response.HasStarted)
                 http.Response.StatusCode = ClientClosedRequest;
         }
-        catch (Exception failure)
+        catch (Exception ex)
         {
             // Last resort for every request: whatever failed, the client gets a response with an error code.
             if (!http.Response.HasStarted)
             {
-                await WriteAsync(http, ToProblem(http, failure));
+                await WriteAsync(http, ToProblem(http, ex));
                 return;
             }
 
             // A normal end would suggest that the response is complete.
-            LogBroken(http.Request.Path, failure.Message);
+            LogBroken(http.Request.Path, ex.Message);
             http.Abort();
         }
     }

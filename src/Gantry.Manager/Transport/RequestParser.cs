@@ -36,23 +36,23 @@ internal static class RequestParser
             var other => throw ApiProblemFactory.CreateInvalidRequest($"Query parameter '{name}' must be true or false, not '{other}'."),
         };
 
-        public int? GetQueryNumber(string name, int most)
+        public int? GetQueryNumber(string name, int max)
         {
             if (http.GetQueryText(name) is not { Length: > 0 } text)
                 return null;
-            return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= most
+            return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= max
                 ? number
-                : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' must be a number from 0 to {most}, but it is '{text}'.");
+                : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' must be a number from 0 to {max}, but it is '{text}'.");
         }
 
         /// <returns>Null if it is not set.</returns>
-        public TimeSpan? GetQueryDuration(string name, TimeSpan least, TimeSpan most)
+        public TimeSpan? GetQueryDuration(string name, TimeSpan min, TimeSpan max)
         {
             if (http.GetQueryText(name) is not { } text)
                 return null;
-            return ApiDurationParser.TryParse(text, out var span) && span >= least && span <= most
+            return ApiDurationParser.TryParse(text, out var span) && span >= min && span <= max
                 ? span
-                : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' must be a duration from {least.TotalMinutes:0}m to {most.TotalHours:0}h, such as 90m, but it is '{text}'.");
+                : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' must be a duration from {min.TotalMinutes:0}m to {max.TotalHours:0}h, such as 90m, but it is '{text}'.");
         }
 
         public DateTimeOffset? GetQueryTime(string name)
@@ -105,10 +105,10 @@ internal static class RequestParser
                 throw ApiProblemFactory.CreateInvalidRequest(fault);
             return read ?? throw ApiProblemFactory.CreateInvalidRequest("The body is null.");
         }
-        catch (JsonException refused) when (refused.Path?.Length > 2 && refused.Message.Contains(UnknownMember, StringComparison.Ordinal))
+        catch (JsonException ex) when (ex.Path?.Length > 2 && ex.Message.Contains(UnknownMember, StringComparison.Ordinal))
         {
             var known = string.Join(", ", type.Properties.Select(p => p.Name));
-            throw ApiProblemFactory.CreateInvalidRequest($"Unknown field '{refused.Path[2..]}' in the request body. Fields: {known}.");
+            throw ApiProblemFactory.CreateInvalidRequest($"Unknown field '{ex.Path[2..]}' in the request body. Fields: {known}.");
         }
         catch (JsonException) when (FindBodyError(body, type) is { } fault)
         {

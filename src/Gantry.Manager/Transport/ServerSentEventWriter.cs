@@ -17,22 +17,22 @@ internal sealed class ServerSentEventWriter(HttpResponse response)
         response.Headers["X-Accel-Buffering"] = "no";
     }
 
-    public Task SendListAsync<T>(ClusterRevision at, T list, JsonTypeInfo<T> type, CancellationToken ct) => SendAsync("list", at, list, type, ct);
+    public Task SendListAsync<T>(ClusterRevision revision, T list, JsonTypeInfo<T> type, CancellationToken ct) => SendAsync("list", revision, list, type, ct);
 
     /// <summary>
     /// Sends several changes. Only the last one carries the revision, so that a client disconnected earlier receives
     /// all of them again.
     /// </summary>
-    public async Task SendChangesAsync<T>(ClusterRevision at, IReadOnlyList<T> changes, JsonTypeInfo<T> type, CancellationToken ct)
+    public async Task SendChangesAsync<T>(ClusterRevision revision, IReadOnlyList<T> changes, JsonTypeInfo<T> type, CancellationToken ct)
     {
         for (var i = 0; i < changes.Count; i++)
-            await SendAsync("change", i == changes.Count - 1 ? at : null, changes[i], type, ct);
+            await SendAsync("change", i == changes.Count - 1 ? revision : null, changes[i], type, ct);
     }
 
     /// <summary>Keeps the connection alive, and tells the client the current revision even if nothing relevant changed.</summary>
-    public async Task SendKeepAliveAsync(ClusterRevision at, CancellationToken ct)
+    public async Task SendKeepAliveAsync(ClusterRevision revision, CancellationToken ct)
     {
-        await response.WriteAsync($": alive\nid: {at}\n\n", ct);
+        await response.WriteAsync($": alive\nid: {revision}\n\n", ct);
         await FlushAsync(ct);
     }
 

@@ -47,7 +47,7 @@ public sealed record IngressRuntimeFolder(string Path)
                 using var free = new FileStream(Lock, FileMode.Open, FileAccess.ReadWrite, FileShare.None);
                 return false;
             }
-            catch (Exception absent) when (absent is FileNotFoundException or DirectoryNotFoundException)
+            catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException)
             {
                 return false;
             }

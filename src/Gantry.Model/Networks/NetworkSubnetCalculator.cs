@@ -10,11 +10,11 @@ public static class NetworkSubnetCalculator
     /// <summary>As many as <see cref="NodeSubnetCalculator.GetVirtualRange"/> has, so that each virtual IPv4 address has an IPv6 one.</summary>
     private const int VirtualBits = 32 - NodeSubnetCalculator.PrefixLength;
 
-    /// <param name="written">
+    /// <param name="rawText">
     /// The gateway reported by the engine for a foreign network, or set by the file; null when there is neither.
     /// </param>
-    public static IPAddress GetGateway(IPNetwork range, string? written) =>
-        written is null ? GetGateway(range) : IPAddress.Parse(written);
+    public static IPAddress GetGateway(IPNetwork range, string? rawText) =>
+        rawText is null ? GetGateway(range) : IPAddress.Parse(rawText);
 
     /// <summary>
     /// The first address of the range belongs to the bridge: it is the containers' gateway, and the address of the
@@ -82,8 +82,8 @@ public static class NetworkSubnetCalculator
     public static IPNetwork CreateRange(IPAddress first, int hostBits) => new(first, GetBitLength(first) - hostBits);
 
     /// <summary>The addresses of a subnet that no container gets: its own, the gateway's, the broadcast address, and those that the file reserves.</summary>
-    public static IEnumerable<IPAddress> GetReservedAddresses(IPNetwork subnet, IpamSpec? rules) =>
-        [subnet.BaseAddress, GetGateway(subnet, rules?.Gateway), subnet.GetAddressAt(subnet.GetSize() - 1), .. (rules?.Reserved.Values ?? []).Select(IPAddress.Parse)];
+    public static IEnumerable<IPAddress> GetReservedAddresses(IPNetwork subnet, IpamSpec? ipam) =>
+        [subnet.BaseAddress, GetGateway(subnet, ipam?.Gateway), subnet.GetAddressAt(subnet.GetSize() - 1), .. (ipam?.Reserved.Values ?? []).Select(IPAddress.Parse)];
 
     private static int GetBitLength(IPAddress address) => address.IsIpv6() ? 128 : 32;
 

@@ -48,8 +48,8 @@ public static class ImageReferenceParser
         var name = GetRepository(image);
         foreach (var prefix in (string[])["index.docker.io/", "docker.io/", "library/"])
             name = name.StartsWith(prefix, StringComparison.Ordinal) ? name[prefix.Length..] : name;
-        if (image.IndexOf('@', StringComparison.Ordinal) is > 0 and var at)
-            return name + image[at..];
+        if (image.IndexOf('@', StringComparison.Ordinal) is > 0 and var index)
+            return name + image[index..];
         var colon = image.LastIndexOf(':');
         return colon > image.LastIndexOf('/') ? name + image[colon..] : name + ":latest";
     }
@@ -65,7 +65,7 @@ public static class ImageReferenceParser
     public static bool HasDigest(string image) => image.Contains('@', StringComparison.Ordinal);
 
     /// <returns><c>sha256:…</c>; null when it has no digest.</returns>
-    public static string? GetDigest(string image) => image.IndexOf('@', StringComparison.Ordinal) is >= 0 and var at ? image[(at + 1)..] : null;
+    public static string? GetDigest(string image) => image.IndexOf('@', StringComparison.Ordinal) is >= 0 and var index ? image[(index + 1)..] : null;
 
     /// <summary>The reference with this digest and without the tag: some engine calls do not accept both.</summary>
     /// <param name="digest"><c>sha256:…</c>, as returned by registries.</param>

@@ -31,41 +31,41 @@ public sealed partial class SecretOrConfigTemplate
     {
         var template = new SecretOrConfigTemplate();
         var text = Encoding.Latin1.GetString(value);
-        var at = 0;
-        for (var open = text.IndexOf(Open, StringComparison.Ordinal); open >= 0; open = text.IndexOf(Open, at, StringComparison.Ordinal))
+        var index = 0;
+        for (var open = text.IndexOf(Open, StringComparison.Ordinal); open >= 0; open = text.IndexOf(Open, index, StringComparison.Ordinal))
         {
             var close = FindClosingBraces(text, open + Open.Length);
             var inner = close < 0 ? "" : text[(open + Open.Length)..close];
             var trimsBefore = inner is ['-', ' ' or '\t' or '\r' or '\n', ..];
             var trimsAfter = inner is [.., ' ' or '\t' or '\r' or '\n', '-'];
-            var before = text[at..open];
+            var before = text[index..open];
             var line = 1 + text.AsSpan(0, open).Count('\n');
             template._parts.Add((trimsBefore ? before.TrimEnd(Spaces) : before, close < 0
                 ? new TemplatePlaceholder(TemplatePlaceholderKind.Unclosed, "", Open, line)
                 : Read(inner[(trimsBefore ? 1 : 0)..(trimsAfter ? ^1 : ^0)].Trim(Spaces), text[open..(close + Close.Length)], line)));
-            at = close < 0 ? text.Length : close + Close.Length;
-            while (trimsAfter && at < text.Length && Spaces.Contains(text[at]))
-                at++;
+            index = close < 0 ? text.Length : close + Close.Length;
+            while (trimsAfter && index < text.Length && Spaces.Contains(text[index]))
+                index++;
         }
 
-        template._parts.Add((text[at..], null));
+        template._parts.Add((text[index..], null));
         template.RejectUnmatched();
         return template;
     }
 
-    /// <param name="valueOf">Called for every value in a condition, then for the placeholders of the branches that apply.</param>
-    public async Task<byte[]> ExpandAsync(Func<TemplatePlaceholder, Task<byte[]>> valueOf)
+    /// <param name="getValue">Called for every value in a condition, then for the placeholders of the branches that apply.</param>
+    public async Task<byte[]> ExpandAsync(Func<TemplatePlaceholder, Task<byte[]>> getValue)
     {
         var operands = new Dictionary<TemplatePlaceholder, string>();
         foreach (var operand in Operands)
-            operands[operand] = Encoding.Latin1.GetString(await valueOf(operand));
+            operands[operand] = Encoding.Latin1.GetString(await getValue(operand));
 
         using var expanded = new MemoryStream();
         foreach (var (text, then) in SelectParts(operand => operands[operand]))
         {
             expanded.Write(Encoding.Latin1.GetBytes(text));
             if (then is not null)
-                expanded.Write(await valueOf(then));
+                expanded.Write(await getValue(then));
         }
 
         return expanded.ToArray();
@@ -77,7 +77,7 @@ public sealed partial class SecretOrConfigTemplate
         {
             null => "",
             { Kind: TemplatePlaceholderKind.Text } quoted => quoted.Name,
-            { Written: var written } => Open + written.Trim('{', '}').Trim('-') + Close,
+            { Written: var rawText } => Open + rawText.Trim('{', '}').Trim('-') + Close,
         }));
 
     private IEnumerable<(string Text, TemplatePlaceholder? Then)> SelectParts(Func<TemplatePlaceholder, string> getValue)
@@ -128,40 +128,40 @@ public sealed partial class SecretOrConfigTemplate
     }
 
     /// <returns>Where the placeholder's closing braces are; braces in quotes and comments do not count. -1 when there are none.</returns>
-    private static int FindClosingBraces(string text, int at)
+    private static int FindClosingBraces(string text, int index)
     {
-        if (CommentStartRegex().Match(text, at) is { Success: true } comment)
-            at = text.IndexOf("*/", comment.Index + comment.Length, StringComparison.Ordinal) is >= 0 and var end ? end : text.Length;
-        while (at < text.Length && !text.AsSpan(at).StartsWith(Close, StringComparison.Ordinal))
-            at += QuotedRegex().Match(text, at) is { Success: true, Length: var length } ? length : 1;
-        return at < text.Length ? at : -1;
+        if (CommentStartRegex().Match(text, index) is { Success: true } comment)
+            index = text.IndexOf("*/", comment.Index + comment.Length, StringComparison.Ordinal) is >= 0 and var end ? end : text.Length;
+        while (index < text.Length && !text.AsSpan(index).StartsWith(Close, StringComparison.Ordinal))
+            index += QuotedRegex().Match(text, index) is { Success: true, Length: var length } ? length : 1;
+        return index < text.Length ? index : -1;
     }
 
-    private static TemplatePlaceholder Read(string inner, string written, int line)
+    private static TemplatePlaceholder Read(string inner, string rawText, int line)
     {
-        var (text, shown) = (DecodeUtf8(inner), DecodeUtf8(written));
+        var (text, displayText) = (DecodeUtf8(inner), DecodeUtf8(rawText));
         if (text is "else" or "end")
-            return new TemplatePlaceholder(text == "end" ? TemplatePlaceholderKind.End : TemplatePlaceholderKind.Else, "", shown, line);
+            return new TemplatePlaceholder(text == "end" ? TemplatePlaceholderKind.End : TemplatePlaceholderKind.Else, "", displayText, line);
         if (BranchRegex().Match(text) is not { Success: true } branch)
-            return ReadValue(text, shown, line);
-        return new TemplatePlaceholder(branch.Groups["else"].Success ? TemplatePlaceholderKind.Else : TemplatePlaceholderKind.If, "", shown, line)
+            return ReadValue(text, displayText, line);
+        return new TemplatePlaceholder(branch.Groups["else"].Success ? TemplatePlaceholderKind.Else : TemplatePlaceholderKind.If, "", displayText, line)
         {
-            Condition = TemplateCondition.Parse(text[branch.Length..], operand => ReadValue(operand, shown, line)),
+            Condition = TemplateCondition.Parse(text[branch.Length..], operand => ReadValue(operand, displayText, line)),
         };
     }
 
-    private static TemplatePlaceholder ReadValue(string text, string shown, int line)
+    private static TemplatePlaceholder ReadValue(string text, string displayText, int line)
     {
         if (text.StartsWith("/*", StringComparison.Ordinal) && text.EndsWith("*/", StringComparison.Ordinal))
-            return new TemplatePlaceholder(TemplatePlaceholderKind.Text, "", shown, line);
+            return new TemplatePlaceholder(TemplatePlaceholderKind.Text, "", displayText, line);
         if (SwarmPlaceholderExpander.Fields.Contains(text))
-            return new TemplatePlaceholder(TemplatePlaceholderKind.Field, text, shown, line);
+            return new TemplatePlaceholder(TemplatePlaceholderKind.Field, text, displayText, line);
         if (text == ".Service.Labels")
-            return new TemplatePlaceholder(TemplatePlaceholderKind.Labels, "", shown, line);
+            return new TemplatePlaceholder(TemplatePlaceholderKind.Labels, "", displayText, line);
         if (SwarmPlaceholderExpander.ParseLabel(text) is { } label)
-            return new TemplatePlaceholder(TemplatePlaceholderKind.Label, label, shown, line);
+            return new TemplatePlaceholder(TemplatePlaceholderKind.Label, label, displayText, line);
         if (CallRegex().Match(text) is not { Success: true } call)
-            return new TemplatePlaceholder(TemplatePlaceholderKind.Unsupported, "", shown, line);
+            return new TemplatePlaceholder(TemplatePlaceholderKind.Unsupported, "", displayText, line);
         var kind = call.Groups["function"].Value switch
         {
             "env" => TemplatePlaceholderKind.Variable,
@@ -169,7 +169,7 @@ public sealed partial class SecretOrConfigTemplate
             "config" => TemplatePlaceholderKind.Config,
             _ => TemplatePlaceholderKind.Text,
         };
-        return new TemplatePlaceholder(kind, call.Groups["name"].Value, shown, line);
+        return new TemplatePlaceholder(kind, call.Groups["name"].Value, displayText, line);
     }
 
     private static string DecodeUtf8(string bytes) => Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(bytes));

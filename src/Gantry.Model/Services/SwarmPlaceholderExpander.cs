@@ -32,11 +32,11 @@ public static partial class SwarmPlaceholderExpander
         if (ParseConditional(text) is { } template)
             return template.Placeholders.FirstOrDefault(placeholder => !IsSupported(placeholder))?.Written;
         string? unknown = null;
-        Replace(text, (written, inner) =>
+        Replace(text, (rawText, inner) =>
         {
             if (!Fields.Contains(inner) && ParseLabel(inner) is null)
-                unknown ??= written;
-            return written;
+                unknown ??= rawText;
+            return rawText;
         });
         return unknown;
     }
@@ -45,11 +45,11 @@ public static partial class SwarmPlaceholderExpander
     public static IReadOnlyList<string> FindLabels(string text)
     {
         var labels = FindOperands(text, TemplatePlaceholderKind.Label).ToList();
-        Replace(text, (written, inner) =>
+        Replace(text, (rawText, inner) =>
         {
             if (ParseLabel(inner) is { } label)
                 labels.Add(label);
-            return written;
+            return rawText;
         });
         return labels;
     }
@@ -59,25 +59,25 @@ public static partial class SwarmPlaceholderExpander
     {
         if (!FindOperands(text, TemplatePlaceholderKind.Field).Any())
             text = ResolveConditions(text, labels);
-        return Replace(text, (written, inner) => ParseLabel(inner) is { } label
-            ? labels.GetValueOrDefault(label, written)
-            : LabelRegex().Replace(written, match => labels.TryGetValue(match.Groups["name"].Value, out var value) ? $"`{value}`" : match.Value));
+        return Replace(text, (rawText, inner) => ParseLabel(inner) is { } label
+            ? labels.GetValueOrDefault(label, rawText)
+            : LabelRegex().Replace(rawText, match => labels.TryGetValue(match.Groups["name"].Value, out var value) ? $"`{value}`" : match.Value));
     }
 
     public static bool ContainsField(string text, string field)
     {
         var isHeld = FindOperands(text, TemplatePlaceholderKind.Field).Contains(field);
-        Replace(text, (written, inner) =>
+        Replace(text, (rawText, inner) =>
         {
             isHeld |= inner == field;
-            return written;
+            return rawText;
         });
         return isHeld;
     }
 
     /// <param name="values">Values by field, see <see cref="Fields"/>. Other templates are left unchanged.</param>
     public static string Fill(string text, IReadOnlyDictionary<string, string> values) =>
-        Replace(text, (written, inner) => values.GetValueOrDefault(inner) ?? written);
+        Replace(text, (rawText, inner) => values.GetValueOrDefault(inner) ?? rawText);
 
     /// <summary>Like <see cref="Fill"/>, but first keeps of each <c>if</c> the branch that applies to these values.</summary>
     public static string Expand(string text, IReadOnlyDictionary<string, string> values) => Fill(ResolveConditions(text, values), values);
@@ -97,12 +97,12 @@ public static partial class SwarmPlaceholderExpander
         is TemplatePlaceholderKind.Field or TemplatePlaceholderKind.Label or TemplatePlaceholderKind.Text
         or TemplatePlaceholderKind.If or TemplatePlaceholderKind.Else or TemplatePlaceholderKind.End;
 
-    private static string Replace(string text, Func<string, string, string> valueOf)
+    private static string Replace(string text, Func<string, string, string> getValue)
     {
         if (!text.Contains(Open, StringComparison.Ordinal))
             return text;
         var filled = new StringBuilder();
-        var at = 0;
+        var index = 0;
         for (var open = text.IndexOf(Open, StringComparison.Ordinal); open >= 0; open = text.IndexOf(Open, open, StringComparison.Ordinal))
         {
             var close = text.IndexOf(Close, open + Open.Length, StringComparison.Ordinal);
@@ -114,11 +114,11 @@ public static partial class SwarmPlaceholderExpander
                 continue;
             }
 
-            filled.Append(text, at, open - at).Append(valueOf(text[open..end], close < 0 ? "" : inner.Trim()));
-            at = open = end;
+            filled.Append(text, index, open - index).Append(getValue(text[open..end], close < 0 ? "" : inner.Trim()));
+            index = open = end;
         }
 
-        return filled.Append(text, at, text.Length - at).ToString();
+        return filled.Append(text, index, text.Length - index).ToString();
     }
 
     /// <returns>The name of the service's label that a template stands for; null when it stands for something else.</returns>

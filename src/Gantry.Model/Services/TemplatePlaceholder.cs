@@ -16,8 +16,8 @@ public sealed record TemplatePlaceholder(TemplatePlaceholderKind Kind, string Na
     {
         if (Kind is not (TemplatePlaceholderKind.Secret or TemplatePlaceholderKind.Config))
             return null;
-        var (kind, grants, folder) = Kind == TemplatePlaceholderKind.Secret ? (SecretKind.Secret, container.Secrets, SecretOrConfigMount.SecretFolder) : (SecretKind.Config, container.Configs, "/");
+        var (kind, mounts, folder) = Kind == TemplatePlaceholderKind.Secret ? (SecretKind.Secret, container.Secrets, SecretOrConfigMount.SecretFolder) : (SecretKind.Config, container.Configs, "/");
         var target = Name.StartsWith('/') ? Name : folder + Name;
-        return grants.FirstOrDefault(g => g.Target == target) is { } grant ? (kind, grant) : null;
+        return mounts.FirstOrDefault(g => g.Target == target) is { } mount ? (kind, mount) : null;
     }
 }

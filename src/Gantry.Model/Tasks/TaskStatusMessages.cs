@@ -30,7 +30,7 @@ public static class TaskStatusMessages
             {
                 if (!observed.FailedItsCheck)
                     return observed.Message;
-                var failed = $"The health check failed{(observed.HealthWords is { } words ? $": {words}" : " without output")}.";
+                var failed = $"The health check failed{(observed.HealthWords is { } message ? $": {message}" : " without output")}.";
                 return observed.State.IsTerminal() ? $"{failed} {observed.Message}".TrimEnd() : failed;
             }
         }
@@ -43,13 +43,13 @@ public static class TaskStatusMessages
         {
             get
             {
-                var words = string.Join(' ', (observed.HealthOutput ?? "").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-                if (words.Length == 0)
+                var message = string.Join(' ', (observed.HealthOutput ?? "").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
+                if (message.Length == 0)
                     return null;
-                var from = Math.Max(0, words.Length - MaxOutputLength);
-                if (from > 0 && char.IsLowSurrogate(words[from]))
+                var from = Math.Max(0, message.Length - MaxOutputLength);
+                if (from > 0 && char.IsLowSurrogate(message[from]))
                     from++;
-                return (from > 0 ? "…" : "") + words[from..].TrimEnd('.');
+                return (from > 0 ? "…" : "") + message[from..].TrimEnd('.');
             }
         }
     }

@@ -61,7 +61,7 @@ public static class VolumeArchiveChecksum
                 && entry.GlobalExtendedAttributes.TryGetValue(Key, out var comment)
                 && comment.StartsWith(Prefix, StringComparison.Ordinal) ? comment[Prefix.Length..] : null;
         }
-        catch (Exception other) when (other is InvalidDataException or FormatException or EndOfStreamException)
+        catch (Exception ex) when (ex is InvalidDataException or FormatException or EndOfStreamException)
         {
             return null;
         }

@@ -58,12 +58,12 @@ public sealed record AssignedNetwork(
     public AssignedNetwork ApplyTo(AssignedNetwork? before)
     {
         var whole = GoneParts is { } goneParts ? this with { Parts = [.. (before?.Parts ?? []).Except(goneParts).Union(Parts)], GoneParts = null } : this;
-        if (Services is not { } told)
+        if (Services is not { } reported)
             return whole with { Services = before?.Services };
-        if (GoneServices is not { } gone)
+        if (GoneServices is not { } removed)
             return whole;
-        var others = (before?.Services ?? []).ExceptBy(gone.Concat(told.Select(s => s.FullName)), s => s.FullName);
-        return whole with { Services = [.. others.Concat(told).OrderBy(s => s.FullName, StringComparer.Ordinal)], GoneServices = null };
+        var others = (before?.Services ?? []).ExceptBy(removed.Concat(reported.Select(s => s.FullName)), s => s.FullName);
+        return whole with { Services = [.. others.Concat(reported).OrderBy(s => s.FullName, StringComparer.Ordinal)], GoneServices = null };
     }
 
     /// <summary>Returns the update for a worker that knows the network as it was before.</summary>

@@ -20,10 +20,10 @@ public sealed class DuplexStream(Stream input, Stream output) : UnseekableStream
     /// <summary>Copies in both directions until either side closes its own, which means that it has sent everything or left.</summary>
     public static async Task JoinAsync(Stream one, Stream other, CancellationToken ct)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task[] ways = [one.CopyToAsync(other, either.Token), other.CopyToAsync(one, either.Token)];
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task[] ways = [one.CopyToAsync(other, linkedCts.Token), other.CopyToAsync(one, linkedCts.Token)];
         var first = await Task.WhenAny(ways);
-        await either.CancelAsync();
+        await linkedCts.CancelAsync();
         await Task.WhenAll(ways).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await first;
     }

@@ -32,9 +32,9 @@ public static class JsonLineStreamExtensions
             {
                 return line.Count > 0 ? JsonWithoutDefaults.Read<T>(line.ToArray()) : throw new WorkerConnectionException("The peer closed the connection.");
             }
-            catch (JsonException unknown)
+            catch (JsonException ex)
             {
-                throw new WorkerConnectionException($"The peer sent an invalid message: {unknown.Message}", unknown);
+                throw new WorkerConnectionException($"The peer sent an invalid message: {ex.Message}", ex);
             }
         }
     }

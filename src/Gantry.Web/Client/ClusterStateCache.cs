@@ -26,8 +26,8 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     private static readonly TimeSpan AgeRefreshInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly CancellationTokenSource _ending = new();
-    private readonly Dictionary<object, string> _refusals = [];
+    private readonly CancellationTokenSource _stopCts = new();
+    private readonly Dictionary<object, string> _rejections = [];
     private bool _isAnnounced;
     private bool _hasShown;
     private TimeSpan _pause = Burst;
@@ -85,7 +85,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     public bool IsConnected => _open > 0 || time.GetElapsedTime(_lastOpen) < ShortInterruption;
 
     /// <summary>Why the server refuses a list that is shown, which would otherwise look empty; null if it refuses none.</summary>
-    public string? Refusal => _refusals.Values.FirstOrDefault();
+    public string? Refusal => _rejections.Values.FirstOrDefault();
 
     /// <summary>False for users who have roles only in single stacks.</summary>
     public bool MaySeeNodes => Me is not { Role: null };
@@ -95,12 +95,12 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
 
     /// <param name="stack">Null: in the whole cluster.</param>
     public bool HasRole(Role role, string? stack = null) =>
-        Me is { } me && (me.Role >= role || (stack is not null && me.Stacks.TryGetValue(stack, out var here) && here >= role));
+        Me is { } currentUser && (currentUser.Role >= role || (stack is not null && currentUser.Stacks.TryGetValue(stack, out var here) && here >= role));
 
     public void Start()
     {
         Changed += FollowRest;
-        _ = FollowAsync(Services, _ending.Token);
+        _ = FollowAsync(Services, _stopCts.Token);
     }
 
     /// <summary>
@@ -118,26 +118,26 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     private async Task FollowRestAsync()
     {
         await Task.Delay(FirstPaint, time);
-        _ = FollowAsync(Stacks, _ending.Token);
-        _ = FollowAsync(Tasks, _ending.Token);
+        _ = FollowAsync(Stacks, _stopCts.Token);
+        _ = FollowAsync(Tasks, _stopCts.Token);
         while (Me is null && !NeedsLogin)
             await IdentifyAsync();
 
         // In an idle cluster, no list would raise another change notification.
         _ = AnnounceAsync();
-        _ = FollowAsync(Deployments, _ending.Token);
-        _ = FollowAsync(Events, _ending.Token);
-        _ = RenewAgesAsync(_ending.Token);
+        _ = FollowAsync(Deployments, _stopCts.Token);
+        _ = FollowAsync(Events, _stopCts.Token);
+        _ = RenewAgesAsync(_stopCts.Token);
         if (Me?.Role is null)
             return;
-        _ = FollowAsync(Nodes, _ending.Token);
+        _ = FollowAsync(Nodes, _stopCts.Token);
         System = await api.GetAsync("v1/system", ApiJsonContext.Default.ServerStatus);
     }
 
     public void Dispose()
     {
-        _ending.Cancel();
-        _ending.Dispose();
+        _stopCts.Cancel();
+        _stopCts.Dispose();
     }
 
     /// <summary>Keeps a list up to date until it is cancelled.</summary>
@@ -157,24 +157,24 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
                         await OnReconnectedAsync();
                     }
 
-                    _refusals.Remove(list);
+                    _rejections.Remove(list);
                     list.Apply(change);
                     _ = AnnounceAsync();
                 }
             }
-            catch (ApiException refused) when (refused.NeedsLogin)
+            catch (ApiException ex) when (ex.NeedsLogin)
             {
                 NeedsLogin = true;
                 _ = AnnounceAsync();
                 return;
             }
-            catch (ApiException refused) when (!refused.IsUnanswered)
+            catch (ApiException ex) when (!ex.IsUnanswered)
             {
                 list.MarkRejected();
 
                 // The page of a removed object reports the removal itself.
-                if (refused.Status != HttpStatusCode.NotFound)
-                    _refusals[list] = refused.Message;
+                if (ex.Status != HttpStatusCode.NotFound)
+                    _rejections[list] = ex.Message;
             }
             catch (Exception)
             {
@@ -188,7 +188,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             await Task.Delay(RetryDelay, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        if (_refusals.Remove(list))
+        if (_rejections.Remove(list))
             _ = AnnounceAsync();
     }
 
@@ -212,7 +212,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
         (_isAnnounced, _hasShown) = (false, HasOverview);
         var begin = time.GetTimestamp();
         Changed?.Invoke();
-        _pause = time.GetElapsedTime(begin) is var took && took > Burst ? took * TimesRendering : Burst;
+        _pause = time.GetElapsedTime(begin) is var elapsed && elapsed > Burst ? elapsed * TimesRendering : Burst;
     }
 
     private async Task OnReconnectedAsync()
@@ -230,9 +230,9 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
         {
             Me = await api.GetAsync("v1/me", ApiJsonContext.Default.CallerItem);
         }
-        catch (ApiException refused)
+        catch (ApiException ex)
         {
-            NeedsLogin = refused.NeedsLogin;
+            NeedsLogin = ex.NeedsLogin;
             if (!NeedsLogin)
                 await Task.Delay(RetryDelay, time);
         }

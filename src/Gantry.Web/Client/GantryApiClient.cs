@@ -23,34 +23,34 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     /// <exception cref="ApiException">The server refused; the message is for display.</exception>
     public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct = default)
     {
-        using var answer = await OpenAsync(path, ResponseContentRead, ct);
-        var json = await answer.Content.ReadAsByteArrayAsync(ct);
+        using var response = await OpenAsync(path, ResponseContentRead, ct);
+        var json = await response.Content.ReadAsByteArrayAsync(ct);
         return await new TimeSlicer(time).DeserializeAsync(json, type, ct);
     }
 
     /// <inheritdoc cref="GetAsync"/>
     /// <param name="tag">The ETag that the object must still have; null for no precondition.</param>
     public async Task<TAnswer> SendAsync<TRequest, TAnswer>(
-        HttpMethod method, string path, TRequest body, JsonTypeInfo<TRequest> type, JsonTypeInfo<TAnswer> answerType, string? tag = null)
+        HttpMethod method, string path, TRequest body, JsonTypeInfo<TRequest> type, JsonTypeInfo<TAnswer> responseType, string? tag = null)
     {
         var request = new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) };
         if (tag is not null)
             request.Headers.TryAddWithoutValidation("If-Match", tag);
-        using var answer = await SendAsync(request, ResponseContentRead, CancellationToken.None);
-        return (await answer.Content.ReadFromJsonAsync(answerType))!;
+        using var response = await SendAsync(request, ResponseContentRead, CancellationToken.None);
+        return (await response.Content.ReadFromJsonAsync(responseType))!;
     }
 
     /// <inheritdoc cref="GetAsync"/>
-    public async Task<TAnswer> PostAsync<TAnswer>(string path, JsonTypeInfo<TAnswer> answerType)
+    public async Task<TAnswer> PostAsync<TAnswer>(string path, JsonTypeInfo<TAnswer> responseType)
     {
-        using var answer = await SendAsync(new HttpRequestMessage(HttpMethod.Post, path), ResponseContentRead, CancellationToken.None);
-        return (await answer.Content.ReadFromJsonAsync(answerType))!;
+        using var response = await SendAsync(new HttpRequestMessage(HttpMethod.Post, path), ResponseContentRead, CancellationToken.None);
+        return (await response.Content.ReadFromJsonAsync(responseType))!;
     }
 
     /// <inheritdoc cref="GetAsync"/>
     public async Task SendAsync<TRequest>(HttpMethod method, string path, TRequest body, JsonTypeInfo<TRequest> type)
     {
-        using var answer = await SendAsync(new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) }, ResponseContentRead, CancellationToken.None);
+        using var response = await SendAsync(new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) }, ResponseContentRead, CancellationToken.None);
     }
 
     /// <summary>Creates or updates an object as requested, and never falls back to the other operation.</summary>
@@ -59,13 +59,13 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     {
         var request = new HttpRequestMessage(HttpMethod.Put, path) { Content = JsonContent.Create(body, type) };
         request.Headers.TryAddWithoutValidation(isNew ? "If-None-Match" : "If-Match", "*");
-        using var answer = await SendAsync(request, ResponseContentRead, CancellationToken.None);
+        using var response = await SendAsync(request, ResponseContentRead, CancellationToken.None);
     }
 
     /// <inheritdoc cref="GetAsync"/>
     public async Task SendAsync(HttpMethod method, string path)
     {
-        using var answer = await SendAsync(new HttpRequestMessage(method, path), ResponseContentRead, CancellationToken.None);
+        using var response = await SendAsync(new HttpRequestMessage(method, path), ResponseContentRead, CancellationToken.None);
     }
 
     /// <summary>
@@ -77,9 +77,9 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     /// <inheritdoc cref="GetAsync" path="/exception"/>
     public async IAsyncEnumerable<IReadOnlyList<LogLine>> ReadLogsAsync(string path, [EnumeratorCancellation] CancellationToken ct)
     {
-        using var answer = await OpenAsync(path, ResponseHeadersRead, ct);
+        using var response = await OpenAsync(path, ResponseHeadersRead, ct);
         yield return [];
-        using var reader = new StreamReader(await answer.Content.ReadAsStreamAsync(ct), bufferSize: LogChunk);
+        using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(ct), bufferSize: LogChunk);
         var chunk = new char[LogChunk];
         var rest = "";
         while (await reader.ReadAsync(chunk, ct) is > 0 and var count)
@@ -96,15 +96,15 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     public async IAsyncEnumerable<ListUpdate<T>> WatchAsync<T>(WatchableApiList<T> resource, [EnumeratorCancellation] CancellationToken ct)
         where T : class
     {
-        using var answer = await OpenAsync($"{resource.Path}{(resource.Path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watch=true", ResponseHeadersRead, ct);
+        using var response = await OpenAsync($"{resource.Path}{(resource.Path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watch=true", ResponseHeadersRead, ct);
 
         // The parser reads a kilobyte at a time, and each read from the browser takes milliseconds.
-        await using var buffered = PipeReader.Create(await answer.Content.ReadAsStreamAsync(ct), new StreamPipeReaderOptions(bufferSize: EventChunk)).AsStream();
-        await foreach (var told in SseParser.Create(buffered, static (_, data) => data.ToArray()).EnumerateAsync(ct))
+        await using var buffered = PipeReader.Create(await response.Content.ReadAsStreamAsync(ct), new StreamPipeReaderOptions(bufferSize: EventChunk)).AsStream();
+        await foreach (var reported in SseParser.Create(buffered, static (_, data) => data.ToArray()).EnumerateAsync(ct))
         {
-            yield return told.EventType == "list"
-                ? new ListUpdate<T>(await ReadListAsync(resource, told.Data, ct), null)
-                : new ListUpdate<T>(null, JsonSerializer.Deserialize(told.Data, resource.ChangeType()));
+            yield return reported.EventType == "list"
+                ? new ListUpdate<T>(await ReadListAsync(resource, reported.Data, ct), null)
+                : new ListUpdate<T>(null, JsonSerializer.Deserialize(reported.Data, resource.ChangeType()));
         }
     }
 
@@ -131,7 +131,7 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         {
             return await SendAsync(CreateRequest(), until, ct);
         }
-        catch (ApiException aborted) when (aborted.IsUnanswered)
+        catch (ApiException ex) when (ex.IsUnanswered)
         {
             return await SendAsync(CreateRequest(), until, ct);
         }
@@ -146,28 +146,28 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
 
     private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, HttpCompletionOption until, CancellationToken ct)
     {
-        HttpResponseMessage answer;
+        HttpResponseMessage response;
         var sent = time.GetTimestamp();
         try
         {
-            answer = await http.SendAsync(request, until, ct);
+            response = await http.SendAsync(request, until, ct);
         }
         catch (HttpRequestException)
         {
             throw new ApiException(0, "The server does not respond.", []);
         }
 
-        if (answer.Headers.Date is { } date)
+        if (response.Headers.Date is { } date)
             time.Synchronize(date, sent);
-        if (answer.IsSuccessStatusCode)
-            return answer;
-        NeedsFirstUser |= answer.Headers.Contains(LoginRequest.FirstUserHeader);
-        using (answer)
+        if (response.IsSuccessStatusCode)
+            return response;
+        NeedsFirstUser |= response.Headers.Contains(LoginRequest.FirstUserHeader);
+        using (response)
         {
-            var problem = answer.Content.Headers.ContentType?.MediaType?.Contains("json", StringComparison.Ordinal) == true
-                ? await answer.Content.ReadFromJsonAsync(ApiJsonContext.Default.ApiProblem, ct)
+            var problem = response.Content.Headers.ContentType?.MediaType?.Contains("json", StringComparison.Ordinal) == true
+                ? await response.Content.ReadFromJsonAsync(ApiJsonContext.Default.ApiProblem, ct)
                 : null;
-            throw new ApiException(answer.StatusCode, problem?.Detail ?? $"The server returned status {(int)answer.StatusCode}.", problem?.Problems ?? []);
+            throw new ApiException(response.StatusCode, problem?.Detail ?? $"The server returned status {(int)response.StatusCode}.", problem?.Problems ?? []);
         }
     }
 }

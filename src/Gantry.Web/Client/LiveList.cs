@@ -28,8 +28,8 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
         else if (change.Change is { Item: { } item })
         {
             _items[resource.IdOf(item)] = item;
-            if (resource.TimeOf is { } timeOf && _items.Count > MaxGrownItems)
-                TrimToNewest(timeOf);
+            if (resource.TimeOf is { } getTime && _items.Count > MaxGrownItems)
+                TrimToNewest(getTime);
         }
         else if (change.Change is { } removed)
         {
@@ -40,9 +40,9 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
     /// <summary>Marks the list as refused by the server, so that pages stop waiting for it.</summary>
     public void MarkRejected() => IsLoaded = true;
 
-    private void TrimToNewest(Func<T, DateTimeOffset> timeOf)
+    private void TrimToNewest(Func<T, DateTimeOffset> getTime)
     {
-        foreach (var old in _items.OrderByDescending(i => timeOf(i.Value)).Skip(MaxGrownItems / 2).ToList())
+        foreach (var old in _items.OrderByDescending(i => getTime(i.Value)).Skip(MaxGrownItems / 2).ToList())
             _items.Remove(old.Key);
     }
 }

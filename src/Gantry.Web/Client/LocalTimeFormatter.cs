@@ -5,6 +5,6 @@ public static class LocalTimeFormatter
 {
     extension(TimeProvider time)
     {
-        public DateTimeOffset ToLocal(DateTimeOffset moment) => TimeZoneInfo.ConvertTime(moment, time.LocalTimeZone);
+        public DateTimeOffset ToLocal(DateTimeOffset timestamp) => TimeZoneInfo.ConvertTime(timestamp, time.LocalTimeZone);
     }
 }

@@ -22,9 +22,9 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
             ShowToast(done, command, Severity.Normal);
             return true;
         }
-        catch (ApiException refused)
+        catch (ApiException ex)
         {
-            ShowRejection(refused.Message);
+            ShowRejection(ex.Message);
             return false;
         }
     }
@@ -33,11 +33,11 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     /// <inheritdoc cref="RunAsync"/>
     public async Task<bool> ConfirmAsync(ConfirmationDialogContent confirmation, string done, Func<Task> change)
     {
-        var asked = await dialogs.ShowAsync<ConfirmationDialog>(
+        var dialog = await dialogs.ShowAsync<ConfirmationDialog>(
             confirmation.Title,
             new DialogParameters<ConfirmationDialog> { { d => d.Confirmation, confirmation } },
             new DialogOptions { MaxWidth = MaxWidth.ExtraSmall, FullWidth = true, CloseOnEscapeKey = true });
-        return await asked.Result is { Canceled: false } && await RunAsync(done, confirmation.Command, change);
+        return await dialog.Result is { Canceled: false } && await RunAsync(done, confirmation.Command, change);
     }
 
     /// <summary>Deploys an earlier revision of a stack.</summary>
@@ -57,13 +57,13 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     {
         if (_done is not null)
             toasts.Remove(_done);
-        var said = toasts.Add<ToastText>(new Dictionary<string, object> { [nameof(ToastText.Text)] = text, [nameof(ToastText.Command)] = command ?? "" }, severity, options =>
+        var toast = toasts.Add<ToastText>(new Dictionary<string, object> { [nameof(ToastText.Text)] = text, [nameof(ToastText.Command)] = command ?? "" }, severity, options =>
         {
             options.HideIcon = true;
             if (severity == Severity.Error)
                 options.VisibleStateDuration = RefusalMilliseconds;
         });
-        _done = severity == Severity.Normal ? said : null;
+        _done = severity == Severity.Normal ? toast : null;
     }
 }
 

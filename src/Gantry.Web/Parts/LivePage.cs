@@ -6,10 +6,10 @@ namespace Gantry.Web.Parts;
 /// <summary>A page that shows the cluster's state, and renders again when it changes.</summary>
 public abstract class LivePage : ComponentBase, IDisposable
 {
-    private readonly CancellationTokenSource _leaving = new();
+    private readonly CancellationTokenSource _stopCts = new();
     private readonly Dictionary<Type, (object List, CancellationTokenSource Ending)> _followed = [];
 
-    protected LivePage() => Leaving = _leaving.Token;
+    protected LivePage() => Leaving = _stopCts.Token;
 
     /// <summary>Ends with the page.</summary>
     protected CancellationToken Leaving { get; }
@@ -35,10 +35,10 @@ public abstract class LivePage : ComponentBase, IDisposable
     protected virtual void Dispose(bool disposing)
     {
         Cluster.Changed -= Render;
-        _leaving.Cancel();
-        _leaving.Dispose();
-        foreach (var (_, ending) in _followed.Values)
-            ending.Dispose();
+        _stopCts.Cancel();
+        _stopCts.Dispose();
+        foreach (var (_, stopCts) in _followed.Values)
+            stopCts.Dispose();
     }
 
     protected override void OnInitialized() => Cluster.Changed += Render;
@@ -52,9 +52,9 @@ public abstract class LivePage : ComponentBase, IDisposable
             return followed;
         known.Ending?.Cancel();
         var list = new LiveList<T>(resource);
-        var ending = CancellationTokenSource.CreateLinkedTokenSource(Leaving);
-        _followed[typeof(T)] = (list, ending);
-        _ = Cluster.FollowAsync(list, ending.Token);
+        var stopCts = CancellationTokenSource.CreateLinkedTokenSource(Leaving);
+        _followed[typeof(T)] = (list, stopCts);
+        _ = Cluster.FollowAsync(list, stopCts.Token);
         return list;
     }
 

@@ -7,11 +7,11 @@ namespace Gantry.Web.Parts;
 /// Browsers interpret this code, and lists of thousands change several times a second: what was worked out for an item is kept,
 /// and only what is new is sorted.
 /// </remarks>
-/// <param name="keyOf">
+/// <param name="getKey">
 /// Returns the key that identifies an item and orders the rows until the user chooses a column.
 /// </param>
-/// <param name="textOf">Returns the text that the filter searches.</param>
-public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> textOf)
+/// <param name="getText">Returns the text that the filter searches.</param>
+public sealed class TableRows<T>(Func<T, IComparable> getKey, Func<T, string> getText)
     where T : class
 {
     /// <summary>Shorter lists are sorted anew each time: what a column shows may come from elsewhere than the item.</summary>
@@ -48,7 +48,7 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
         var matching = new List<TableRow<T>>();
         await slicer.ForEachAsync(_sorted, row =>
         {
-            if (HasAll(row.Text ??= textOf(row.Item), words))
+            if (HasAll(row.Text ??= getText(row.Item), words))
                 matching.Add(row);
         });
         return matching;
@@ -68,7 +68,7 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
     /// <summary>The row of an item that has changed stays the same row: a button in it keeps the focus.</summary>
     private TableRow<T> GetOrCreateRow(T item)
     {
-        var key = keyOf(item);
+        var key = getKey(item);
         if (_byKey.TryGetValue(key, out var row) && row.Round != _round)
         {
             _byItem.Remove(row.Item);
@@ -97,8 +97,8 @@ public sealed class TableRows<T>(Func<T, IComparable> keyOf, Func<T, string> tex
         await slicer.ForEachAsync(unplaced, row =>
         {
             (row.SortedBy, row.IsPlaced) = (_order?.By(row.Item), true);
-            var place = sorted.BinarySearch(row, comparer);
-            sorted.Insert(place < 0 ? ~place : place, row);
+            var position = sorted.BinarySearch(row, comparer);
+            sorted.Insert(position < 0 ? ~position : position, row);
         });
         _sorted = sorted;
     }

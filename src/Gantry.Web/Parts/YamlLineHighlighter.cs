@@ -8,17 +8,17 @@ public static partial class YamlLineHighlighter
     /// <returns>Pieces with their CSS class, which together are the line.</returns>
     public static IEnumerable<(string Text, string Kind)> Tokenize(string line)
     {
-        var at = 0;
+        var index = 0;
         foreach (Match match in TokenRegex().Matches(line))
         {
-            if (match.Index > at)
-                yield return (line[at..match.Index], "");
+            if (match.Index > index)
+                yield return (line[index..match.Index], "");
             yield return (match.Value, match.Groups.Keys.First(k => !char.IsAsciiDigit(k[0]) && match.Groups[k].Success));
-            at = match.Index + match.Length;
+            index = match.Index + match.Length;
         }
 
-        if (at < line.Length)
-            yield return (line[at..], "");
+        if (index < line.Length)
+            yield return (line[index..], "");
     }
 
     [GeneratedRegex("""

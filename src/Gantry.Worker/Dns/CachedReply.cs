@@ -26,10 +26,10 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
             return null;
 
         var answers = ReadUInt16(reply, 6);
-        var (at, hasAuthority, ttls) = (query.QuestionEnd, false, new List<(int, uint Seconds)>());
+        var (index, hasAuthority, ttls) = (query.QuestionEnd, false, new List<(int, uint Seconds)>());
         for (var records = answers + ReadUInt16(reply, 8) + ReadUInt16(reply, 10); records > 0; records--)
         {
-            if (!TryReadRecord(reply, ref at, out var type, out var ttl))
+            if (!TryReadRecord(reply, ref index, out var type, out var ttl))
                 return null;
             hasAuthority |= type == RecordType.Soa;
             if (type != RecordType.Opt)
@@ -39,8 +39,8 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
         var seconds = ttls.Count == 0 ? 0 : ttls.Min(t => t.Seconds);
         if (seconds == 0 || (answers == 0 && !hasAuthority))
             return null;
-        var longest = answers == 0 ? MaxNegativeTtl : MaxTtl;
-        return new CachedReply(reply, ttls, now, TimeSpan.FromSeconds(Math.Min(seconds, longest.TotalSeconds)));
+        var maxDuration = answers == 0 ? MaxNegativeTtl : MaxTtl;
+        return new CachedReply(reply, ttls, now, TimeSpan.FromSeconds(Math.Min(seconds, maxDuration.TotalSeconds)));
     }
 
     /// <returns>A copy with shorter times to live; null if the reply has expired.</returns>
@@ -55,27 +55,27 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
         return copy;
     }
 
-    private static bool TryReadRecord(byte[] reply, ref int at, out ushort type, out (int Offset, uint Seconds) ttl)
+    private static bool TryReadRecord(byte[] reply, ref int index, out ushort type, out (int Offset, uint Seconds) ttl)
     {
         const int headBytes = 10;
 
         (type, ttl) = (0, default);
-        if (!DnsNameEncoder.TryStepOver(reply, ref at) || at + headBytes > reply.Length)
+        if (!DnsNameEncoder.TryStepOver(reply, ref index) || index + headBytes > reply.Length)
             return false;
-        type = ReadUInt16(reply, at);
-        ttl = (at + 4, ReadTtl(reply, at + 4));
-        at += headBytes + ReadUInt16(reply, at + 8);
-        if (at > reply.Length)
+        type = ReadUInt16(reply, index);
+        ttl = (index + 4, ReadTtl(reply, index + 4));
+        index += headBytes + ReadUInt16(reply, index + 8);
+        if (index > reply.Length)
             return false;
 
         // The last field of the SOA record is the TTL for negative caching.
         if (type == RecordType.Soa)
-            ttl.Seconds = Math.Min(ttl.Seconds, ReadTtl(reply, at - sizeof(uint)));
+            ttl.Seconds = Math.Min(ttl.Seconds, ReadTtl(reply, index - sizeof(uint)));
         return true;
     }
 
     // Times with the highest bit count as none (RFC 2181 8).
-    private static uint ReadTtl(byte[] reply, int at) => BinaryPrimitives.ReadUInt32BigEndian(reply.AsSpan(at)) is <= int.MaxValue and var ttl ? ttl : 0;
+    private static uint ReadTtl(byte[] reply, int index) => BinaryPrimitives.ReadUInt32BigEndian(reply.AsSpan(index)) is <= int.MaxValue and var ttl ? ttl : 0;
 
-    private static ushort ReadUInt16(byte[] reply, int at) => BinaryPrimitives.ReadUInt16BigEndian(reply.AsSpan(at));
+    private static ushort ReadUInt16(byte[] reply, int index) => BinaryPrimitives.ReadUInt16BigEndian(reply.AsSpan(index));
 }

@@ -19,15 +19,15 @@ internal static class DnsAnswerPolicy
     private static readonly DnsDecision BadVersion = new DnsDecision.EmptyReply(ResponseCode.BadVersion);
 
     /// <param name="view">The names visible to the client; null for an unknown client.</param>
-    public static DnsDecision Decide(QueryParseResult reading, in DnsQuery query, ClientVisibleNames? view, NameTable names)
+    public static DnsDecision Decide(QueryParseResult result, in DnsQuery query, ClientVisibleNames? view, NameTable names)
     {
-        if (reading == QueryParseResult.NotAQuery)
+        if (result == QueryParseResult.NotAQuery)
             return Drop;
         if (view is null)
             return Refused;
-        if (reading == QueryParseResult.Malformed)
+        if (result == QueryParseResult.Malformed)
             return Malformed;
-        if (reading == QueryParseResult.OtherOperation)
+        if (result == QueryParseResult.OtherOperation)
             return NotImplemented;
         return query is { HasEdns: true, EdnsVersion: > 0 } ? BadVersion : Decide(query, view, names);
     }
@@ -97,14 +97,14 @@ internal static class DnsAnswerPolicy
             return ParseReverseIpv6Address(name);
 
         Span<byte> octets = stackalloc byte[4];
-        var at = octets.Length;
+        var index = octets.Length;
         foreach (var part in name.AsSpan(0, name.Length - ReverseSuffix.Length).Split('.'))
         {
-            if (at == 0 || !byte.TryParse(name.AsSpan(part), out octets[--at]))
+            if (index == 0 || !byte.TryParse(name.AsSpan(part), out octets[--index]))
                 return null;
         }
 
-        return at == 0 ? new IPAddress(octets) : null;
+        return index == 0 ? new IPAddress(octets) : null;
     }
 
     // A label for each hexadecimal digit, the last first (RFC 3596 2.5).

@@ -6,7 +6,7 @@ internal sealed class DnsCounters
     private long _queries;
     private long _answered;
     private long _forwarded;
-    private long _refused;
+    private long _rejected;
     private long _dropped;
     private long _upstreamFailures;
 
@@ -18,7 +18,7 @@ internal sealed class DnsCounters
 
     public long Forwarded => Volatile.Read(ref _forwarded);
 
-    public long Refused => Volatile.Read(ref _refused);
+    public long Refused => Volatile.Read(ref _rejected);
 
     /// <summary>Not answered: not a query, over the client's rate limit, or too many queries waiting for an upstream.</summary>
     public long Dropped => Volatile.Read(ref _dropped);
@@ -32,7 +32,7 @@ internal sealed class DnsCounters
 
     public void CountForwarded() => Interlocked.Increment(ref _forwarded);
 
-    public void CountRefused() => Interlocked.Increment(ref _refused);
+    public void CountRefused() => Interlocked.Increment(ref _rejected);
 
     public void CountDropped() => Interlocked.Increment(ref _dropped);
 

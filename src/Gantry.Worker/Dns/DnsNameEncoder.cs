@@ -25,40 +25,40 @@ internal static class DnsNameEncoder
     /// <param name="name">One that <see cref="CanEncode"/>, of ASCII characters.</param>
     public static void Write(Span<byte> buffer, string name)
     {
-        var at = 0;
+        var index = 0;
         foreach (var part in name.AsSpan().Split('.'))
         {
             var label = name.AsSpan(part);
-            buffer[at++] = (byte)label.Length;
+            buffer[index++] = (byte)label.Length;
             foreach (var character in label)
-                buffer[at++] = (byte)character;
+                buffer[index++] = (byte)character;
         }
 
-        buffer[at] = 0;
+        buffer[index] = 0;
     }
 
     /// <summary>Moves behind a name in a packet, without following its pointers.</summary>
     /// <returns>False if there is no whole name.</returns>
-    public static bool TryStepOver(ReadOnlySpan<byte> packet, ref int at)
+    public static bool TryStepOver(ReadOnlySpan<byte> packet, ref int index)
     {
-        while (at < packet.Length)
+        while (index < packet.Length)
         {
-            var length = packet[at];
+            var length = packet[index];
             if (length == 0)
             {
-                at++;
+                index++;
                 return true;
             }
 
             if ((length & 0xC0) == 0xC0)
             {
-                at += 2;
-                return at <= packet.Length;
+                index += 2;
+                return index <= packet.Length;
             }
 
             if (length > MaxLabel)
                 return false;
-            at += 1 + length;
+            index += 1 + length;
         }
 
         return false;

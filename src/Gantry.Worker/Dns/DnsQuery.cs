@@ -95,15 +95,15 @@ internal readonly record struct DnsQuery(
 
     private static bool TryReadEdns(ReadOnlySpan<byte> packet, int records, ref DnsQuery query)
     {
-        var at = query.QuestionEnd;
+        var index = query.QuestionEnd;
         for (; records > 0; records--)
         {
-            var isRoot = at < packet.Length && packet[at] == 0;
-            if (!DnsNameEncoder.TryStepOver(packet, ref at) || at + 10 > packet.Length)
+            var isRoot = index < packet.Length && packet[index] == 0;
+            if (!DnsNameEncoder.TryStepOver(packet, ref index) || index + 10 > packet.Length)
                 return false;
 
-            var type = ReadUInt16(packet, at);
-            var dataBytes = ReadUInt16(packet, at + 8);
+            var type = ReadUInt16(packet, index);
+            var dataBytes = ReadUInt16(packet, index + 8);
             if (type == RecordType.Opt)
             {
                 if (!isRoot || query.HasEdns)
@@ -111,21 +111,21 @@ internal readonly record struct DnsQuery(
                 query = query with
                 {
                     HasEdns = true,
-                    PayloadBytes = Math.Max(MinPayload, (int)ReadUInt16(packet, at + 2)),
-                    EdnsVersion = packet[at + 5],
-                    DnssecOk = (packet[at + 6] & 0x80) != 0,
+                    PayloadBytes = Math.Max(MinPayload, (int)ReadUInt16(packet, index + 2)),
+                    EdnsVersion = packet[index + 5],
+                    DnssecOk = (packet[index + 6] & 0x80) != 0,
                 };
             }
 
-            at += 10 + dataBytes;
-            if (at > packet.Length)
+            index += 10 + dataBytes;
+            if (index > packet.Length)
                 return false;
         }
 
         return true;
     }
 
-    private static ushort ReadUInt16(ReadOnlySpan<byte> packet, int at) => BinaryPrimitives.ReadUInt16BigEndian(packet[at..]);
+    private static ushort ReadUInt16(ReadOnlySpan<byte> packet, int index) => BinaryPrimitives.ReadUInt16BigEndian(packet[index..]);
 }
 
 /// <summary>The result of parsing a packet.</summary>

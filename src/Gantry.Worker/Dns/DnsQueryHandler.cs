@@ -25,9 +25,9 @@ internal sealed class DnsQueryHandler(
         length = 0;
         var table = names();
         var view = table.FindView(client);
-        var reading = DnsQuery.Read(packet, out query);
-        var decision = DnsAnswerPolicy.Decide(reading, query, view, table);
-        if (CanAnswerChange(reading, decision, table, client))
+        var result = DnsQuery.Read(packet, out query);
+        var decision = DnsAnswerPolicy.Decide(result, query, view, table);
+        if (CanAnswerChange(result, decision, table, client))
             return true;
         if (decision is DnsDecision.Forward && upstreams.Find(query, view?.Servers ?? []) is { } known)
         {
@@ -80,8 +80,8 @@ internal sealed class DnsQueryHandler(
         return DnsAnswerPolicy.Decide(QueryParseResult.Query, query, table.FindView(client), table);
     }
 
-    private bool CanAnswerChange(QueryParseResult reading, DnsDecision decision, NameTable table, IPAddress client) =>
-        reading == QueryParseResult.Query && decision is DnsDecision.Drop or DnsDecision.EmptyReply { Code: ResponseCode.NameError }
+    private bool CanAnswerChange(QueryParseResult result, DnsDecision decision, NameTable table, IPAddress client) =>
+        result == QueryParseResult.Query && decision is DnsDecision.Drop or DnsDecision.EmptyReply { Code: ResponseCode.NameError }
         && starting.IsAnyExpected && !table.ContainsClient(client);
 
     private void Count(DnsDecision decision)

@@ -40,10 +40,10 @@ internal static class DnsReplyWriter
         flags |= records.Answers + records.Authorities > 0 ? Authoritative : 0;
         flags |= records.IsTruncated ? Truncated : 0;
         WriteHeader(buffer, (ushort)flags, query.QuestionEnd, records.Answers, records.Authorities, records.Additional + (query.HasEdns ? 1 : 0));
-        var at = records.End;
+        var index = records.End;
         if (query.HasEdns)
-            WriteOpt(buffer, ref at, MaxUdpPayload, (byte)((byte)code >> 4), query.DnssecOk);
-        return at;
+            WriteOpt(buffer, ref index, MaxUdpPayload, (byte)((byte)code >> 4), query.DnssecOk);
+        return index;
     }
 
     /// <summary>The flags of a query that matter to an upstream.</summary>
@@ -55,12 +55,12 @@ internal static class DnsReplyWriter
         Span<byte> buffer, ReadOnlySpan<byte> packet, in DnsQuery query, ushort id, int payloadBytes)
     {
         packet[..query.QuestionEnd].CopyTo(buffer);
-        var at = query.QuestionEnd;
+        var index = query.QuestionEnd;
         WriteHeader(buffer, GetUpstreamFlags(query), query.QuestionEnd, 0, 0, query.HasEdns ? 1 : 0);
         BinaryPrimitives.WriteUInt16BigEndian(buffer, id);
         if (query.HasEdns)
-            WriteOpt(buffer, ref at, payloadBytes, extendedCode: 0, query.DnssecOk);
-        return at;
+            WriteOpt(buffer, ref index, payloadBytes, extendedCode: 0, query.DnssecOk);
+        return index;
     }
 
     /// <summary>
@@ -70,22 +70,22 @@ internal static class DnsReplyWriter
     /// <returns>The length.</returns>
     public static int WriteForwarded(Span<byte> buffer, ReadOnlySpan<byte> upstream, ReadOnlySpan<byte> packet, in DnsQuery query, int limit)
     {
-        var at = upstream.Length;
-        if (at <= Math.Min(limit, buffer.Length))
+        var index = upstream.Length;
+        if (index <= Math.Min(limit, buffer.Length))
         {
             upstream.CopyTo(buffer);
         }
         else
         {
-            at = query.QuestionEnd;
-            WriteHeader(buffer, (ushort)(BinaryPrimitives.ReadUInt16BigEndian(upstream[2..]) | Truncated), at, 0, 0, query.HasEdns ? 1 : 0);
+            index = query.QuestionEnd;
+            WriteHeader(buffer, (ushort)(BinaryPrimitives.ReadUInt16BigEndian(upstream[2..]) | Truncated), index, 0, 0, query.HasEdns ? 1 : 0);
             if (query.HasEdns)
-                WriteOpt(buffer, ref at, MaxUdpPayload, extendedCode: 0, query.DnssecOk);
+                WriteOpt(buffer, ref index, MaxUdpPayload, extendedCode: 0, query.DnssecOk);
         }
 
         BinaryPrimitives.WriteUInt16BigEndian(buffer, query.Id);
         packet[DnsQuery.HeaderBytes..query.QuestionEnd].CopyTo(buffer[DnsQuery.HeaderBytes..]);
-        return at;
+        return index;
     }
 
     private static void WriteRecords(ref RecordWriter records, in DnsQuery query, DnsDecision decision, uint first)
@@ -114,15 +114,15 @@ internal static class DnsReplyWriter
         }
     }
 
-    private static void WriteOpt(Span<byte> buffer, ref int at, int payloadBytes, byte extendedCode, bool dnssecOk)
+    private static void WriteOpt(Span<byte> buffer, ref int index, int payloadBytes, byte extendedCode, bool dnssecOk)
     {
-        var opt = buffer.Slice(at, OptBytes);
+        var opt = buffer.Slice(index, OptBytes);
         opt.Clear();
         BinaryPrimitives.WriteUInt16BigEndian(opt[1..], RecordType.Opt);
         BinaryPrimitives.WriteUInt16BigEndian(opt[3..], (ushort)payloadBytes);
         opt[5] = extendedCode;
         opt[7] = (byte)(dnssecOk ? 0x80 : 0);
-        at += OptBytes;
+        index += OptBytes;
     }
 
     private static void WriteHeader(

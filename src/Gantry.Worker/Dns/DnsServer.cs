@@ -32,7 +32,7 @@ internal sealed partial class DnsServer : BackgroundService
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(capacity: 1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite });
 
-    private ImmutableHashSet<IPEndPoint> _wanted;
+    private ImmutableHashSet<IPEndPoint> _desired;
     private ImmutableDictionary<IPEndPoint, string> _problems = [];
     private NameTable _names = NameTable.Empty;
 
@@ -49,11 +49,11 @@ internal sealed partial class DnsServer : BackgroundService
         _settings = settings;
         _time = time;
         _log = log;
-        _wanted = WithLoopback([]);
+        _desired = WithLoopback([]);
         Starting = new StartingDnsClients(time);
 
         // Never query ourselves: a resolv.conf with one of our own addresses would cause an endless loop.
-        var others = new UpstreamQueryForwarder(() => [.. upstreams().Where(server => !_wanted.Contains(server))], time);
+        var others = new UpstreamQueryForwarder(() => [.. upstreams().Where(server => !_desired.Contains(server))], time);
         _resolver = new DnsQueryHandler(() => Names, new UpstreamReplyCache(others, time), new UpstreamQueryRateLimiter(time), Starting, Counters, (uint)random.Next());
     }
 
@@ -80,7 +80,7 @@ internal sealed partial class DnsServer : BackgroundService
     /// </summary>
     public void Listen(IReadOnlySet<IPEndPoint> endpoints)
     {
-        Volatile.Write(ref _wanted, WithLoopback(endpoints));
+        Volatile.Write(ref _desired, WithLoopback(endpoints));
         _changes.Writer.TryWrite(true);
     }
 
@@ -115,8 +115,8 @@ internal sealed partial class DnsServer : BackgroundService
     /// <summary>Closes listeners that are broken or no longer wanted, and binds missing ones.</summary>
     private async Task MatchListenersAsync(CancellationToken ct)
     {
-        var wanted = Volatile.Read(ref _wanted);
-        foreach (var (endpoint, listener) in _listeners.Where(l => !wanted.Contains(l.Key) || l.Value.HasEnded).ToList())
+        var desired = Volatile.Read(ref _desired);
+        foreach (var (endpoint, listener) in _listeners.Where(l => !desired.Contains(l.Key) || l.Value.HasEnded).ToList())
         {
             _listeners.Remove(endpoint);
             if (await listener.StopAsync() is { } reason)
@@ -124,7 +124,7 @@ internal sealed partial class DnsServer : BackgroundService
         }
 
         ImmutableDictionary<IPEndPoint, string> problems = [];
-        foreach (var endpoint in wanted.Where(endpoint => !_listeners.ContainsKey(endpoint)))
+        foreach (var endpoint in desired.Where(endpoint => !_listeners.ContainsKey(endpoint)))
         {
             if (TryBind(endpoint, ct) is { } problem)
                 problems = problems.Add(endpoint, problem);
@@ -141,9 +141,9 @@ internal sealed partial class DnsServer : BackgroundService
             _listeners.Add(endpoint, Listener.Start(endpoint, _resolver, _forwards, Counters, _time, ct));
             return null;
         }
-        catch (SocketException e)
+        catch (SocketException ex)
         {
-            var problem = $"DNS cannot listen on {endpoint}: {e.Message}. Check which process uses the port: ss -lnup";
+            var problem = $"DNS cannot listen on {endpoint}: {ex.Message}. Check which process uses the port: ss -lnup";
             if (!Problems.ContainsKey(endpoint))
                 LogProblem(problem);
             return problem;
@@ -199,9 +199,9 @@ internal sealed partial class DnsServer : BackgroundService
             {
                 return null;
             }
-            catch (SocketException e)
+            catch (SocketException ex)
             {
-                return e.Message;
+                return ex.Message;
             }
             finally
             {

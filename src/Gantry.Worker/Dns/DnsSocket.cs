@@ -34,7 +34,7 @@ internal sealed class DnsSocket : IDisposable
             {
                 return BindOnce(endpoint);
             }
-            catch (SocketException taken) when (endpoint.Port == 0 && taken.SocketErrorCode == SocketError.AddressAlreadyInUse && attempt < MaxAttempts)
+            catch (SocketException ex) when (endpoint.Port == 0 && ex.SocketErrorCode == SocketError.AddressAlreadyInUse && attempt < MaxAttempts)
             {
                 // Try another port.
             }

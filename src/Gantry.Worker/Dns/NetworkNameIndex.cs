@@ -66,10 +66,10 @@ internal sealed class NetworkNameIndex
     // After all other names: `hostname: db` on the service db must not resolve to replicas that are not ready.
     private void AddHostnames(DnsServiceEntry service)
     {
-        foreach (var same in service.Hostnames.GroupBy(h => h.Slot, h => new NameTarget(service, null, h.Address)).Where(h => !_full.ContainsKey(h.Key)))
+        foreach (var group in service.Hostnames.GroupBy(h => h.Slot, h => new NameTarget(service, null, h.Address)).Where(h => !_full.ContainsKey(h.Key)))
         {
-            _short.TryAdd(same.Key, [.. same]);
-            _shortByStack[service.Stack].TryAdd(same.Key, [.. same]);
+            _short.TryAdd(group.Key, [.. group]);
+            _shortByStack[service.Stack].TryAdd(group.Key, [.. group]);
         }
     }
 

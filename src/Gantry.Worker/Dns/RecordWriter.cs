@@ -5,9 +5,9 @@ using Gantry.Model.Networks;
 namespace Gantry.Worker.Dns;
 
 /// <summary>Writes the records of an answer from memory behind the question (RFC 1035 3.2).</summary>
-/// <param name="room">The reply up to the size that the client accepts; at least 500 bytes.</param>
+/// <param name="buffer">The reply up to the size that the client accepts; at least 500 bytes.</param>
 /// <param name="questionEnd">Where the records begin.</param>
-internal ref struct RecordWriter(Span<byte> room, int questionEnd)
+internal ref struct RecordWriter(Span<byte> buffer, int questionEnd)
 {
     // The client is on this machine and the answer comes from memory: caching would only keep addresses of dead replicas.
     private const uint TtlSeconds = 1;
@@ -22,7 +22,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
     private const int HeadBytes = 12;
     private const int PriorityWeightPortBytes = 6;
 
-    private readonly Span<byte> _room = room;
+    private readonly Span<byte> _buffer = buffer;
 
     /// <summary>Where the last record ends.</summary>
     public int End { get; private set; } = questionEnd;
@@ -44,7 +44,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
         for (; Answers < addresses.Count; Answers++)
         {
             var address = addresses[RotateIndex(Answers, addresses.Count, first)].Address;
-            if (End + HeadBytes + GetAddressLength(address) > _room.Length)
+            if (End + HeadBytes + GetAddressLength(address) > _buffer.Length)
             {
                 IsTruncated = true;
                 return;
@@ -61,7 +61,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
         for (; Answers < services.Count; Answers++)
         {
             var (port, host, _) = services[RotateIndex(Answers, services.Count, first)];
-            if (End + GetSrvRecordLength(host) > _room.Length)
+            if (End + GetSrvRecordLength(host) > _buffer.Length)
             {
                 IsTruncated = true;
                 return;
@@ -70,9 +70,9 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
             // All records have the same priority and weight: a client that follows RFC 2782 takes any of them, others
             // the first.
             WriteHead(RecordType.Srv, GetSrvRecordLength(host) - HeadBytes, PointerToQuestion);
-            BinaryPrimitives.WriteUInt16BigEndian(_room[End..], 0);
-            BinaryPrimitives.WriteUInt16BigEndian(_room[(End + 2)..], 1);
-            BinaryPrimitives.WriteUInt16BigEndian(_room[(End + 4)..], (ushort)port);
+            BinaryPrimitives.WriteUInt16BigEndian(_buffer[End..], 0);
+            BinaryPrimitives.WriteUInt16BigEndian(_buffer[(End + 2)..], 1);
+            BinaryPrimitives.WriteUInt16BigEndian(_buffer[(End + 4)..], (ushort)port);
             End += PriorityWeightPortBytes;
             WriteName(host);
         }
@@ -108,10 +108,10 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
     {
         const int numbers = 5;
         WriteHead(RecordType.Soa, 2 + (numbers * sizeof(uint)), owner);
-        _room[End++] = 0;
-        _room[End++] = 0;
+        _buffer[End++] = 0;
+        _buffer[End++] = 0;
         for (var i = 0; i < numbers; i++, End += sizeof(uint))
-            BinaryPrimitives.WriteUInt32BigEndian(_room[End..], TtlSeconds);
+            BinaryPrimitives.WriteUInt32BigEndian(_buffer[End..], TtlSeconds);
     }
 
     /// <param name="answers">Where the records of the services begin.</param>
@@ -123,7 +123,7 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
             var (_, host, address) = services[RotateIndex(i, services.Count, first)];
             var name = answers + HeadBytes + PriorityWeightPortBytes;
             answers += GetSrvRecordLength(host);
-            if (name > MaxPointerOffset || End + HeadBytes + GetAddressLength(address) > _room.Length)
+            if (name > MaxPointerOffset || End + HeadBytes + GetAddressLength(address) > _buffer.Length)
                 break;
             if (written.Add(host))
                 WriteAddress(address, (ushort)(PointerBits | name));
@@ -135,19 +135,19 @@ internal ref struct RecordWriter(Span<byte> room, int questionEnd)
     private void WriteAddress(IPAddress address, ushort owner)
     {
         WriteHead(address.IsIpv6() ? RecordType.Aaaa : RecordType.A, GetAddressLength(address), owner);
-        address.TryWriteBytes(_room[End..], out var written);
+        address.TryWriteBytes(_buffer[End..], out var written);
         End += written;
     }
 
     private void WriteName(string name)
     {
-        DnsNameEncoder.Write(_room[End..], name);
+        DnsNameEncoder.Write(_buffer[End..], name);
         End += DnsNameEncoder.GetByteCount(name);
     }
 
     private void WriteHead(ushort type, int dataBytes, ushort owner)
     {
-        var head = _room.Slice(End, HeadBytes);
+        var head = _buffer.Slice(End, HeadBytes);
         BinaryPrimitives.WriteUInt16BigEndian(head, owner);
         BinaryPrimitives.WriteUInt16BigEndian(head[2..], type);
         BinaryPrimitives.WriteUInt16BigEndian(head[4..], DnsQuery.InternetClass);

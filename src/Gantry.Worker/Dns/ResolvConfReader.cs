@@ -32,7 +32,7 @@ internal sealed class ResolvConfReader(string path)
                     _seen = state;
                 }
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
             {
                 // Missing, or being replaced right now: keep the old servers until the next check.
             }

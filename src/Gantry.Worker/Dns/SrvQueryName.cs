@@ -24,9 +24,9 @@ internal readonly record struct SrvQueryName(string? Port, string Protocol, stri
     /// <returns>One record for each target and port that was asked for.</returns>
     public List<SrvRecord> GetMatchingRecords(IReadOnlyList<NameTarget> targets)
     {
-        var (wanted, protocol) = (Port, Protocol);
+        var (requested, protocol) = (Port, Protocol);
         return BuildRecords(targets, port => port.Protocol == protocol
-            && (string.Equals(port.Name, wanted, StringComparison.OrdinalIgnoreCase) || port.Port.ToString(CultureInfo.InvariantCulture) == wanted));
+            && (string.Equals(port.Name, requested, StringComparison.OrdinalIgnoreCase) || port.Port.ToString(CultureInfo.InvariantCulture) == requested));
     }
 
     /// <summary>A question with the plain name of a service asks for all its ports, as with Consul.</summary>

@@ -61,7 +61,7 @@ internal sealed class TcpQueryListener(Socket socket, DnsQueryHandler resolver, 
             while (isOpen)
                 isOpen = await HandleQueryAsync(stream, client, reply, ct);
         }
-        catch (Exception e) when (e is IOException or OperationCanceledException)
+        catch (Exception ex) when (ex is IOException or OperationCanceledException)
         {
             // Idle for too long, reset by the client, or shutting down: nothing left to send.
         }
@@ -70,15 +70,15 @@ internal sealed class TcpQueryListener(Socket socket, DnsQueryHandler resolver, 
     private async Task<bool> HandleQueryAsync(NetworkStream stream, IPAddress client, byte[] reply, CancellationToken ct)
     {
         using var idle = new CancellationTokenSource(IdleTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, idle.Token);
-        if (await TcpMessageFraming.ReadAsync(stream, either.Token) is not { } packet)
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, idle.Token);
+        if (await TcpMessageFraming.ReadAsync(stream, linkedCts.Token) is not { } packet)
             return false;
         if (resolver.MustForward(packet, client, overTcp: true, reply, out var query, out var length))
-            length = await resolver.ForwardAsync(packet, query, client, overTcp: true, reply, either.Token);
+            length = await resolver.ForwardAsync(packet, query, client, overTcp: true, reply, linkedCts.Token);
         if (length == 0)
             return false;
 
-        await TcpMessageFraming.WriteAsync(stream, reply.AsMemory(0, length), either.Token);
+        await TcpMessageFraming.WriteAsync(stream, reply.AsMemory(0, length), linkedCts.Token);
         return true;
     }
 }

@@ -57,7 +57,7 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
         IPEndPoint server, ReadOnlyMemory<byte> packet, DnsQuery query, CancellationToken ct)
     {
         using var timeout = new CancellationTokenSource(AttemptTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         byte[]? reply = null;
         try
         {
@@ -66,14 +66,14 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
             var message = new byte[query.QuestionEnd + 16];
             var length = DnsReplyWriter.WriteUpstreamQuery(message, packet.Span, query, id, PayloadBytes);
             var question = message.AsMemory(0, length);
-            reply = await QueryOverUdpAsync(server, question, query, either.Token);
-            return IsTruncated(reply) ? await QueryOverTcpAsync(server, question, query, either.Token) : reply;
+            reply = await QueryOverUdpAsync(server, question, query, linkedCts.Token);
+            return IsTruncated(reply) ? await QueryOverTcpAsync(server, question, query, linkedCts.Token) : reply;
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             return reply;
         }
-        catch (Exception e) when (e is SocketException or IOException)
+        catch (Exception ex) when (ex is SocketException or IOException)
         {
             return reply;
         }

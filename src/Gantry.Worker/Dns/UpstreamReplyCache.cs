@@ -9,7 +9,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     public const int MaxBytes = 4 << 20;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<UpstreamReplyCacheKey, TaskCompletionSource<UpstreamQueryResult>> _asked = [];
+    private readonly Dictionary<UpstreamReplyCacheKey, TaskCompletionSource<UpstreamQueryResult>> _inFlight = [];
 
     // Two generations: entries that are not used while the young one fills are evicted with the old one. This
     // approximates LRU without its bookkeeping.
@@ -31,9 +31,9 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     /// <returns>A reply with an arbitrary id, whose records have the time that they have left; null if none is known.</returns>
     public byte[]? Find(in DnsQuery query, IReadOnlyList<IPEndPoint> own)
     {
-        var question = CreateKey(query, own);
+        var cacheKey = CreateKey(query, own);
         lock (_lock)
-            return Find(question);
+            return Find(cacheKey);
     }
 
     /// <summary>Remembers a reply, if it may be used again.</summary>
@@ -41,9 +41,9 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     {
         if (CachedReply.FromPacket(reply, query, time.GetTimestamp()) is not { } cached)
             return;
-        var question = CreateKey(query, own);
+        var cacheKey = CreateKey(query, own);
         lock (_lock)
-            Store(question, cached);
+            Store(cacheKey, cached);
     }
 
     /// <summary>Returns a known reply, or asks for one.</summary>
@@ -51,21 +51,21 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     /// <returns>Null if no server gave a reply.</returns>
     public async Task<byte[]?> QueryAsync(ReadOnlyMemory<byte> packet, DnsQuery query, IReadOnlyList<IPEndPoint> own, CancellationToken ct)
     {
-        var question = CreateKey(query, own);
+        var cacheKey = CreateKey(query, own);
         while (true)
         {
             var outcome = new TaskCompletionSource<UpstreamQueryResult>(TaskCreationOptions.RunContinuationsAsynchronously);
             TaskCompletionSource<UpstreamQueryResult>? other;
             lock (_lock)
             {
-                if (Find(question) is { } known)
+                if (Find(cacheKey) is { } known)
                     return known;
-                if (!_asked.TryGetValue(question, out other))
-                    _asked.Add(question, outcome);
+                if (!_inFlight.TryGetValue(cacheKey, out other))
+                    _inFlight.Add(cacheKey, outcome);
             }
 
             if (other is null)
-                return await QueryUpstreamAsync(question, packet, query, own, outcome, ct);
+                return await QueryUpstreamAsync(cacheKey, packet, query, own, outcome, ct);
 
             // The client that asked may leave before there is a reply: then another one asks.
             if (await other.Task.WaitAsync(ct) is { IsAbandoned: false } shared)
@@ -74,7 +74,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     }
 
     private async Task<byte[]?> QueryUpstreamAsync(
-        UpstreamReplyCacheKey question, ReadOnlyMemory<byte> packet, DnsQuery query, IReadOnlyList<IPEndPoint> own, TaskCompletionSource<UpstreamQueryResult> outcome, CancellationToken ct)
+        UpstreamReplyCacheKey cacheKey, ReadOnlyMemory<byte> packet, DnsQuery query, IReadOnlyList<IPEndPoint> own, TaskCompletionSource<UpstreamQueryResult> outcome, CancellationToken ct)
     {
         var result = new UpstreamQueryResult(null, IsAbandoned: true);
         try
@@ -88,27 +88,27 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
             if (result.Reply is { } reply)
                 Store(query, own, reply);
             lock (_lock)
-                _asked.Remove(question);
+                _inFlight.Remove(cacheKey);
             outcome.SetResult(result);
         }
     }
 
-    private byte[]? Find(UpstreamReplyCacheKey question)
+    private byte[]? Find(UpstreamReplyCacheKey cacheKey)
     {
-        if (_young.TryGetValue(question, out var reply))
+        if (_young.TryGetValue(cacheKey, out var reply))
             return reply.CopyWithAge(time.GetElapsedTime(reply.At));
-        if (!_old.Remove(question, out reply) || reply.CopyWithAge(time.GetElapsedTime(reply.At)) is not { } used)
+        if (!_old.Remove(cacheKey, out reply) || reply.CopyWithAge(time.GetElapsedTime(reply.At)) is not { } used)
             return null;
-        Store(question, reply);
+        Store(cacheKey, reply);
         return used;
     }
 
-    private void Store(UpstreamReplyCacheKey question, CachedReply reply)
+    private void Store(UpstreamReplyCacheKey cacheKey, CachedReply reply)
     {
         if (_youngBytes + reply.Bytes > MaxBytes / 2)
             (_old, _young, _youngBytes) = (_young, [], 0);
-        _youngBytes += reply.Bytes - (_young.GetValueOrDefault(question)?.Bytes ?? 0);
-        _young[question] = reply;
+        _youngBytes += reply.Bytes - (_young.GetValueOrDefault(cacheKey)?.Bytes ?? 0);
+        _young[cacheKey] = reply;
     }
 
     private UpstreamReplyCacheKey CreateKey(in DnsQuery query, IReadOnlyList<IPEndPoint> own) =>

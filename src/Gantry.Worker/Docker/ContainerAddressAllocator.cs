@@ -42,12 +42,12 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
 
     private string? AllocateIpv4(AssignedNetwork network, List<IPAddress> taken)
     {
-        var rules = network.Spec.Addresses;
+        var ipam = network.Spec.Addresses;
         return network switch
         {
             { Subnet: null } or { Blocks: [], FixedAddresses: [] } => null,
-            { Blocks: [] } => FindFreeAddress(network.Subnet, [rules?.IpRange ?? network.Subnet], rules, taken),
-            _ => FindFreeAddress(network.Subnet, network.Blocks, rules, taken) ?? throw SubnetUnavailableException.CreateExhausted(network.Spec.Name, network.Problem),
+            { Blocks: [] } => FindFreeAddress(network.Subnet, [ipam?.IpRange ?? network.Subnet], ipam, taken),
+            _ => FindFreeAddress(network.Subnet, network.Blocks, ipam, taken) ?? throw SubnetUnavailableException.CreateExhausted(network.Spec.Name, network.Problem),
         };
     }
 
@@ -57,17 +57,17 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
             return network is { Spec.Ipv6Subnet: { } own, FixedAddresses.Count: > 0 } ? FindFreeAddress(own, [network.Spec.Ipv6Addresses?.IpRange ?? own], network.Spec.Ipv6Addresses, taken) : null;
 
         // A network keeps the subnet that it was created with, whatever its file says later.
-        var made = await engine.Networks.InspectAsync(network.Spec.Name, ct);
-        if (made.Addressing?.Config?.Any(pool => IPNetwork.TryParse(pool.Subnet, out var range) && range == IPNetwork.Parse(subnet)) != true)
+        var existing = await engine.Networks.InspectAsync(network.Spec.Name, ct);
+        if (existing.Addressing?.Config?.Any(pool => IPNetwork.TryParse(pool.Subnet, out var range) && range == IPNetwork.Parse(subnet)) != true)
             return null;
         return FindFreeAddress(subnet, network.Ipv6Blocks, network.Spec.Ipv6Addresses, taken) ?? throw SubnetUnavailableException.CreateIpv6Exhausted(network.Spec.Name, subnet);
     }
 
     /// <param name="parts">Of the subnet, CIDR.</param>
     /// <returns>Null when they have no free address.</returns>
-    private string? FindFreeAddress(string subnet, IReadOnlyList<string> parts, IpamSpec? rules, List<IPAddress> taken)
+    private string? FindFreeAddress(string subnet, IReadOnlyList<string> parts, IpamSpec? ipam, List<IPAddress> taken)
     {
-        HashSet<IPAddress> unusable = [.. taken, .. NetworkSubnetCalculator.GetReservedAddresses(IPNetwork.Parse(subnet), rules)];
+        HashSet<IPAddress> unusable = [.. taken, .. NetworkSubnetCalculator.GetReservedAddresses(IPNetwork.Parse(subnet), ipam)];
         return parts.Select(part => FindFreeAddress(IPNetwork.Parse(part), unusable)).FirstOrDefault(address => address is not null)?.ToString();
     }
 

@@ -27,10 +27,10 @@ internal sealed class DockerContainerApi(EngineHttpClient http) : IEngineContain
     public async Task StopAsync(string container, TimeSpan grace, CancellationToken ct)
     {
         var seconds = Math.Max(0, Math.Ceiling(grace.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
-        await using var answer = await http.OpenAsync(
+        await using var response = await http.OpenAsync(
             new EngineCallDescription("stop container", container), HttpMethod.Post,
             EngineApiPath.FromSegments("containers", container, "stop").With("t", seconds), body: null,
-            grace + http.Deadlines.Call, silence: http.Deadlines.Call, ct);
+            grace + http.Deadlines.Call, idleTimeout: http.Deadlines.Call, ct);
     }
 
     public Task KillAsync(string container, string signal, CancellationToken ct) => http.SendAsync(
@@ -66,7 +66,7 @@ internal sealed class DockerContainerApi(EngineHttpClient http) : IEngineContain
     public async Task WriteFilesAsync(string container, string folder, Stream tar, CancellationToken ct)
     {
         // Like an image's load, it responds only after it has read everything.
-        await using var answer = await http.OpenAsync(
+        await using var response = await http.OpenAsync(
             new EngineCallDescription("copy files to container", container), HttpMethod.Put,
             EngineApiPath.FromSegments("containers", container, "archive").With("path", folder), EngineRequestBody.FromTar(tar), Timeout.InfiniteTimeSpan, http.Deadlines.PullSilence, ct);
     }
@@ -76,7 +76,7 @@ internal sealed class DockerContainerApi(EngineHttpClient http) : IEngineContain
         var call = new EngineCallDescription("wait for container", container);
         await using var stream = await http.OpenAsync(
             call, HttpMethod.Post, EngineApiPath.FromSegments("containers", container, "wait").With("condition", "not-running"),
-            body: null, http.Deadlines.Call, silence: null, ct);
+            body: null, http.Deadlines.Call, idleTimeout: null, ct);
         await foreach (var exit in http.ReadValuesAsync(stream, call, DockerJsonContext.Default.ContainerExit, ct))
         {
             return exit.Error?.WaitText is { Length: > 0 } error
@@ -102,7 +102,7 @@ internal sealed class DockerContainerApi(EngineHttpClient http) : IEngineContain
             .With("tail", query.Tail?.ToString(CultureInfo.InvariantCulture));
         await using var stream = await http.OpenAsync(
             new EngineCallDescription("read the logs of container", container), HttpMethod.Get, path, body: null,
-            http.Deadlines.Call, silence: query.Follow ? null : http.Deadlines.Call, ct);
+            http.Deadlines.Call, idleTimeout: query.Follow ? null : http.Deadlines.Call, ct);
         await foreach (var frame in new OutputFrameReader(stream, stream.CreateBrokenStreamError).ReadAsync(tty, ct))
             yield return frame;
     }

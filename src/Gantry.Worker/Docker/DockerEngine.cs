@@ -8,9 +8,9 @@ internal sealed class DockerEngine : IEngine, IDisposable
 {
     private readonly EngineHttpClient _http;
 
-    public DockerEngine(EngineAddress address, TimeProvider time, EngineTimeouts? deadlines = null)
+    public DockerEngine(EngineAddress address, TimeProvider time, EngineTimeouts? timeouts = null)
     {
-        _http = new EngineHttpClient(address, time, deadlines ?? EngineTimeouts.Default);
+        _http = new EngineHttpClient(address, time, timeouts ?? EngineTimeouts.Default);
         Containers = new DockerContainerApi(_http);
         Execs = new DockerExecApi(_http);
         Images = new DockerImageApi(_http);
@@ -63,9 +63,9 @@ internal sealed class DockerEngine : IEngine, IDisposable
         var call = new EngineCallDescription("stream events");
         var path = EngineApiPath.FromSegments("events").With("filters", filter.ToQuery()).With("since", since?.ToString());
         await using var stream = await _http.OpenAsync(
-            call, HttpMethod.Get, path, body: null, _http.Deadlines.Call, silence: null, ct);
-        await foreach (var happened in _http.ReadValuesAsync(stream, call, DockerJsonContext.Default.EngineEvent, ct))
-            yield return happened;
+            call, HttpMethod.Get, path, body: null, _http.Deadlines.Call, idleTimeout: null, ct);
+        await foreach (var engineEvent in _http.ReadValuesAsync(stream, call, DockerJsonContext.Default.EngineEvent, ct))
+            yield return engineEvent;
 
         // This stream ends only when the engine stops.
         throw stream.CreateBrokenStreamError("the event stream ended");

@@ -29,9 +29,9 @@ internal sealed class DockerVolumeApi(EngineHttpClient http) : IEngineVolumeApi
     public async Task<IReadOnlyList<MeasuredVolume>> MeasureAsync(CancellationToken ct)
     {
         // Engines before API 1.42 ignore the type, and measure images and containers too.
-        await using var answer = await http.OpenAsync(
+        await using var response = await http.OpenAsync(
             new EngineCallDescription("measure volumes"), HttpMethod.Get, EngineApiPath.FromSegments("system", "df").With("type", "volume"), body: null,
             http.Deadlines.PullSilence, http.Deadlines.PullSilence, ct);
-        return (await JsonSerializer.DeserializeAsync(answer, DockerJsonContext.Default.EngineDiskUsage, ct))?.Volumes ?? [];
+        return (await JsonSerializer.DeserializeAsync(response, DockerJsonContext.Default.EngineDiskUsage, ct))?.Volumes ?? [];
     }
 }

@@ -44,9 +44,9 @@ internal sealed class EngineException : Exception
             + "Check that Docker is running (systemctl status docker) and that this user has permission to open the socket.",
             cause);
 
-    public static EngineException CreateTimeout(EngineCallDescription call, EngineAddress engine, TimeSpan deadline) =>
+    public static EngineException CreateTimeout(EngineCallDescription call, EngineAddress engine, TimeSpan timeout) =>
         new(EngineFailureReason.DeadlinePassed, status: null, call, "timed out",
-            $"Docker at {engine} did not respond within {deadline.TotalSeconds:0.###} s to a request to {Describe(call)}. "
+            $"Docker at {engine} did not respond within {timeout.TotalSeconds:0.###} s to a request to {Describe(call)}. "
             + "It may be hanging or overloaded: check its log (journalctl -u docker).",
             cause: null);
 

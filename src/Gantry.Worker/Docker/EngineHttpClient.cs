@@ -11,7 +11,7 @@ namespace Gantry.Worker.Docker;
 /// Sends HTTP requests to the engine over its unix socket. Every failure is an <see cref="EngineException"/>; a call
 /// that its caller cancels throws <see cref="OperationCanceledException"/>.
 /// </summary>
-internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, EngineTimeouts deadlines) : IDisposable
+internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, EngineTimeouts timeouts) : IDisposable
 {
     // Calls take milliseconds and the engine has its own locks, so more concurrent calls would only queue inside it.
     private const int MaxConcurrentCalls = 32;
@@ -25,7 +25,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     // A class instead of the struct itself, because several threads read and write it, and it must not tear.
     private NegotiatedVersion? _negotiated;
 
-    public EngineTimeouts Deadlines => deadlines;
+    public EngineTimeouts Deadlines => timeouts;
 
     public EngineAddress Engine => engine;
 
@@ -33,14 +33,14 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     public async Task<EngineApiVersion> PingAsync(CancellationToken ct)
     {
         var call = new EngineCallDescription("answer a ping");
-        var negotiated = await RunWithTimeoutAsync(call, deadlines.Ping, async both =>
+        var negotiated = await RunWithTimeoutAsync(call, timeouts.Ping, async linkedToken =>
         {
-            using var response = await SendAsync(_calls, call, CreateRequest(HttpMethod.Get, "/_ping", body: null), both);
+            using var response = await SendAsync(_calls, call, CreateRequest(HttpMethod.Get, "/_ping", body: null), linkedToken);
             var offered = response.Headers.TryGetValues("Api-Version", out var values) ? values.FirstOrDefault() : null;
             if (_negotiated is { } known && known.Offered == offered)
                 return known;
             var newest = SelectVersion(call, offered);
-            return new NegotiatedVersion(newest <= EngineApiVersion.Newest ? newest : await VerifyNewestVersionAsync(call, both), offered);
+            return new NegotiatedVersion(newest <= EngineApiVersion.Newest ? newest : await VerifyNewestVersionAsync(call, linkedToken), offered);
         }, ct);
         _negotiated = negotiated;
         return negotiated.Version;
@@ -50,14 +50,14 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         _negotiated is { } known ? ValueTask.FromResult(known.Version) : new ValueTask<EngineApiVersion>(PingAsync(ct));
 
     /// <summary>Sends a call and ignores the response body.</summary>
-    /// <param name="deadline">Null: <see cref="EngineTimeouts.Call"/>.</param>
+    /// <param name="timeout">Null: <see cref="EngineTimeouts.Call"/>.</param>
     public async Task SendAsync(
-        EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, CancellationToken ct, TimeSpan? deadline = null)
+        EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, CancellationToken ct, TimeSpan? timeout = null)
     {
         var version = await GetApiVersionAsync(ct);
-        await RunWithTimeoutAsync(call, deadline ?? deadlines.Call, async both =>
+        await RunWithTimeoutAsync(call, timeout ?? timeouts.Call, async linkedToken =>
         {
-            using var response = await SendAsync(_calls, call, CreateRequest(method, $"/v{version}{path}", body), both);
+            using var response = await SendAsync(_calls, call, CreateRequest(method, $"/v{version}{path}", body), linkedToken);
             return response.StatusCode;
         }, ct);
     }
@@ -66,28 +66,28 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, JsonTypeInfo<T> answer, CancellationToken ct)
     {
         var version = await GetApiVersionAsync(ct);
-        return await RunWithTimeoutAsync(call, deadlines.Call, async both =>
+        return await RunWithTimeoutAsync(call, timeouts.Call, async linkedToken =>
         {
-            using var response = await SendAsync(_calls, call, CreateRequest(method, $"/v{version}{path}", body), both);
-            await using var stream = await response.Content.ReadAsStreamAsync(both);
-            return await JsonSerializer.DeserializeAsync(stream, answer, both)
+            using var response = await SendAsync(_calls, call, CreateRequest(method, $"/v{version}{path}", body), linkedToken);
+            await using var stream = await response.Content.ReadAsStreamAsync(linkedToken);
+            return await JsonSerializer.DeserializeAsync(stream, answer, linkedToken)
                 ?? throw new JsonException("null instead of an object");
         }, ct);
     }
 
     /// <summary>Opens a long-running call on the connections for streams. The response may be endless.</summary>
-    /// <param name="patience">Timeout for the first byte.</param>
-    /// <param name="silence">Timeout for each later piece; null waits forever.</param>
+    /// <param name="timeout">Timeout for the first byte.</param>
+    /// <param name="idleTimeout">Timeout for each later piece; null waits forever.</param>
     public async Task<EngineResponseStream> OpenAsync(
-        EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, TimeSpan patience, TimeSpan? silence,
+        EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, TimeSpan timeout, TimeSpan? idleTimeout,
         CancellationToken ct)
     {
         var version = await GetApiVersionAsync(ct);
-        return await RunWithTimeoutAsync(call, patience, async both =>
+        return await RunWithTimeoutAsync(call, timeout, async linkedToken =>
         {
-            var response = await SendAsync(_streams, call, CreateRequest(method, $"/v{version}{path}", body), both);
-            var stream = await response.Content.ReadAsStreamAsync(both);
-            return new EngineResponseStream(stream, call, engine, silence, time, owner: response);
+            var response = await SendAsync(_streams, call, CreateRequest(method, $"/v{version}{path}", body), linkedToken);
+            var stream = await response.Content.ReadAsStreamAsync(linkedToken);
+            return new EngineResponseStream(stream, call, engine, idleTimeout, time, owner: response);
         }, ct);
     }
 
@@ -96,10 +96,10 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         EngineResponseStream stream, EngineCallDescription call, JsonTypeInfo<T> type, [EnumeratorCancellation] CancellationToken ct)
     {
         var values = JsonSerializer.DeserializeAsyncEnumerable(stream, type, topLevelValues: true, ct);
-        await using var each = values.GetAsyncEnumerator(ct);
+        await using var enumerator = values.GetAsyncEnumerator(ct);
         while (await MoveNextAsync())
         {
-            if (each.Current is { } value)
+            if (enumerator.Current is { } value)
                 yield return value;
         }
 
@@ -107,11 +107,11 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         {
             try
             {
-                return await each.MoveNextAsync();
+                return await enumerator.MoveNextAsync();
             }
-            catch (JsonException e)
+            catch (JsonException ex)
             {
-                throw EngineException.CreateUnreachable(call, engine, $"the stream was interrupted ({e.Message})", e);
+                throw EngineException.CreateUnreachable(call, engine, $"the stream was interrupted ({ex.Message})", ex);
             }
         }
     }
@@ -120,7 +120,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     public async Task<HijackedEngineConnection> HijackAsync(EngineCallDescription call, EngineApiPath path, EngineRequestBody? body, CancellationToken ct)
     {
         var version = await GetApiVersionAsync(ct);
-        return await RunWithTimeoutAsync(call, deadlines.Call, async both =>
+        return await RunWithTimeoutAsync(call, timeouts.Call, async linkedToken =>
         {
             Socket? socket = null;
             var invoker = new HttpMessageInvoker(CreateHandler(engine, connections: 1, opened => socket = opened));
@@ -129,11 +129,11 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
                 var request = CreateRequest(HttpMethod.Post, $"/v{version}{path}", body);
                 request.Headers.Connection.Add("Upgrade");
                 request.Headers.Upgrade.Add(new ProductHeaderValue("tcp"));
-                var response = await SendAsync(invoker, call, request, both);
+                var response = await SendAsync(invoker, call, request, linkedToken);
                 if (response.StatusCode != HttpStatusCode.SwitchingProtocols || socket is null)
                     throw EngineException.CreateRefused(response.StatusCode, call, "it did not upgrade the connection");
-                var stream = await response.Content.ReadAsStreamAsync(both);
-                return new HijackedEngineConnection(new EngineResponseStream(stream, call, engine, silence: null, time, owner: invoker), socket);
+                var stream = await response.Content.ReadAsStreamAsync(linkedToken);
+                return new HijackedEngineConnection(new EngineResponseStream(stream, call, engine, idleTimeout: null, time, owner: invoker), socket);
             }
             catch
             {
@@ -150,7 +150,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     }
 
     /// <summary>Sends every request to the socket, whatever its host name.</summary>
-    public static SocketsHttpHandler CreateHandler(EngineAddress engine, int connections, Action<Socket>? opened = null) => new()
+    public static SocketsHttpHandler CreateHandler(EngineAddress engine, int connections, Action<Socket>? onOpened = null) => new()
     {
         UseProxy = false,
         UseCookies = false,
@@ -163,7 +163,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
             try
             {
                 await socket.ConnectAsync(new UnixDomainSocketEndPoint(engine.SocketPath), ct);
-                opened?.Invoke(socket);
+                onOpened?.Invoke(socket);
                 return new NetworkStream(socket, ownsSocket: true);
             }
             catch
@@ -226,24 +226,24 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     }
 
     private async Task<T> RunWithTimeoutAsync<T>(
-        EngineCallDescription call, TimeSpan deadline, Func<CancellationToken, Task<T>> work, CancellationToken ct)
+        EngineCallDescription call, TimeSpan timeout, Func<CancellationToken, Task<T>> work, CancellationToken ct)
     {
-        using var timer = new CancellationTokenSource(deadline, time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
+        using var timer = new CancellationTokenSource(timeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);
         try
         {
-            return await work(both.Token);
+            return await work(linkedCts.Token);
         }
         // A cancelled read of a socket may end in an IOException, so check the tokens and not the exception's type.
-        catch (Exception e) when (ct.IsCancellationRequested && e is not EngineException)
+        catch (Exception ex) when (ct.IsCancellationRequested && ex is not EngineException)
         {
-            throw new OperationCanceledException(e.Message, e, ct);
+            throw new OperationCanceledException(ex.Message, ex, ct);
         }
-        catch (Exception e) when (timer.IsCancellationRequested && e is not EngineException)
+        catch (Exception ex) when (timer.IsCancellationRequested && ex is not EngineException)
         {
-            throw EngineException.CreateTimeout(call, engine, deadline);
+            throw EngineException.CreateTimeout(call, engine, timeout);
         }
-        catch (Exception e) when (EngineExceptionMapper.Translate(e, call, engine) is { } fault)
+        catch (Exception ex) when (EngineExceptionMapper.Translate(ex, call, engine) is { } fault)
         {
             // The engine may be a different version next time: an upgrade restarts it.
             if (fault.Failure == EngineFailureReason.Unreachable)
@@ -266,7 +266,7 @@ internal sealed record HijackedEngineConnection(EngineResponseStream Stream, Soc
         {
             Socket.Shutdown(SocketShutdown.Send);
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        catch (Exception ex) when (ex is SocketException or ObjectDisposedException)
         {
             // The process has ended and closed the connection: there is no input left to close.
         }

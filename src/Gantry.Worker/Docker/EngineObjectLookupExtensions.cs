@@ -15,7 +15,7 @@ internal static class EngineObjectLookupExtensions
             {
                 return await images.InspectAsync(image, ct);
             }
-            catch (EngineException missing) when (missing.IsNotFound)
+            catch (EngineException ex) when (ex.IsNotFound)
             {
                 // With containerd's image store, the default since Docker 29, an image that no registry has gets a digest all
                 // the same. It is the image's id, and once the tag refers to a newer build, only the id still finds the image.

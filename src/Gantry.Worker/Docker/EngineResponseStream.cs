@@ -4,11 +4,11 @@ namespace Gantry.Worker.Docker;
 
 /// <summary>
 /// The body of a streamed response. A broken connection throws an <see cref="EngineException"/>, and so does a silence
-/// longer than <paramref name="silence"/> (null: no limit).
+/// longer than <paramref name="idleTimeout"/> (null: no limit).
 /// </summary>
 /// <param name="owner">Disposed together with the stream: the response or the connection.</param>
 internal sealed class EngineResponseStream(
-    Stream inner, EngineCallDescription call, EngineAddress engine, TimeSpan? silence, TimeProvider time, IDisposable owner) : UnseekableStream
+    Stream inner, EngineCallDescription call, EngineAddress engine, TimeSpan? idleTimeout, TimeProvider time, IDisposable owner) : UnseekableStream
 {
     public override bool CanWrite => inner.CanWrite;
 
@@ -16,17 +16,17 @@ internal sealed class EngineResponseStream(
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        using var timer = silence is { } span ? new CancellationTokenSource(span, time) : null;
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timer?.Token ?? default);
+        using var timer = idleTimeout is { } span ? new CancellationTokenSource(span, time) : null;
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timer?.Token ?? default);
         try
         {
-            return await inner.ReadAsync(buffer, both.Token);
+            return await inner.ReadAsync(buffer, linkedCts.Token);
         }
         catch (Exception) when (timer is { IsCancellationRequested: true } && !cancellationToken.IsCancellationRequested)
         {
-            throw EngineException.CreateTimeout(call, engine, silence ?? default);
+            throw EngineException.CreateTimeout(call, engine, idleTimeout ?? default);
         }
-        catch (Exception e) when (EngineExceptionMapper.Translate(e, call, engine) is { } fault)
+        catch (Exception ex) when (EngineExceptionMapper.Translate(ex, call, engine) is { } fault)
         {
             // A cancelled read of a raw connection sometimes ends in an IOException.
             cancellationToken.ThrowIfCancellationRequested();
@@ -40,7 +40,7 @@ internal sealed class EngineResponseStream(
         {
             await inner.WriteAsync(buffer, cancellationToken);
         }
-        catch (Exception e) when (EngineExceptionMapper.Translate(e, call, engine) is { } fault)
+        catch (Exception ex) when (EngineExceptionMapper.Translate(ex, call, engine) is { } fault)
         {
             cancellationToken.ThrowIfCancellationRequested();
             throw fault;

@@ -7,11 +7,11 @@ namespace Gantry.Worker.Docker;
 /// <param name="stream">Bidirectional; disposed with the session.</param>
 /// <param name="tty">With a terminal the output has no frames: everything is standard output.</param>
 /// <param name="closeInput">Shuts down only the sending half, which the process sees as end of file.</param>
-/// <param name="broken">Creates the exception for malformed output.</param>
-internal sealed class ExecProcessConnection(Stream stream, bool tty, Action closeInput, Func<string, EngineException> broken)
+/// <param name="createError">Creates the exception for malformed output.</param>
+internal sealed class ExecProcessConnection(Stream stream, bool tty, Action closeInput, Func<string, EngineException> createError)
     : IAsyncDisposable
 {
-    private readonly OutputFrameReader _reader = new(stream, broken);
+    private readonly OutputFrameReader _reader = new(stream, createError);
 
     public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken ct) => stream.WriteAsync(bytes, ct);
 

@@ -27,9 +27,9 @@ internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IR
     {
         var present = images.GroupBy(i => i.Id).ToDictionary(g => g.Key, g => g.First());
         var inContainers = containers.Select(c => c.ImageId).OfType<string>().ToHashSet();
-        var kept = keep.Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
+        var retained = keep.Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
         var ours = pulled.Where(p => present.ContainsKey(p.Id)).ToList();
-        var used = ours.Where(p => inContainers.Contains(p.Id) || IsRetained(present[p.Id], kept)).ToList();
+        var used = ours.Where(p => inContainers.Contains(p.Id) || IsRetained(present[p.Id], retained)).ToList();
         var toRemove = ours.Except(used)
             .Where(p => isDiskFull || now - p.LastUsed >= MinUnusedAge)
             .Where(p => GetNames(present[p.Id]).All(p.References.Contains))
@@ -41,8 +41,8 @@ internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IR
             [.. toRemove.Select(p => present[p.Id])]);
     }
 
-    public static bool IsRetained(ImageSummary image, IReadOnlySet<string> kept) =>
-        kept.Contains(image.Id) || GetNames(image).Any(n => kept.Contains(ImageReferenceParser.ToFamiliarName(n)));
+    public static bool IsRetained(ImageSummary image, IReadOnlySet<string> retained) =>
+        retained.Contains(image.Id) || GetNames(image).Any(n => retained.Contains(ImageReferenceParser.ToFamiliarName(n)));
 
     /// <summary>What to remove so that the image is deleted completely: every name, or the image itself if it has none.</summary>
     public static IReadOnlyList<string> GetNamesToRemove(ImageSummary image)

@@ -78,9 +78,9 @@ internal sealed partial class ImageGarbageCollector(
             {
                 await CollectAsync(stoppingToken);
             }
-            catch (EngineException away)
+            catch (EngineException ex)
             {
-                LogLater(away.Message);
+                LogLater(ex.Message);
             }
         }
     }
@@ -92,8 +92,8 @@ internal sealed partial class ImageGarbageCollector(
     {
         // A deploy may have referred to it since the plan was made. If one does so during this call, its task pulls the
         // image again.
-        var kept = (_keep ?? []).Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
-        if (ImageGarbageCollectionPlan.IsRetained(image, kept))
+        var retained = (_keep ?? []).Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
+        if (ImageGarbageCollectionPlan.IsRetained(image, retained))
             return false;
         try
         {
@@ -104,9 +104,9 @@ internal sealed partial class ImageGarbageCollector(
             LogRemoved(string.Join(", ", image.RepoTags.Concat(image.RepoDigests)), image.Id);
             return true;
         }
-        catch (EngineException refused) when (refused.Failure == EngineFailureReason.Refused)
+        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused)
         {
-            LogStays(image.Id, refused.Message);
+            LogStays(image.Id, ex.Message);
             return false;
         }
     }

@@ -55,9 +55,9 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
         {
             details = await engine.Images.InspectAsync(image, ct);
         }
-        catch (EngineException missing)
+        catch (EngineException ex)
         {
-            await stream.WriteMessageAsync(ImageOffer.FromProblem(missing.Message), ct);
+            await stream.WriteMessageAsync(ImageOffer.FromProblem(ex.Message), ct);
             return;
         }
 
@@ -125,17 +125,17 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
     }
 
     /// <summary>Returns how many of the first layers some image here has. An engine can only reuse a layer on the same layers.</summary>
-    private async Task<int> CountKnownLayersAsync(IReadOnlyList<string> wanted, CancellationToken ct)
+    private async Task<int> CountKnownLayersAsync(IReadOnlyList<string> desired, CancellationToken ct)
     {
-        var most = 0;
+        var max = 0;
         foreach (var image in await engine.Images.ListAsync(EngineObjectFilter.None, ct))
         {
             if (!_layers.TryGetValue(image.Id, out var layers))
                 _layers[image.Id] = layers = (await engine.Images.FindAsync(image.Id, ct))?.RootFS?.Layers ?? [];
-            most = Math.Max(most, layers.Zip(wanted).TakeWhile(l => l.First == l.Second).Count());
+            max = Math.Max(max, layers.Zip(desired).TakeWhile(l => l.First == l.Second).Count());
         }
 
-        return most;
+        return max;
     }
 }
 

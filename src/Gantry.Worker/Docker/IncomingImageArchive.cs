@@ -6,12 +6,12 @@ namespace Gantry.Worker.Docker;
 /// An image archive while it arrives: reports progress, and ends with an error if the sender sends nothing for too
 /// long.
 /// </summary>
-internal sealed class IncomingImageArchive(Stream blocks, string name, long bytes, TimeSpan silence, Action<string> progress, TimeProvider time) : UnseekableStream
+internal sealed class IncomingImageArchive(Stream blocks, string name, long bytes, TimeSpan idleTimeout, Action<string> progress, TimeProvider time) : UnseekableStream
 {
     private const int Mebibyte = 1 << 20;
 
     private long _received;
-    private long _told = -1;
+    private long _reported = -1;
 
     /// <summary>
     /// Why the archive is incomplete. The engine, which reads it, would only report an invalid archive.
@@ -20,23 +20,23 @@ internal sealed class IncomingImageArchive(Stream blocks, string name, long byte
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        using var patience = new CancellationTokenSource(silence, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, patience.Token);
+        using var timeoutCts = new CancellationTokenSource(idleTimeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeoutCts.Token);
         try
         {
-            var read = await blocks.ReadAsync(buffer, either.Token);
+            var read = await blocks.ReadAsync(buffer, linkedCts.Token);
             _received += read;
-            if (_received / Mebibyte != _told)
+            if (_received / Mebibyte != _reported)
             {
-                _told = _received / Mebibyte;
-                progress($"Pulling image {name} from another node: {_told} of {Math.Max(bytes, _received) / Mebibyte} MiB.");
+                _reported = _received / Mebibyte;
+                progress($"Pulling image {name} from another node: {_reported} of {Math.Max(bytes, _received) / Mebibyte} MiB.");
             }
 
             return read;
         }
-        catch (Exception broken) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception ex) when (!cancellationToken.IsCancellationRequested)
         {
-            Failure = broken as WorkerConnectionException ?? new WorkerConnectionException($"The transfer of image {name} stopped: {(patience.IsCancellationRequested ? $"no data for {silence.TotalSeconds:0} s" : broken.Message)}.", broken);
+            Failure = ex as WorkerConnectionException ?? new WorkerConnectionException($"The transfer of image {name} stopped: {(timeoutCts.IsCancellationRequested ? $"no data for {idleTimeout.TotalSeconds:0} s" : ex.Message)}.", ex);
             throw Failure;
         }
     }

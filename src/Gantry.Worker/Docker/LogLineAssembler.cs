@@ -19,7 +19,7 @@ internal sealed class LogLineAssembler(bool tty)
     private const int TicksEnd = 27;
 
     private readonly ArrayBufferWriter<byte> _pending = new();
-    private DateTimeOffset _at;
+    private DateTimeOffset _timestamp;
     private long _dropped;
 
     /// <summary>Joins the frames of a container's logs, which must have timestamps.</summary>
@@ -42,9 +42,9 @@ internal sealed class LogLineAssembler(bool tty)
     {
         if (!tty)
         {
-            var at = ReadTimestamp(ref piece);
+            var timestamp = ReadTimestamp(ref piece);
             if (_pending.WrittenCount == 0)
-                _at = at;
+                _timestamp = timestamp;
         }
 
         var lines = new List<(DateTimeOffset, string)>();
@@ -64,16 +64,16 @@ internal sealed class LogLineAssembler(bool tty)
 
     private void AppendPending(ReadOnlySpan<byte> text)
     {
-        var kept = Math.Min(text.Length, MaxLineLength - _pending.WrittenCount);
-        _pending.Write(text[..kept]);
-        _dropped += text.Length - kept;
+        var retained = Math.Min(text.Length, MaxLineLength - _pending.WrittenCount);
+        _pending.Write(text[..retained]);
+        _dropped += text.Length - retained;
     }
 
     private (DateTimeOffset At, string Text) TakeLine()
     {
         var line = _pending.WrittenSpan;
         if (tty)
-            _at = ReadTimestamp(ref line);
+            _timestamp = ReadTimestamp(ref line);
 
         var stamp = _pending.WrittenSpan[..^line.Length];
         var text = Encoding.UTF8.GetString(stamp.IsEmpty ? line : Without(stamp, line)).TrimEnd('\r');
@@ -81,7 +81,7 @@ internal sealed class LogLineAssembler(bool tty)
             text += $" [{_dropped} more bytes; read them with 'docker logs' on the node]";
         _pending.ResetWrittenCount();
         _dropped = 0;
-        return (_at, text);
+        return (_timestamp, text);
     }
 
     // All pieces of a line have its time, to the nanosecond. Their lengths would not find them: the engine replaces a
@@ -101,10 +101,10 @@ internal sealed class LogLineAssembler(bool tty)
     {
         var space = text.IndexOf((byte)' ');
         var stamp = space < 0 ? text.TrimEnd(LineFeed) : text[..space];
-        if (!DateTimeOffset.TryParse(TruncateTimestamp(Encoding.ASCII.GetString(stamp)), out var at))
+        if (!DateTimeOffset.TryParse(TruncateTimestamp(Encoding.ASCII.GetString(stamp)), out var timestamp))
             return default;
         text = space < 0 ? text[stamp.Length..] : text[(space + 1)..];
-        return at;
+        return timestamp;
     }
 
     // Parsing would round the extra digits, and with a time later than its line, --since would skip that line.

@@ -56,21 +56,21 @@ internal sealed partial class NodeImagePuller(
     /// <param name="name">The name that it gets here, even if another image has it.</param>
     public async Task ReceiveAsync(string? name, Stream stream, CancellationToken ct)
     {
-        ImageTransferResult receipt;
+        ImageTransferResult result;
         try
         {
             var offer = await stream.ReadMessageAsync<ImageOffer>(ct);
             var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
             var id = await transfers.ReceiveAsync(stream, offer, name, takesName: true, static _ => { }, ct);
             RecordPull(await engine.Images.InspectAsync(id, ct), before);
-            receipt = new ImageTransferResult(id);
+            result = new ImageTransferResult(id);
         }
-        catch (EngineException refused)
+        catch (EngineException ex)
         {
-            receipt = new ImageTransferResult("", refused.Message);
+            result = new ImageTransferResult("", ex.Message);
         }
 
-        await stream.WriteMessageAsync(receipt, ct);
+        await stream.WriteMessageAsync(result, ct);
     }
 
     // A digest always means the same image: there is nothing newer to pull. source: docker/compose pkg/compose/pull.go, mustPull
@@ -81,14 +81,14 @@ internal sealed partial class NodeImagePuller(
         return !ImageReferenceParser.HasDigest(image) && !(time.GetUtcNow() - since <= age);
     }
 
-    private async Task GetSharedAsync(ImagePullRequest wanted, bool isMissing, Action<string> progress, CancellationToken ct)
+    private async Task GetSharedAsync(ImagePullRequest request, bool isMissing, Action<string> progress, CancellationToken ct)
     {
         SharedImagePull pull;
-        var key = (wanted.Image, wanted.Container.PullPolicy);
+        var key = (request.Image, request.Container.PullPolicy);
         lock (_lock)
         {
             if (!_pulls.TryGetValue(key, out var running) || running.IsAbandoned)
-                _pulls[key] = running = new SharedImagePull((report, token) => GetAsync(wanted, isMissing, report, token));
+                _pulls[key] = running = new SharedImagePull((report, token) => GetAsync(request, isMissing, report, token));
             pull = running;
             pull.Join(progress);
         }
@@ -111,24 +111,24 @@ internal sealed partial class NodeImagePuller(
         }
     }
 
-    private async Task GetAsync(ImagePullRequest wanted, bool isMissing, Action<string> progress, CancellationToken ct)
+    private async Task GetAsync(ImagePullRequest request, bool isMissing, Action<string> progress, CancellationToken ct)
     {
-        var (image, container, _) = wanted;
+        var (image, container, _) = request;
         var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         if (ImageReferenceParser.IsId(image) || container.PullPolicy is PullPolicy.Never or PullPolicy.Build)
         {
-            if (await FetchAsync(wanted, isOnlyIfLocal: false, progress, ct) is { } problem)
+            if (await FetchAsync(request, isOnlyIfLocal: false, progress, ct) is { } problem)
                 throw CreateMissingImageError(image, container, problem);
         }
         else if (!isMissing || container.PullPolicy == PullPolicy.Always)
         {
             await PullAsync(image, progress, ct);
         }
-        else if (await FetchAsync(wanted, isOnlyIfLocal: true, progress, ct) is not null)
+        else if (await FetchAsync(request, isOnlyIfLocal: true, progress, ct) is not null)
         {
             // No node has an image of this name that comes from no registry. Otherwise, anyone who registers its name
             // in a public registry could decide what runs here.
-            await PullOrFetchAsync(wanted, progress, ct);
+            await PullOrFetchAsync(request, progress, ct);
         }
 
         RecordPull(await engine.Images.InspectAsync(_own.GetValueOrDefault(image, image), ct), before);
@@ -142,38 +142,38 @@ internal sealed partial class NodeImagePuller(
         return EngineException.CreateRefused(null, new EngineCallDescription("use the image", container.Image), $"it is not on this node, and {problem}. {fix}");
     }
 
-    private async Task PullOrFetchAsync(ImagePullRequest wanted, Action<string> progress, CancellationToken ct)
+    private async Task PullOrFetchAsync(ImagePullRequest request, Action<string> progress, CancellationToken ct)
     {
         try
         {
-            await PullAsync(wanted.Image, progress, ct);
+            await PullAsync(request.Image, progress, ct);
         }
-        catch (EngineException refused) when (refused.Failure is EngineFailureReason.Refused or EngineFailureReason.PullStalled)
+        catch (EngineException ex) when (ex.Failure is EngineFailureReason.Refused or EngineFailureReason.PullStalled)
         {
-            if (await FetchAsync(wanted, isOnlyIfLocal: false, progress, ct) is not null)
+            if (await FetchAsync(request, isOnlyIfLocal: false, progress, ct) is not null)
                 throw;
         }
     }
 
     /// <returns>Null when the image is here; otherwise why no other node sends it.</returns>
-    private async Task<string?> FetchAsync(ImagePullRequest wanted, bool isOnlyIfLocal, Action<string> progress, CancellationToken ct)
+    private async Task<string?> FetchAsync(ImagePullRequest request, bool isOnlyIfLocal, Action<string> progress, CancellationToken ct)
     {
         try
         {
-            var fetched = await transfers.FetchAsync(wanted.Image, wanted.Container.Image, isOnlyIfLocal, progress, ct);
-            if (fetched.Id is not { } id || id == wanted.Image || !(ImageReferenceParser.IsId(wanted.Image) || ImageReferenceParser.HasDigest(wanted.Image)))
+            var fetched = await transfers.FetchAsync(request.Image, request.Container.Image, isOnlyIfLocal, progress, ct);
+            if (fetched.Id is not { } id || id == request.Image || !(ImageReferenceParser.IsId(request.Image) || ImageReferenceParser.HasDigest(request.Image)))
                 return fetched.Problem;
 
             // Engines with another image store give the same image another id. But the sender may be compromised: only an image
             // with the content that the cluster has on record may run in place of the one that was asked for.
-            if (ImageContentHash.Compute(await engine.Images.InspectAsync(id, ct)) != wanted.Content)
+            if (ImageContentHash.Compute(await engine.Images.InspectAsync(id, ct)) != request.Content)
                 return "the image that another node sent has different content";
-            _own[wanted.Image] = id;
+            _own[request.Image] = id;
             return null;
         }
-        catch (WorkerConnectionException away)
+        catch (WorkerConnectionException ex)
         {
-            return $"no other node can send it right now: {away.Message.TrimEnd('.')}";
+            return $"no other node can send it right now: {ex.Message.TrimEnd('.')}";
         }
     }
 
@@ -191,9 +191,9 @@ internal sealed partial class NodeImagePuller(
                     progress(text);
             }
         }
-        catch (EngineException silent) when (silent.Failure == EngineFailureReason.DeadlinePassed)
+        catch (EngineException ex) when (ex.Failure == EngineFailureReason.DeadlinePassed)
         {
-            throw EngineException.CreatePullStalled(image, ImageReferenceParser.GetRegistryHost(image), silent);
+            throw EngineException.CreatePullStalled(image, ImageReferenceParser.GetRegistryHost(image), ex);
         }
 
         LogPulled(image);

@@ -30,10 +30,10 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
             {
                 await ListenAsync(stoppingToken);
             }
-            catch (Exception away) when (!stoppingToken.IsCancellationRequested)
+            catch (Exception ex) when (!stoppingToken.IsCancellationRequested)
             {
                 // Loop boundary. The engine's state is reported elsewhere; here the list only becomes outdated.
-                LogLost(away.Message);
+                LogLost(ex.Message);
             }
 
             await Task.Delay(ReconnectDelay, time, stoppingToken);

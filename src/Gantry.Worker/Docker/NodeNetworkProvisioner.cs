@@ -14,21 +14,21 @@ namespace Gantry.Worker.Docker;
 /// looks up the ranges of external ones.
 /// </summary>
 /// <param name="interfaces">Ranges of the machine's interfaces, CIDR.</param>
-/// <param name="learned">Called with the ranges of all external networks by name whenever one of them changed.</param>
+/// <param name="onUpdated">Called with the ranges of all external networks by name whenever one of them changed.</param>
 internal sealed class NodeNetworkProvisioner(
-    IEngine engine, string clusterId, Func<IReadOnlyList<string>> interfaces, Action<IReadOnlyDictionary<string, ExternalNetworkSubnet>> learned) : IDisposable
+    IEngine engine, string clusterId, Func<IReadOnlyList<string>> interfaces, Action<IReadOnlyDictionary<string, ExternalNetworkSubnet>> onUpdated) : IDisposable
 {
     /// <summary>Engine 28.2.</summary>
     private static readonly EngineApiVersion FirstWithTrustedInterfaces = new(1, 50);
 
     private readonly SemaphoreSlim _one = new(1, 1);
-    private readonly ChangeSignal _made = new();
+    private readonly ChangeSignal _created = new();
 
     // Stores the range that each network was found or created with: a network that is assigned anew may get another.
     private readonly Dictionary<string, string?> _ready = [];
     private readonly HashSet<string> _dropped = [];
     private readonly ContainerAddressAllocator _addresses = new(engine);
-    private readonly RejectedAddressRanges _refusals = new(interfaces);
+    private readonly RejectedAddressRanges _rejections = new(interfaces);
     private volatile bool _hasAssignment;
     private volatile Dictionary<string, AssignedNetwork> _assigned = [];
     private volatile Dictionary<string, ExternalNetworkSubnet>? _external;
@@ -37,18 +37,18 @@ internal sealed class NodeNetworkProvisioner(
     public Func<IReadOnlyList<string>> Entries { get; init; } = () => [];
 
     /// <summary>Ranges that were assigned but cannot be used.</summary>
-    public IReadOnlyList<SubnetConflict> Refused => _refusals.GetConflicts(_assigned);
+    public IReadOnlyList<SubnetConflict> Refused => _rejections.GetConflicts(_assigned);
 
     public void Assign(IReadOnlyList<AssignedNetwork> networks)
     {
         var before = _assigned;
-        var now = networks.ToDictionary(n => n.Spec.Name);
-        _assigned = now;
+        var current = networks.ToDictionary(n => n.Spec.Name);
+        _assigned = current;
         _hasAssignment = true;
         lock (_ready)
         {
             _dropped.UnionWith(before.Values.Where(n => !n.Spec.External).Select(n => n.Spec.Name));
-            _dropped.ExceptWith(now.Keys);
+            _dropped.ExceptWith(current.Keys);
         }
     }
 
@@ -81,14 +81,14 @@ internal sealed class NodeNetworkProvisioner(
     public async Task InspectExternalNetworksAsync(CancellationToken ct)
     {
         // Skip the engine call if there are no external networks and there were none before.
-        var wanted = _assigned.Values.Where(n => n.Spec.External).Select(n => n.Spec.Name).ToList();
-        if (wanted.Count == 0 && _external is null or { Count: 0 })
+        var desired = _assigned.Values.Where(n => n.Spec.External).Select(n => n.Spec.Name).ToList();
+        if (desired.Count == 0 && _external is null or { Count: 0 })
             return;
         await _one.WaitAsync(ct);
         try
         {
             var seen = new Dictionary<string, ExternalNetworkSubnet>();
-            foreach (var network in wanted)
+            foreach (var network in desired)
             {
                 if (await FindAsync(network, ct) is { } details && ExternalNetworkInspector.FindRange(details) is { } range)
                     seen[network] = range;
@@ -106,7 +106,7 @@ internal sealed class NodeNetworkProvisioner(
     /// Completes when the next network is created. The manager cannot compare a network with the file until it is
     /// reported.
     /// </summary>
-    public Task NextMade => _made.Next;
+    public Task NextMade => _created.Next;
 
     /// <summary>Lists the engine's current networks in one call.</summary>
     public async Task<NodeNetworkList> GetInventoryAsync(CancellationToken ct)
@@ -139,12 +139,12 @@ internal sealed class NodeNetworkProvisioner(
         // `docker system prune` removes every network without a running container. A list is cheap: an inspection
         // reads all containers on the network.
         var wasReady = IsReady(network);
-        List<NetworkDetails> made = wasReady || mustBePlain ? [.. (await ListOursAsync(ct)).Where(n => n.Name == network)] : [];
+        List<NetworkDetails> existing = wasReady || mustBePlain ? [.. (await ListOursAsync(ct)).Where(n => n.Name == network)] : [];
         if (mustBePlain)
-            RequirePlain(network, made);
+            RequirePlain(network, existing);
         if (wasReady)
         {
-            if (made.Count > 0)
+            if (existing.Count > 0)
                 return;
             lock (_ready)
                 _ready.Remove(network);
@@ -159,7 +159,7 @@ internal sealed class NodeNetworkProvisioner(
                 return;
             lock (_ready)
                 _ready[network] = _assigned.GetValueOrDefault(network)?.Subnet;
-            _made.Raise();
+            _created.Raise();
         }
         finally
         {
@@ -221,9 +221,9 @@ internal sealed class NodeNetworkProvisioner(
     public void Dispose() => _one.Dispose();
 
     // Checks both the assigned spec and the existing network: either may have changed since the deploy.
-    private void RequirePlain(string network, List<NetworkDetails> made)
+    private void RequirePlain(string network, List<NetworkDetails> existing)
     {
-        if (_assigned.GetValueOrDefault(network)?.Spec is { } spec && (spec.External || made.Select(n => NetworkCreateRequestMapper.ToSpec(n, spec)).Append(spec).Any(HostPrivilegeDetector.HasHostAccess)))
+        if (_assigned.GetValueOrDefault(network)?.Spec is { } spec && (spec.External || existing.Select(n => NetworkCreateRequestMapper.ToSpec(n, spec)).Append(spec).Any(HostPrivilegeDetector.HasHostAccess)))
             throw EngineException.CreateRefused(null, new EngineCallDescription("join the network", network), "it is external or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
     }
 
@@ -245,7 +245,7 @@ internal sealed class NodeNetworkProvisioner(
         {
             await engine.Networks.RemoveAsync(network.Id, ct);
         }
-        catch (EngineException inUse) when (inUse.Failure == EngineFailureReason.Refused)
+        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused)
         {
             // Another client removed the network, or a foreign container is still attached.
         }
@@ -278,8 +278,8 @@ internal sealed class NodeNetworkProvisioner(
             await CreateAsync(assigned, assigned.Subnet, ct);
         else if (!IsOurs(existing))
             throw EngineException.CreateRefused(null, new EngineCallDescription("create the network", network), "a network with this name already exists, but was not created by Gantry. Remove it, or declare it as external in the compose file");
-        else if (_refusals.IsGivenUp(assigned, assigned.Subnet))
-            throw _refusals.Reject(assigned, assigned.Subnet, cause: null);
+        else if (_rejections.IsGivenUp(assigned, assigned.Subnet))
+            throw _rejections.Reject(assigned, assigned.Subnet, cause: null);
         return true;
     }
 
@@ -296,36 +296,36 @@ internal sealed class NodeNetworkProvisioner(
         if (_external is { } known && known.Count == seen.Count && seen.All(s => known.GetValueOrDefault(s.Key) == s.Value))
             return;
         _external = seen;
-        learned(seen);
+        onUpdated(seen);
     }
 
     private async Task CreateAsync(AssignedNetwork assigned, string subnet, CancellationToken ct)
     {
         // A range from the compose file is the user's responsibility: the engine reports what is wrong with it, unless
         // another network of ours has it. The manager never lets two have the same, so that one is about to be removed.
-        if (assigned.Spec.Subnet is null && !_refusals.IsUsable(assigned, subnet))
-            throw _refusals.Reject(assigned, subnet, cause: null);
+        if (assigned.Spec.Subnet is null && !_rejections.IsUsable(assigned, subnet))
+            throw _rejections.Reject(assigned, subnet, cause: null);
         try
         {
             // The engine finishes the call even if its task is replaced meanwhile, and the next task must find the network.
             await engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(assigned, clusterId, subnet, await GetTrustedInterfacesAsync(ct)), CancellationToken.None);
-            _refusals.Accept(assigned);
+            _rejections.Accept(assigned);
         }
-        catch (EngineException exists) when (exists.IsConflict && exists.Reason.Contains("network with name", StringComparison.Ordinal))
+        catch (EngineException ex) when (ex.IsConflict && ex.Reason.Contains("network with name", StringComparison.Ordinal))
         {
-            throw SubnetUnavailableException.CreateAlreadyExists(assigned.Spec.Name, exists);
+            throw SubnetUnavailableException.CreateAlreadyExists(assigned.Spec.Name, ex);
         }
-        catch (EngineException overlap) when (overlap.Reason.Contains("overlap", StringComparison.Ordinal) && assigned.Spec.Subnet is null)
+        catch (EngineException ex) when (ex.Reason.Contains("overlap", StringComparison.Ordinal) && assigned.Spec.Subnet is null)
         {
-            throw _refusals.Reject(assigned, subnet, overlap);
+            throw _rejections.Reject(assigned, subnet, ex);
         }
-        catch (EngineException overlap) when (overlap.Reason.Contains("overlap", StringComparison.Ordinal))
+        catch (EngineException ex) when (ex.Reason.Contains("overlap", StringComparison.Ordinal))
         {
             if (await FindSubnetOwnerAsync(subnet, ct) is not { } old)
                 throw;
             if (!_assigned.ContainsKey(old.Name))
                 await RemoveAsync(old, ct);
-            throw SubnetUnavailableException.CreateStillInUse(assigned.Spec.Name, subnet, old.Name, overlap);
+            throw SubnetUnavailableException.CreateStillInUse(assigned.Spec.Name, subnet, old.Name, ex);
         }
     }
 
@@ -335,9 +335,9 @@ internal sealed class NodeNetworkProvisioner(
 
     private async Task<NetworkDetails?> FindSubnetOwnerAsync(string subnet, CancellationToken ct)
     {
-        var wanted = IPNetwork.Parse(subnet);
+        var desired = IPNetwork.Parse(subnet);
         return (await ListOursAsync(ct)).FirstOrDefault(n =>
-            n.Addressing.GetRanges().Any(r => IPNetwork.TryParse(r, out var range) && range.Overlaps(wanted)));
+            n.Addressing.GetRanges().Any(r => IPNetwork.TryParse(r, out var range) && range.Overlaps(desired)));
     }
 
     private async Task<NetworkDetails?> FindAsync(string network, CancellationToken ct)
@@ -347,7 +347,7 @@ internal sealed class NodeNetworkProvisioner(
             var found = await engine.Networks.InspectAsync(network, ct);
             return found.Name == network ? found : null;
         }
-        catch (EngineException missing) when (missing.IsNotFound)
+        catch (EngineException ex) when (ex.IsNotFound)
         {
             return null;
         }

@@ -9,8 +9,8 @@ namespace Gantry.Worker.Docker;
 /// bytes, length as big-endian 32 bits. Only the Tty setting of the container or exec tells which format a stream has:
 /// the content type is unreliable (engine 20.10 sends none for logs).
 /// </summary>
-/// <param name="broken">Creates the exception for a malformed stream.</param>
-internal sealed class OutputFrameReader(Stream stream, Func<string, EngineException> broken)
+/// <param name="createError">Creates the exception for a malformed stream.</param>
+internal sealed class OutputFrameReader(Stream stream, Func<string, EngineException> createError)
 {
     private const int HeaderLength = 8;
     private const int RawPieceLength = 16 * 1024;
@@ -30,7 +30,7 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
         {
             var bytes = await ReadBodyAsync(header, ct);
             if (header[0] == EngineErrorStream)
-                throw broken($"Docker closed the stream: {Encoding.UTF8.GetString(bytes).Trim()}");
+                throw createError($"Docker closed the stream: {Encoding.UTF8.GetString(bytes).Trim()}");
             yield return new OutputFrame((OutputStreamType)header[0], bytes);
         }
     }
@@ -49,7 +49,7 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
         {
             HeaderLength => true,
             0 => false,
-            _ => throw broken($"the output ended in the middle of a frame header ({count} of {HeaderLength} bytes)"),
+            _ => throw createError($"the output ended in the middle of a frame header ({count} of {HeaderLength} bytes)"),
         };
     }
 
@@ -57,13 +57,13 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
     {
         var length = BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4));
         if (header[0] is < 1 or > EngineErrorStream || length > MaxFrameLength)
-            throw broken($"the output is not in Docker's stream format (it starts with {Convert.ToHexString(header)})");
+            throw createError($"the output is not in Docker's stream format (it starts with {Convert.ToHexString(header)})");
 
         var bytes = new byte[length];
         var count = await stream.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
         return count == bytes.Length
             ? bytes
-            : throw broken($"the output ended in the middle of a frame ({count} of {length} bytes)");
+            : throw createError($"the output ended in the middle of a frame ({count} of {length} bytes)");
     }
 }
 

@@ -1,15 +1,15 @@
 namespace Gantry.Worker.Docker;
 
 /// <summary>The images that this worker pulled. Image collection may remove only these.</summary>
-/// <param name="changed">Called with the full list after each change, to store it in the worker's memory.</param>
-internal sealed class PulledImages(IReadOnlyList<PulledImage> remembered, Action<IReadOnlyList<PulledImage>> changed)
+/// <param name="onChanged">Called with the full list after each change, to store it in the worker's memory.</param>
+internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IReadOnlyList<PulledImage>> onChanged)
 {
     /// <summary>A smaller value would only write the memory file more often.</summary>
     private static readonly TimeSpan Precision = TimeSpan.FromHours(1);
 
     private readonly Lock _lock = new();
     private readonly SortedDictionary<string, PulledImage> _images =
-        new(remembered.ToDictionary(i => i.Id), StringComparer.Ordinal);
+        new(stored.ToDictionary(i => i.Id), StringComparer.Ordinal);
 
     public IReadOnlyList<PulledImage> All
     {
@@ -62,7 +62,7 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> remembered, Action
         lock (_lock)
         {
             change();
-            changed([.. _images.Values]);
+            onChanged([.. _images.Values]);
         }
     }
 }

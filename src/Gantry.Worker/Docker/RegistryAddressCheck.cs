@@ -24,7 +24,7 @@ internal static class RegistryAddressCheck
         if (registry == ImageReferenceParser.DefaultHost || ImageReferenceParser.IsOnLoopbackHost(image))
             return;
         var name = registry.Split(':')[0];
-        var addresses = ImageReferenceParser.GetRegistryAddress(image) is { } given ? [given] : await ResolveAsync(name, ct);
+        var addresses = ImageReferenceParser.GetRegistryAddress(image) is { } specified ? [specified] : await ResolveAsync(name, ct);
         if (addresses.Exists(a => a.IsIPv6LinkLocal || a.GetAddressBytes() is [169, 254, _, _]))
             throw EngineException.CreateRefused(null, call, $"{registry} is at a link-local address, and Gantry does not use those as registries");
         if (addresses.Exists(NetworkSubnetCalculator.IsLoopback) && !await HasOwnHostsEntryAsync(name, ct))
@@ -39,7 +39,7 @@ internal static class RegistryAddressCheck
             var addresses = await System.Net.Dns.GetHostAddressesAsync(name, ct).WaitAsync(LookupTimeout, ct);
             return [.. addresses.Where(a => !a.IsIPv6LinkLocal).Select(a => a.IsIPv4MappedToIPv6 ? a.MapToIPv4() : a)];
         }
-        catch (Exception unknown) when (unknown is SocketException or ArgumentException or TimeoutException)
+        catch (Exception ex) when (ex is SocketException or ArgumentException or TimeoutException)
         {
             // The engine may have a proxy that knows the name; otherwise it reports this itself.
             return [];

@@ -10,12 +10,12 @@ namespace Gantry.Worker.Docker;
 /// <param name="interfaces">Ranges of the machine's interfaces, CIDR.</param>
 internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfaces)
 {
-    private readonly ConcurrentDictionary<string, string> _refused = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, string> _rejected = new(StringComparer.Ordinal);
 
     /// <summary>Each one is reported until the manager assigns another range.</summary>
     public IReadOnlyList<SubnetConflict> GetConflicts(IReadOnlyDictionary<string, AssignedNetwork> assigned) =>
     [
-        .. _refused.Where(r => assigned.GetValueOrDefault(r.Key)?.Subnet == r.Value)
+        .. _rejected.Where(r => assigned.GetValueOrDefault(r.Key)?.Subnet == r.Value)
             .OrderBy(r => r.Key, StringComparer.Ordinal)
             .Select(r => new SubnetConflict(r.Key, r.Value)),
     ];
@@ -27,16 +27,16 @@ internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfac
     /// another one, which would then reach a network that has containers. If there is no other range, it is tried again.
     /// </summary>
     public bool IsGivenUp(AssignedNetwork assigned, string subnet) =>
-        assigned.Problem is null && _refused.GetValueOrDefault(assigned.Spec.Name) == subnet;
+        assigned.Problem is null && _rejected.GetValueOrDefault(assigned.Spec.Name) == subnet;
 
     public SubnetUnavailableException Reject(AssignedNetwork assigned, string subnet, Exception? cause)
     {
         var network = assigned.Spec.Name;
-        _refused[network] = subnet;
+        _rejected[network] = subnet;
         return assigned.Problem is { } problem ? SubnetUnavailableException.CreateNotAllocated(network, problem) : SubnetUnavailableException.CreateConflict(network, subnet, cause);
     }
 
-    public void Accept(AssignedNetwork assigned) => _refused.TryRemove(assigned.Spec.Name, out _);
+    public void Accept(AssignedNetwork assigned) => _rejected.TryRemove(assigned.Spec.Name, out _);
 
     // The engine would accept it, but packets would take only one of the two routes.
     private bool IsOnInterface(string subnet)

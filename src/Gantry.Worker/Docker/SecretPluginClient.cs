@@ -38,10 +38,10 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
             // Without the parser's message, which quotes the response.
             throw EngineException.CreateRefused(null, call, "its response is not that of a secret provider");
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !ct.IsCancellationRequested)
+        catch (Exception ex) when (ex is HttpRequestException or OperationCanceledException && !ct.IsCancellationRequested)
         {
             // Refused and not unreachable: the engine itself is well, and the task is retried by its restart policy.
-            throw EngineException.CreateRefused(null, call, $"{e.Message.TrimEnd('.')}. Check that the plug-in runs, with 'docker plugin ls'");
+            throw EngineException.CreateRefused(null, call, $"{ex.Message.TrimEnd('.')}. Check that the plug-in runs, with 'docker plugin ls'");
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
                 var installed => $"{SocketFolder}/{installed.Id}/{installed.Config.Interface.Socket}",
             };
         }
-        catch (EngineException missing) when (missing.IsNotFound)
+        catch (EngineException ex) when (ex.IsNotFound)
         {
             // The older kind of plug-in: any process that listens on a socket of its name.
             var socket = $"{SocketFolder}/{plugin}.sock";

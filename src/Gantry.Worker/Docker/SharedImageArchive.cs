@@ -7,7 +7,7 @@ internal sealed class SharedImageArchive : IDisposable
 {
     private const int BlockBytes = 1 << 18;
 
-    private readonly CancellationTokenSource _ended = new();
+    private readonly CancellationTokenSource _endedCts = new();
     private readonly ChangeSignal _grown = new();
     private readonly SafeFileHandle _file;
     private readonly Task _writing;
@@ -33,8 +33,8 @@ internal sealed class SharedImageArchive : IDisposable
         {
             // Check for completion before reading the length, or the last part could be missed.
             var (grown, isWhole) = (_grown.Next, _writing.IsCompleted);
-            if (Volatile.Read(ref _written) - position is > 0 and var left)
-                return RandomAccess.Read(_file, buffer.Span[..(int)Math.Min(buffer.Length, left)], position);
+            if (Volatile.Read(ref _written) - position is > 0 and var remaining)
+                return RandomAccess.Read(_file, buffer.Span[..(int)Math.Min(buffer.Length, remaining)], position);
             if (isWhole)
             {
                 await _writing;
@@ -48,14 +48,14 @@ internal sealed class SharedImageArchive : IDisposable
     /// <summary>Stops reading. If the engine has not finished writing, the write fails silently.</summary>
     public void Dispose()
     {
-        _ended.Cancel();
-        _ended.Dispose();
+        _endedCts.Cancel();
+        _endedCts.Dispose();
         _file.Dispose();
     }
 
     private async Task WriteAsync(Func<CancellationToken, Task<Stream>> save)
     {
-        var ct = _ended.Token;
+        var ct = _endedCts.Token;
         await using var archive = await save(ct);
         var block = new byte[BlockBytes];
         while (await archive.ReadAsync(block, ct) is > 0 and var read)

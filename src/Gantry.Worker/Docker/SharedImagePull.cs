@@ -6,7 +6,7 @@ internal sealed class SharedImagePull(Func<Action<string>, CancellationToken, Ta
     private readonly CancellationTokenSource _abandoned = new();
     private readonly List<Action<string>> _listeners = [];
     private Task? _running;
-    private string? _told;
+    private string? _reported;
 
     public Task Done => _running ?? Task.CompletedTask;
 
@@ -18,7 +18,7 @@ internal sealed class SharedImagePull(Func<Action<string>, CancellationToken, Ta
         lock (_listeners)
         {
             _listeners.Add(progress);
-            if (_told is { } text)
+            if (_reported is { } text)
                 progress(text);
         }
 
@@ -43,7 +43,7 @@ internal sealed class SharedImagePull(Func<Action<string>, CancellationToken, Ta
     {
         lock (_listeners)
         {
-            _told = text;
+            _reported = text;
             foreach (var listener in _listeners)
                 listener(text);
         }

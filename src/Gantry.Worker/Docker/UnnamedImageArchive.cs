@@ -31,9 +31,9 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
             while (await reader.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
                 await CopyAsync(entry, stream, cancellationToken);
         }
-        catch (Exception invalid) when (invalid is InvalidDataException or EndOfStreamException or FormatException or OverflowException or JsonException or InvalidOperationException or ArgumentException or NotSupportedException)
+        catch (Exception ex) when (ex is InvalidDataException or EndOfStreamException or FormatException or OverflowException or JsonException or InvalidOperationException or ArgumentException or NotSupportedException)
         {
-            throw EngineException.CreateRefused(null, call, $"it is not an archive as 'docker save' writes them: {invalid.Message}");
+            throw EngineException.CreateRefused(null, call, $"it is not an archive as 'docker save' writes them: {ex.Message}");
         }
 
         await archive.CopyToAsync(Stream.Null, cancellationToken);

@@ -52,7 +52,7 @@ internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDispo
                 using var response = await _http.SendAsync(request, ct);
                 return response.IsSuccessStatusCode ? JsonWithoutDefaults.Read<IngressStatus>(await response.Content.ReadAsByteArrayAsync(ct)) : null;
             }
-            catch (Exception absent) when (absent is HttpRequestException or JsonException || (absent is OperationCanceledException && !ct.IsCancellationRequested))
+            catch (Exception ex) when (ex is HttpRequestException or JsonException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
             {
                 return null;
             }

@@ -34,12 +34,12 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     private readonly ChangeSignal _applied = new();
 
     // Null until a manager sends a configuration; a running ingress is left unchanged until then.
-    private volatile IngressConfig? _wanted;
+    private volatile IngressConfig? _desired;
     private (long Version, long Since)? _pending;
     private volatile string? _sentHash;
-    private int? _told;
+    private int? _reported;
     private int? _ending;
-    private Process? _keeper;
+    private Process? _supervisor;
     private string? _missing;
 
     /// <summary>Why requests do not reach it, for display; null if they do, or if it is not needed.</summary>
@@ -56,7 +56,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     {
         lock (_lock)
         {
-            _wanted = config;
+            _desired = config;
             if (settings.IsOn)
                 _pending = _pending is var (earlier, since) ? (Math.Min(earlier, version), since) : (version, time.GetTimestamp());
         }
@@ -75,13 +75,13 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     /// <returns>No services and no problem if this node needs no ingress.</returns>
     public async Task<(IReadOnlyList<IngressBackendService> Services, string? Problem)> ReadAsync(CancellationToken ct)
     {
-        if (!settings.IsOn || _wanted is not { Services.Count: > 0 } wanted)
+        if (!settings.IsOn || _desired is not { Services.Count: > 0 } desired)
             return ([], null);
         return await _control.TryStatusAsync(ct) switch
         {
             null => ([], "The ingress does not respond. The log of the worker says why."),
             { Config: var hash } when hash != _sentHash => ([], "The ingress has not applied its current routes."),
-            _ => (wanted.Services, Problem),
+            _ => (desired.Services, Problem),
         };
     }
 
@@ -89,10 +89,10 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            var wanted = _wanted;
-            var isDone = wanted is null || await IsAsync(wanted, stoppingToken);
-            if (isDone || wanted?.Services.Count == 0)
-                Acknowledge(wanted);
+            var desired = _desired;
+            var isDone = desired is null || await IsAsync(desired, stoppingToken);
+            if (isDone || desired?.Services.Count == 0)
+                Acknowledge(desired);
             await WaitAsync(isDone ? CheckInterval : RetryInterval, stoppingToken);
         }
     }
@@ -101,7 +101,7 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     {
         lock (_lock)
         {
-            if (_pending is null || !ReferenceEquals(applied, _wanted))
+            if (_pending is null || !ReferenceEquals(applied, _desired))
                 return;
             _pending = null;
         }
@@ -113,62 +113,62 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     /// Waits for a change, including the exit of the supervisor process. Otherwise requests would be refused for up to
     /// a second longer.
     /// </summary>
-    private async Task WaitAsync(TimeSpan longest, CancellationToken ct)
+    private async Task WaitAsync(TimeSpan maxDuration, CancellationToken ct)
     {
-        using var due = new CancellationTokenSource(longest, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
-        var changed = _changed.WaitAsync(either.Token);
-        var ended = _keeper is { HasExited: false } running ? running.WaitForExitAsync(either.Token) : changed;
+        using var timeoutCts = new CancellationTokenSource(maxDuration, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        var changed = _changed.WaitAsync(linkedCts.Token);
+        var ended = _supervisor is { HasExited: false } running ? running.WaitForExitAsync(linkedCts.Token) : changed;
         await Task.WhenAny(changed, ended);
-        await either.CancelAsync();
+        await linkedCts.CancelAsync();
         await Task.WhenAll(changed, ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public override void Dispose()
     {
-        _keeper?.Dispose();
+        _supervisor?.Dispose();
         _control.Dispose();
         _changed.Dispose();
         base.Dispose();
     }
 
     /// <returns>Whether the ingress is in the desired state, or cannot reach it until something else changes.</returns>
-    private async Task<bool> IsAsync(IngressConfig wanted, CancellationToken ct)
+    private async Task<bool> IsAsync(IngressConfig desired, CancellationToken ct)
     {
-        if (!settings.IsOn || wanted.Services.Count == 0)
+        if (!settings.IsOn || desired.Services.Count == 0)
         {
             (Problem, Traffic) = (null, []);
             return IsEnded();
         }
 
-        var httpsPort = FindPublisher(settings.Https, wanted) is null ? settings.Https?.Port ?? 0 : 0;
-        var (config, missing) = await secrets.CompleteAsync(wanted with { HttpsPort = httpsPort, TrustedProxies = settings.TrustedProxies, Limits = settings.Limits }, ct);
+        var httpsPort = FindPublisher(settings.Https, desired) is null ? settings.Https?.Port ?? 0 : 0;
+        var (config, missing) = await secrets.CompleteAsync(desired with { HttpsPort = httpsPort, TrustedProxies = settings.TrustedProxies, Limits = settings.Limits }, ct);
         if (missing is not null && missing != _missing)
             LogMissing(missing);
         _missing = missing;
-        Yield(wanted);
+        Yield(desired);
         var isRunning = await IsRunningAsync(JsonWithoutDefaults.WriteBytes(config), ct);
-        Problem = await FindProblemAsync(wanted, ct);
+        Problem = await FindProblemAsync(desired, ct);
         return isRunning;
     }
 
     // Services that publish a port themselves, such as another proxy, go first: they were written for it.
-    private void Yield(IngressConfig wanted)
+    private void Yield(IngressConfig desired)
     {
         Directory.CreateDirectory(folder.Path, OwnerOnly);
-        var ports = string.Join('\n', new[] { settings.Http, settings.Https }.Where(a => FindPublisher(a, wanted) is not null).Select(a => a!.Port));
+        var ports = string.Join('\n', new[] { settings.Http, settings.Https }.Where(a => FindPublisher(a, desired) is not null).Select(a => a!.Port));
         if (!File.Exists(folder.Yielded) || File.ReadAllText(folder.Yielded) != ports)
             File.WriteAllText(folder.Yielded, ports);
     }
 
-    private static string? FindPublisher(IPEndPoint? address, IngressConfig wanted) => wanted.PublishedPorts.FirstOrDefault(p => p.Port == address?.Port)?.Service;
+    private static string? FindPublisher(IPEndPoint? address, IngressConfig desired) => desired.PublishedPorts.FirstOrDefault(p => p.Port == address?.Port)?.Service;
 
     /// <returns>Whether it runs this program with this configuration.</returns>
-    private async Task<bool> IsRunningAsync(byte[] wanted, CancellationToken ct)
+    private async Task<bool> IsRunningAsync(byte[] desired, CancellationToken ct)
     {
         if (await _control.TryStatusAsync(ct) is not { } status)
         {
-            if (_keeper is null or { HasExited: true } && !folder.IsKept)
+            if (_supervisor is null or { HasExited: true } && !folder.IsKept)
                 Start();
             return false;
         }
@@ -181,16 +181,16 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
             return false;
         }
 
-        if (status.Config != (_sentHash = IngressStatus.ComputeHash(wanted)))
-            status = await _control.TryApplyAsync(wanted, ct) ?? status;
+        if (status.Config != (_sentHash = IngressStatus.ComputeHash(desired)))
+            status = await _control.TryApplyAsync(desired, ct) ?? status;
         Traffic = status.Traffic;
-        if (status.Program != Program && folder.Keeper is { } keeper && _told != keeper)
+        if (status.Program != Program && folder.Keeper is { } supervisorPid && _reported != supervisorPid)
         {
             // Once per supervisor process: if the new binary fails to start, the old one keeps running.
-            _told = keeper;
+            _reported = supervisorPid;
             LogReplaced();
             IngressRuntimeFolder.ReplaceLink(folder.Program, Environment.ProcessPath ?? "");
-            _ = Signal(keeper, Hangup);
+            _ = Signal(supervisorPid, Hangup);
         }
 
         return status.Config == _sentHash;
@@ -199,13 +199,13 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     /// <summary>Finds the supervisor process, which a previous worker may have started.</summary>
     private void FindKeeper()
     {
-        if (_keeper is { HasExited: false } || folder.Keeper is not { } running)
+        if (_supervisor is { HasExited: false } || folder.Keeper is not { } running)
             return;
-        _keeper?.Dispose();
-        _keeper = null;
+        _supervisor?.Dispose();
+        _supervisor = null;
         try
         {
-            _keeper = Process.GetProcessById(running);
+            _supervisor = Process.GetProcessById(running);
         }
         catch (ArgumentException)
         {
@@ -222,32 +222,32 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         List<string> arguments = ["ingress", "keep", "--folder", folder.Path, "--owner", owner];
         foreach (var (option, address) in settings.Options)
             arguments.AddRange([option, address]);
-        _keeper?.Dispose();
+        _supervisor?.Dispose();
 
         // Do not inherit the worker's streams: their reader would block until the ingress exits too.
-        _keeper = Process.Start(new ProcessStartInfo(folder.Program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true });
-        LogStarted(_keeper?.Id ?? 0);
+        _supervisor = Process.Start(new ProcessStartInfo(folder.Program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true });
+        LogStarted(_supervisor?.Id ?? 0);
     }
 
     private bool IsEnded()
     {
-        if (!Directory.Exists(folder.Path) || folder.Keeper is not { } keeper)
+        if (!Directory.Exists(folder.Path) || folder.Keeper is not { } supervisorPid)
             return true;
 
         // Once: a second signal would kill it before it has removed its files.
-        if (_ending != keeper)
-            _ = Signal(keeper, Terminate);
-        _ending = keeper;
+        if (_ending != supervisorPid)
+            _ = Signal(supervisorPid, Terminate);
+        _ending = supervisorPid;
         return false;
     }
 
-    private async Task<string?> FindProblemAsync(IngressConfig wanted, CancellationToken ct)
+    private async Task<string?> FindProblemAsync(IngressConfig desired, CancellationToken ct)
     {
         var unavailable = File.Exists(folder.Unavailable) ? (await File.ReadAllLinesAsync(folder.Unavailable, ct)).Select(IPEndPoint.Parse).ToList() : [];
         if (unavailable.Count == 0)
             return null;
         var listening = await ListeningPorts.ReadAsync(ct);
-        var problem = string.Join(' ', unavailable.Select(address => FindPublisher(address, wanted) is { } service
+        var problem = string.Join(' ', unavailable.Select(address => FindPublisher(address, desired) is { } service
             ? $"Port {address.Port} is published by service {service}, so the ingress does not use it."
             : $"The ingress cannot listen on {address}: it is in use by {listening.FindHolder(address.Address, address.Port, PortProtocol.Tcp, []) ?? "another process"}."));
         if (problem != Problem)

@@ -33,10 +33,10 @@ internal sealed class IngressSecretResolver(Func<SecretKind, string, int, Cancel
                 {
                     text = await fetch(kind, name, version, ct) is { } value ? Encoding.UTF8.GetString(value.Bytes) : null;
                 }
-                catch (Exception failure) when (failure is not OperationCanceledException || !ct.IsCancellationRequested)
+                catch (Exception ex) when (ex is not OperationCanceledException || !ct.IsCancellationRequested)
                 {
                     // The manager is unreachable, its secrets are locked, or there is a newer version by now.
-                    missing = $"Could not get the {SecretKindNames.Format(kind)} {name}: {failure.Message}";
+                    missing = $"Could not get the {SecretKindNames.Format(kind)} {name}: {ex.Message}";
                 }
             }
 

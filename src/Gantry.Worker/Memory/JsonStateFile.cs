@@ -11,7 +11,7 @@ namespace Gantry.Worker.Memory;
 /// incomplete. It only caches what the manager sends anyway, so an unreadable file is ignored and never prevents a
 /// start.
 /// </summary>
-internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> shape, TimeProvider time, ILogger log)
+internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> typeInfo, TimeProvider time, ILogger log)
     where T : class
 {
     /// <summary>A deploy changes names many times in a row; only the last change needs to be written.</summary>
@@ -33,18 +33,18 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> shap
         try
         {
             var bytes = File.ReadAllBytes(path);
-            var content = JsonSerializer.Deserialize(bytes, shape) ?? throw new FormatException("It is empty.");
+            var content = JsonSerializer.Deserialize(bytes, typeInfo) ?? throw new FormatException("It is empty.");
             var known = checkedForm(content);
             _written = bytes;
             return known;
         }
-        catch (Exception absent) when (absent is FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException)
         {
             return null;
         }
-        catch (Exception damaged) when (damaged is JsonException or FormatException or IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is JsonException or FormatException or IOException or UnauthorizedAccessException)
         {
-            LogDamaged(path, damaged.Message);
+            LogDamaged(path, ex.Message);
             return null;
         }
     }
@@ -74,7 +74,7 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> shap
     {
         if (_newest is not { } content)
             return true;
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(content, shape);
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(content, typeInfo);
         if (bytes.AsSpan().SequenceEqual(_written))
             return true;
         try
@@ -83,9 +83,9 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> shap
             _written = bytes;
             return true;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            LogNotWritten(path, failure.Message);
+            LogNotWritten(path, ex.Message);
             return false;
         }
     }

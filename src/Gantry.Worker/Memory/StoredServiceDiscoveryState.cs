@@ -13,12 +13,12 @@ internal sealed record StoredServiceDiscoveryState(
     /// <summary>Null in files of earlier releases.</summary>
     public AssignedMesh? Mesh { get; init; }
 
-    public static StoredServiceDiscoveryState From(ServiceDiscoveryState known) => new(
-        known.Networks,
-        known.Routes,
-        [.. known.Clients.Select(a => new StoredDnsClientContainer([.. a.Addresses.Select(address => $"{address}")], a.Networks, a.Servers.Count == 0 ? null : [.. a.Servers.Select(s => $"{s}")], a.Stack, a.Service))])
+    public static StoredServiceDiscoveryState From(ServiceDiscoveryState state) => new(
+        state.Networks,
+        state.Routes,
+        [.. state.Clients.Select(a => new StoredDnsClientContainer([.. a.Addresses.Select(address => $"{address}")], a.Networks, a.Servers.Count == 0 ? null : [.. a.Servers.Select(s => $"{s}")], a.Stack, a.Service))])
     {
-        Mesh = known.Mesh,
+        Mesh = state.Mesh,
     };
 
     /// <exception cref="FormatException">An address or a range is invalid: the file was edited or is damaged.</exception>

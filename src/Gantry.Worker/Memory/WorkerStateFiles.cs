@@ -15,11 +15,11 @@ internal sealed class WorkerStateFiles(string folder, TimeProvider time, ILogger
         new(Path.Combine(folder, "images.json"), WorkerStateJsonContext.Default.IReadOnlyListPulledImage, time, log);
 
     /// <summary>Null if nothing is stored.</summary>
-    public ServiceDiscoveryState? LoadRoutes() => _routes.Load(remembered => remembered.ToKnown());
+    public ServiceDiscoveryState? LoadRoutes() => _routes.Load(stored => stored.ToKnown());
 
     public IReadOnlyList<PulledImage> LoadImages() => _images.Load(images => images) ?? [];
 
-    public void Save(ServiceDiscoveryState known) => _routes.Put(StoredServiceDiscoveryState.From(known));
+    public void Save(ServiceDiscoveryState state) => _routes.Put(StoredServiceDiscoveryState.From(state));
 
     public void Save(IReadOnlyList<PulledImage> images) => _images.Put(images);
 

@@ -35,10 +35,10 @@ internal static class ConntrackTable
 
             return stale.Count;
         }
-        catch (SocketException e)
+        catch (SocketException ex)
         {
             throw new NetworkingException(
-                $"Cannot read the connection tracking table of the kernel: {e.Message}. Clients may still send traffic to replicas that have stopped.", e);
+                $"Cannot read the connection tracking table of the kernel: {ex.Message}. Clients may still send traffic to replicas that have stopped.", ex);
         }
     }
 
@@ -85,7 +85,7 @@ internal static class ConntrackTable
             using var socket = Open();
             return List(socket, flow => flow is { IsRouted: true, IsUnanswered: true } && containers.Contains(flow.Answering.Address)).Count > 0;
         }
-        catch (Exception silent) when (silent is SocketException or NetworkingException)
+        catch (Exception ex) when (ex is SocketException or NetworkingException)
         {
             return false;
         }

@@ -21,9 +21,9 @@ internal static class ConntrackTimeouts
                 File.WriteAllText(Prefix + "close_wait", $"{seconds}");
             return null;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            return failure.Message;
+            return ex.Message;
         }
     }
 

@@ -12,18 +12,18 @@ internal static class HostInterfaces
     private const int MaxAttempts = 10;
 
     /// <exception cref="NetworkingException">All attempts failed.</exception>
-    public static IReadOnlyList<T> Select<T>(Func<NetworkInterface, T> look)
+    public static IReadOnlyList<T> Select<T>(Func<NetworkInterface, T> selector)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                return [.. NetworkInterface.GetAllNetworkInterfaces().Select(look)];
+                return [.. NetworkInterface.GetAllNetworkInterfaces().Select(selector)];
             }
-            catch (Exception broken) when (broken is ArgumentException or NetworkInformationException or IOException)
+            catch (Exception ex) when (ex is ArgumentException or NetworkInformationException or IOException)
             {
                 if (attempt == MaxAttempts)
-                    throw new NetworkingException($"Cannot read the network interfaces of this machine: {broken.Message}", broken);
+                    throw new NetworkingException($"Cannot read the network interfaces of this machine: {ex.Message}", ex);
             }
         }
     }

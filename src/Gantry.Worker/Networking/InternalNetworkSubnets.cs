@@ -33,8 +33,8 @@ internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<strin
             [
                 .. from client in clients
                    from address in client.Addresses.Where(own.Contains)
-                   let further = others.Where(n => client.Networks.Contains(n.Spec.Name)).ToList()
-                   from range in further.Exists(n => !n.Spec.Internal) ? [Anywhere] : further.Where(n => n.Spec.SpansNodes).SelectMany(GetSubnets)
+                   let additional = others.Where(n => client.Networks.Contains(n.Spec.Name)).ToList()
+                   from range in additional.Exists(n => !n.Spec.Internal) ? [Anywhere] : additional.Where(n => n.Spec.SpansNodes).SelectMany(GetSubnets)
                    select (address, range),
             ],
             MayHaveExits = others.SelectMany(n => n.Services ?? []).IntersectBy((network.Services ?? []).Select(s => (s.Stack, s.Service)), s => (s.Stack, s.Service)).Any(),

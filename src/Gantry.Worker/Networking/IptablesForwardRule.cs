@@ -75,14 +75,14 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
     private async Task<bool> EnsureInAsync(string chain, IReadOnlyList<string> rules, CancellationToken ct)
     {
         var others = rules.Where(rule => !IsOurs(rule)).ToList();
-        var place = chain == EngineChain ? FindInsertPosition(others) : 1;
+        var position = chain == EngineChain ? FindInsertPosition(others) : 1;
 
         // Any position before the RETURN works; moving the rule whenever somebody adds one beside it would never end.
-        if (FindPositions(rules) is [var only] && only <= place)
+        if (FindPositions(rules) is [var only] && only <= position)
             return false;
 
         await RemoveFromAsync(rules, ct);
-        await RunAsync(["-I", chain, $"{place}", .. _rule], ct);
+        await RunAsync(["-I", chain, $"{position}", .. _rule], ct);
         return true;
     }
 
@@ -104,8 +104,8 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
     private bool IsOurs(string rule)
     {
         var words = SplitArguments(rule).ToList();
-        var at = words.IndexOf("--comment");
-        return at >= 0 && at + 1 < words.Count && words[at + 1] == comment;
+        var index = words.IndexOf("--comment");
+        return index >= 0 && index + 1 < words.Count && words[index + 1] == comment;
     }
 
     [GeneratedRegex("\"[^\"]*\"|[^ ]+")]
@@ -114,20 +114,20 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
     private async Task<(string Chain, IReadOnlyList<string> Rules)?> TryListAsync(
         string chain, CancellationToken ct)
     {
-        var run = await SystemCommandResult.TryRunAsync(tool, ["-w", "5", "-S", chain], "", ct);
-        if (run is not { IsOk: true })
+        var result = await SystemCommandResult.TryRunAsync(tool, ["-w", "5", "-S", chain], "", ct);
+        if (result is not { IsOk: true })
             return null;
-        var rules = run.Output.Split('\n').Where(line => line.StartsWith("-A ", StringComparison.Ordinal));
+        var rules = result.Output.Split('\n').Where(line => line.StartsWith("-A ", StringComparison.Ordinal));
         return (chain, [.. rules.Select(rule => rule.TrimEnd())]);
     }
 
     private async Task RunAsync(IReadOnlyList<string> arguments, CancellationToken ct)
     {
-        var run = await SystemCommandResult.TryRunAsync(tool, ["-w", "5", .. arguments], "", ct);
-        if (run is not { IsOk: true })
+        var result = await SystemCommandResult.TryRunAsync(tool, ["-w", "5", .. arguments], "", ct);
+        if (result is not { IsOk: true })
         {
             throw new NetworkingException(
-                $"'{tool} {string.Join(' ', arguments)}' failed: {run?.Errors.Trim() ?? "it is not installed"}. "
+                $"'{tool} {string.Join(' ', arguments)}' failed: {result?.Errors.Trim() ?? "it is not installed"}. "
                 + "Published ports do not work until this is fixed.");
         }
     }

@@ -27,9 +27,9 @@ internal sealed class Ipv6NetworkReconciler(string table)
     /// <param name="isCompared">Whether to read the kernel's state even if nothing new is wanted.</param>
     /// <returns>Whether a change by another process was repaired.</returns>
     /// <exception cref="NetworkingException">A tool is missing or was refused.</exception>
-    public async Task<bool> ApplyAsync(DesiredIpv6Networks wanted, bool isCompared, CancellationToken ct)
+    public async Task<bool> ApplyAsync(DesiredIpv6Networks desired, bool isCompared, CancellationToken ct)
     {
-        if (wanted.All.Count == 0)
+        if (desired.All.Count == 0)
         {
             if (!_isRemoved)
                 await RemoveAsync(ct);
@@ -38,9 +38,9 @@ internal sealed class Ipv6NetworkReconciler(string table)
 
         // Apply the rules first: they protect the destinations of the routes.
         _isRemoved = false;
-        var isRepaired = await ApplyRulesAsync(wanted.BuildScript(table), isCompared, ct);
-        ForgetStaleFlows(wanted);
-        var neighbourhood = Neighbourhood.FromNetworks(wanted);
+        var isRepaired = await ApplyRulesAsync(desired.BuildScript(table), isCompared, ct);
+        ForgetStaleFlows(desired);
+        var neighbourhood = Neighbourhood.FromNetworks(desired);
         var isSame = _applied?.IsSameAs(neighbourhood) == true;
         if (isSame && !isCompared)
             return isRepaired;
@@ -78,39 +78,39 @@ internal sealed class Ipv6NetworkReconciler(string table)
     }
 
     // See NetworkFlow.IsStale. This walks over all connections of the host, so only when a replica has left.
-    private void ForgetStaleFlows(DesiredIpv6Networks wanted)
+    private void ForgetStaleFlows(DesiredIpv6Networks desired)
     {
-        var backends = wanted.All.SelectMany(n => n.Virtual).SelectMany(v => v.Backends).ToHashSet();
+        var backends = desired.All.SelectMany(n => n.Virtual).SelectMany(v => v.Backends).ToHashSet();
         if (_backends?.IsSubsetOf(backends) != true)
-            ConntrackTable.Forget(flow => flow.Protocol == PortProtocol.Udp && (flow.Mark & ServiceVirtualAddresses.Mark) != 0 && wanted.IsStale(flow.Destination.Address, flow.Answering.Address));
+            ConntrackTable.Forget(flow => flow.Protocol == PortProtocol.Udp && (flow.Mark & ServiceVirtualAddresses.Mark) != 0 && desired.IsStale(flow.Destination.Address, flow.Answering.Address));
         _backends = backends;
     }
 
     /// <returns>Whether anything had to be changed.</returns>
-    private async Task<bool> ApplyAsync(Neighbourhood wanted, CancellationToken ct)
+    private async Task<bool> ApplyAsync(Neighbourhood desired, CancellationToken ct)
     {
-        foreach (var bridge in wanted.Bridges)
+        foreach (var bridge in desired.Bridges)
             await LocalBridges.EnableProxyNdpAsync(bridge, ct);
 
         // "fd00::20/123 via fe80::1 dev eth0 pref medium", "fd00::21 dev br-0a proxy", "2: eth0 inet6 fe80::1/128 metric 2001 scope link"
         var routes = (await ReadAsync(["route", "show", "metric", _metric], ct)).Select(words => string.Join(' ', words[..(Array.IndexOf(words, "dev") + 2)]));
-        var proxies = (await ReadAsync(["neighbour", "show", "proxy"], ct)).Where(words => wanted.Bridges.Contains(words[2])).Select(words => string.Join(' ', words[..3]));
+        var proxies = (await ReadAsync(["neighbour", "show", "proxy"], ct)).Where(words => desired.Bridges.Contains(words[2])).Select(words => string.Join(' ', words[..3]));
         var addresses = (await ReadAsync(["address", "show", "to", $"{DesiredIpv6Networks.NextHops}"], ct)).Where(words => words.Contains(_metric)).Select(words => $"{words[3]} dev {words[1]}");
         List<string> commands =
         [
-            .. BuildDiffCommands(addresses, wanted.Addresses, (verb, a) => $"address {verb} {a} metric {_metric} nodad noprefixroute"),
-            .. BuildDiffCommands(routes, wanted.Routes, (verb, r) => $"route {verb} {r} metric {_metric}"),
-            .. BuildDiffCommands(proxies, wanted.Proxies, (verb, p) => $"neighbour {verb} proxy {p}"),
+            .. BuildDiffCommands(addresses, desired.Addresses, (verb, a) => $"address {verb} {a} metric {_metric} nodad noprefixroute"),
+            .. BuildDiffCommands(routes, desired.Routes, (verb, r) => $"route {verb} {r} metric {_metric}"),
+            .. BuildDiffCommands(proxies, desired.Proxies, (verb, p) => $"neighbour {verb} proxy {p}"),
         ];
         if (commands.Count > 0)
             await MeshInterface.RunAsync(["-6", "-force", "-batch", "-"], ct, string.Join('\n', commands) + '\n');
         return commands.Count > 0;
     }
 
-    private static IEnumerable<string> BuildDiffCommands(IEnumerable<string> found, HashSet<string> wanted, Func<string, string, string> command)
+    private static IEnumerable<string> BuildDiffCommands(IEnumerable<string> found, HashSet<string> desired, Func<string, string, string> command)
     {
         var have = found.ToHashSet();
-        return [.. have.Except(wanted).Select(one => command("delete", one)), .. wanted.Except(have).Select(one => command("replace", one))];
+        return [.. have.Except(desired).Select(one => command("delete", one)), .. desired.Except(have).Select(one => command("replace", one))];
     }
 
     private static async Task<IEnumerable<string[]>> ReadAsync(IReadOnlyList<string> arguments, CancellationToken ct) =>
@@ -121,13 +121,13 @@ internal sealed class Ipv6NetworkReconciler(string table)
     /// <summary>How packets find their next hop, each entry in the syntax of the command <c>ip</c>.</summary>
     private sealed record Neighbourhood(HashSet<string> Bridges, HashSet<string> Addresses, HashSet<string> Routes, HashSet<string> Proxies)
     {
-        public static Neighbourhood FromNetworks(DesiredIpv6Networks wanted)
+        public static Neighbourhood FromNetworks(DesiredIpv6Networks desired)
         {
-            var bridges = LocalSubnet.ReadAll().Join(wanted.All, c => c.Range, n => n.Ipv4Subnet, (c, n) => (Name: c.Interface, Network: n)).Where(b => b.Name != wanted.Mesh?.Interface).ToList();
+            var bridges = LocalSubnet.ReadAll().Join(desired.All, c => c.Range, n => n.Ipv4Subnet, (c, n) => (Name: c.Interface, Network: n)).Where(b => b.Name != desired.Mesh?.Interface).ToList();
             return new Neighbourhood(
                 [.. bridges.Select(b => b.Name)],
-                wanted.Mesh is { Plan.IsEncrypted: false } mesh ? [$"{new IPNetwork(DesiredIpv6Networks.GetNextHop(mesh.Plan.Own), 128)} dev {mesh.Interface}"] : [],
-                [.. wanted.GetRoutes()],
+                desired.Mesh is { Plan.IsEncrypted: false } mesh ? [$"{new IPNetwork(DesiredIpv6Networks.GetNextHop(mesh.Plan.Own), 128)} dev {mesh.Interface}"] : [],
+                [.. desired.GetRoutes()],
                 [.. bridges.SelectMany(b => b.Network.GetProxiedAddresses().Select(address => $"{address} dev {b.Name}"))]);
         }
 

@@ -15,7 +15,7 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
 
     private readonly Dictionary<int, (Socket Socket, Task Accepting)> _listeners = [];
     private readonly ConcurrentDictionary<Task, bool> _open = [];
-    private readonly CancellationTokenSource _ended = new();
+    private readonly CancellationTokenSource _endedCts = new();
     private readonly HashSet<int> _occupied = [];
 
     /// <summary>Our own listeners; they do not conflict with the published ports that they serve.</summary>
@@ -46,9 +46,9 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
     {
         var accepting = _listeners.Values.Select(l => l.Accepting).ToList();
         Listen(new HashSet<int>());
-        await _ended.CancelAsync();
+        await _endedCts.CancelAsync();
         await Task.WhenAll([.. accepting, .. _open.Keys]);
-        _ended.Dispose();
+        _endedCts.Dispose();
     }
 
     private Socket? TryBind(int port)
@@ -61,11 +61,11 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
             _occupied.Remove(port);
             return socket;
         }
-        catch (SocketException refused)
+        catch (SocketException ex)
         {
             socket.Dispose();
             if (_occupied.Add(port))
-                LogOccupied(port, refused.Message);
+                LogOccupied(port, ex.Message);
             return null;
         }
     }
@@ -82,7 +82,7 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
                 _open.TryAdd(ForwardAsync(client, port), true);
             }
         }
-        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        catch (Exception ex) when (ex is SocketException or ObjectDisposedException)
         {
             // The port is no longer published.
         }
@@ -98,7 +98,7 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
             // Neither side may hold the connection after the other has lost its power.
             client.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             service.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            await service.ConnectAsync(IPAddress.Loopback, port, _ended.Token);
+            await service.ConnectAsync(IPAddress.Loopback, port, _endedCts.Token);
 
             // Both streams first: a socket whose half is closed counts as disconnected, and gives none.
             await using var question = new NetworkStream(client);
@@ -106,7 +106,7 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
             await Task.WhenAll(CopyAsync(question, answer), CopyAsync(answer, question));
             client.Dispose();
         }
-        catch (Exception broken) when (broken is SocketException or IOException or OperationCanceledException)
+        catch (Exception ex) when (ex is SocketException or IOException or OperationCanceledException)
         {
             // The client must not take a broken connection for the end of the answer.
             client.Close(timeout: 0);
@@ -118,7 +118,7 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
     {
         try
         {
-            await from.CopyToAsync(to, _ended.Token);
+            await from.CopyToAsync(to, _endedCts.Token);
             to.Socket.Shutdown(SocketShutdown.Send);
         }
         catch

@@ -91,18 +91,18 @@ internal sealed class ListeningPorts
 
     private string FindOwner(string inode)
     {
-        var wanted = $"socket:[{inode}]";
+        var requested = $"socket:[{inode}]";
         foreach (var process in Directory.EnumerateDirectories(_proc).Where(d => int.TryParse(Path.GetFileName(d), out _)))
         {
             try
             {
-                if (Directory.EnumerateFiles(Path.Combine(process, "fd")).Any(fd => new FileInfo(fd).LinkTarget == wanted))
+                if (Directory.EnumerateFiles(Path.Combine(process, "fd")).Any(fd => new FileInfo(fd).LinkTarget == requested))
                 {
                     var name = File.ReadAllText(Path.Combine(process, "comm")).Trim();
                     return $"process {name} (pid {Path.GetFileName(process)})";
                 }
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
             {
                 // The process ended meanwhile, or we have no permission to read it.
             }

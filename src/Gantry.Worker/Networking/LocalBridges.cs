@@ -90,12 +90,12 @@ internal static class LocalBridges
             await File.WriteAllTextAsync(file, value, ct);
             return true;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             // An interface may disappear at any moment together with its files, even between opening and writing one.
             if (!File.Exists(file))
                 return false;
-            throw new NetworkingException($"Cannot set {file} to {value}: {e.Message} {consequence}", e);
+            throw new NetworkingException($"Cannot set {file} to {value}: {ex.Message} {consequence}", ex);
         }
     }
 }

@@ -21,9 +21,9 @@ internal sealed record LocalSubnet(string Interface, IPNetwork Range)
         {
             return Parse(File.ReadAllText(RoutesFile));
         }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new NetworkingException($"Cannot read the routes of this machine: {unreadable.Message}", unreadable);
+            throw new NetworkingException($"Cannot read the routes of this machine: {ex.Message}", ex);
         }
     }
 

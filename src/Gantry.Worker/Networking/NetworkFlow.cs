@@ -27,27 +27,27 @@ internal sealed record NetworkFlow(PortProtocol Protocol, IPEndPoint Destination
     /// backend if it started before the port was published. Pure.
     /// </summary>
     /// <param name="isLocal">Whether an address belongs to this host.</param>
-    public bool IsStale(DesiredNftablesRuleset routes, Func<IPAddress, bool> isLocal)
+    public bool IsStale(DesiredNftablesRuleset ruleset, Func<IPAddress, bool> isLocal)
     {
-        var route = routes.Routes.Where(r => r.Protocol == PortProtocol.Udp && r.Port == Destination.Port)
+        var route = ruleset.Routes.Where(r => r.Protocol == PortProtocol.Udp && r.Port == Destination.Port)
             .OrderBy(r => r.HostIp is null)
             .FirstOrDefault(r => r.HostIp is null || r.HostIp.Equals(Destination.Address));
 
         // A service that is removed and deployed again may get the same address.
         if ((Mark & ServiceVirtualAddresses.Mark) != 0)
-            return routes.Virtual.All.FirstOrDefault(v => v.Address.Equals(Destination.Address)) is { } service ? !service.Backends.Contains(Answering.Address) : IsInCluster(routes);
+            return ruleset.Virtual.All.FirstOrDefault(v => v.Address.Equals(Destination.Address)) is { } service ? !service.Backends.Contains(Answering.Address) : IsInCluster(ruleset);
 
         // Between nodes, containers call each other directly.
         if (IsRouted && Answering.Equals(Destination))
             return false;
 
         if (IsRouted)
-            return IsInCluster(routes) && route?.Backends.Contains(Answering) != true;
+            return IsInCluster(ruleset) && route?.Backends.Contains(Answering) != true;
         return route is { Backends.Count: > 0 } && Answering.Equals(Destination) && isLocal(Destination.Address);
     }
 
     // Other Gantry servers on this machine use the same mark.
-    private bool IsInCluster(DesiredNftablesRuleset routes) =>
-        routes.ContainerSubnets.Any(s => s.Contains(Answering.Address))
-        || routes.Mesh?.Plan.Others.SelectMany(MeshConfig.GetRanges).Any(range => IPNetwork.Parse(range).Contains(Answering.Address)) == true;
+    private bool IsInCluster(DesiredNftablesRuleset ruleset) =>
+        ruleset.ContainerSubnets.Any(s => s.Contains(Answering.Address))
+        || ruleset.Mesh?.Plan.Others.SelectMany(MeshConfig.GetRanges).Any(range => IPNetwork.Parse(range).Contains(Answering.Address)) == true;
 }

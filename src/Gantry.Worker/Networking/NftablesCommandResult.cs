@@ -38,8 +38,8 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     /// <exception cref="NetworkingException">The library is not installed.</exception>
     private static async Task<NftablesCommandResult> RunAsync(string commands, string[] arguments, CancellationToken ct)
     {
-        if (HostRoot is not null && await SystemCommandResult.TryRunAsync("chroot", [HostRoot, HostCommand, .. arguments], arguments is [.., "-"] ? commands : "", ct) is { } run)
-            return new NftablesCommandResult(run.IsOk, run.Output, run.Errors);
+        if (HostRoot is not null && await SystemCommandResult.TryRunAsync("chroot", [HostRoot, HostCommand, .. arguments], arguments is [.., "-"] ? commands : "", ct) is { } result)
+            return new NftablesCommandResult(result.IsOk, result.Output, result.Errors);
         var call = new Task<NftablesCommandResult>(() => Run(commands), TaskCreationOptions.RunContinuationsAsynchronously);
         Calls.Add(call, ct);
         return await call;
@@ -48,13 +48,13 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     /// <param name="table">Family and name, for example <c>ip filter</c>.</param>
     /// <returns>The table as JSON; null if it does not exist.</returns>
     public static async Task<string?> ListAsync(string table, CancellationToken ct) =>
-        await RunAsync($"list table {table}", ["--json", "--stateless", $"list table {table}"], ct) is { IsOk: true } run ? run.Output : null;
+        await RunAsync($"list table {table}", ["--json", "--stateless", $"list table {table}"], ct) is { IsOk: true } result ? result.Output : null;
 
     /// <exception cref="NetworkingException">The kernel rejected the commands.</exception>
     public static async Task ChangeAsync(string commands, CancellationToken ct)
     {
-        if (await RunAsync(commands, ["--file", "-"], ct) is { IsOk: false } run)
-            throw new NetworkingException($"The kernel rejected the firewall rules: {run.Errors.Trim()}");
+        if (await RunAsync(commands, ["--file", "-"], ct) is { IsOk: false } result)
+            throw new NetworkingException($"The kernel rejected the firewall rules: {result.Errors.Trim()}");
     }
 
     private static BlockingCollection<Task<NftablesCommandResult>> Begin()
@@ -90,9 +90,9 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
         {
             return NewContext(flags: 0);
         }
-        catch (DllNotFoundException e)
+        catch (DllNotFoundException ex)
         {
-            throw new NetworkingException($"Library '{Library}' not found, so ports cannot be published. Install the nftables package.", e);
+            throw new NetworkingException($"Library '{Library}' not found, so ports cannot be published. Install the nftables package.", ex);
         }
     }
 

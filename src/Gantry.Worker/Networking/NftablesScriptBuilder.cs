@@ -31,25 +31,25 @@ internal static class NftablesScriptBuilder
 
     /// <param name="bridges">Names of the interfaces with the container subnets.</param>
     /// <exception cref="ArgumentException">A route is impossible for any kernel; the message says which.</exception>
-    public static string Write(string table, DesiredNftablesRuleset wanted, IReadOnlyList<string> bridges)
+    public static string Write(string table, DesiredNftablesRuleset desired, IReadOnlyList<string> bridges)
     {
-        var routes = GroupIntoRanges(SortRoutes(wanted.Routes));
+        var routes = GroupIntoRanges(SortRoutes(desired.Routes));
         var script = new StringBuilder();
 
         // Adding the table first allows deleting it even if it did not exist.
         AppendLine(script, $"add table ip {table}");
         AppendLine(script, $"delete table ip {table}");
         AppendLine(script, $"table ip {table} {{");
-        WriteSet(script, "container_subnets", "ipv4_addr; flags interval; auto-merge", SortSubnets(wanted.ContainerSubnets));
+        WriteSet(script, "container_subnets", "ipv4_addr; flags interval; auto-merge", SortSubnets(desired.ContainerSubnets));
         WriteSet(script, "bridges", "ifname", bridges.Order(StringComparer.Ordinal).Select(name => $"\"{name}\""));
         WriteGuard(script);
         WritePorts(script, routes);
-        WriteClosed(script, wanted.Closed);
-        if (wanted.Virtual.All.Count > 0)
-            wanted.Virtual.Write(script, SetVirtualMark);
-        wanted.Mesh?.Write(script, SetMark);
-        WriteHooks(script, wanted);
-        WriteEngineRules(script, wanted);
+        WriteClosed(script, desired.Closed);
+        if (desired.Virtual.All.Count > 0)
+            desired.Virtual.Write(script, SetVirtualMark);
+        desired.Mesh?.Write(script, SetMark);
+        WriteHooks(script, desired);
+        WriteEngineRules(script, desired);
         WriteRejectRules(script, routes.Where(range => range.First.Backends.Count == 0));
         AppendLine(script, "}");
         return script.ToString();
@@ -68,8 +68,8 @@ internal static class NftablesScriptBuilder
             .ToList();
         foreach (var route in ordered)
             Check(route);
-        if (ordered.GroupBy(r => (r.HostIp, r.Port, r.Protocol)).FirstOrDefault(g => g.Count() > 1) is { } twice)
-            throw new ArgumentException($"{Describe(twice.First())} has two routes. Merge the backends into one route.");
+        if (ordered.GroupBy(r => (r.HostIp, r.Port, r.Protocol)).FirstOrDefault(g => g.Count() > 1) is { } duplicate)
+            throw new ArgumentException($"{Describe(duplicate.First())} has two routes. Merge the backends into one route.");
         return ordered;
     }
 
@@ -104,8 +104,8 @@ internal static class NftablesScriptBuilder
         var addresses = route.Backends.Select(backend => backend.Address);
         if (route.HostIp is not null)
             addresses = addresses.Prepend(route.HostIp);
-        if (addresses.FirstOrDefault(a => a.AddressFamily != AddressFamily.InterNetwork) is { } wrong)
-            throw new ArgumentException($"{Describe(route)}: {wrong} is not an IPv4 address. Published ports only support IPv4.");
+        if (addresses.FirstOrDefault(a => a.AddressFamily != AddressFamily.InterNetwork) is { } invalid)
+            throw new ArgumentException($"{Describe(route)}: {invalid} is not an IPv4 address. Published ports only support IPv4.");
         if (route.Backends.Select(backend => backend.Port).Append(route.Port).Any(port => port is < 1 or > 65535))
             throw new ArgumentException($"{Describe(route)}: ports must be from 1 to 65535.");
     }
@@ -186,17 +186,17 @@ internal static class NftablesScriptBuilder
 
     // Ten before the engine's own chains (-100 and 100): a port is either ours or the engine's, and ours is checked
     // first. nft 1.0.6 knows the name "dstnat" only in prerouting, hence numbers.
-    private static void WriteHooks(StringBuilder script, DesiredNftablesRuleset wanted)
+    private static void WriteHooks(StringBuilder script, DesiredNftablesRuleset desired)
     {
         AppendLine(script, "  chain prerouting {");
         AppendLine(script, "    type nat hook prerouting priority -110; policy accept;");
-        if (wanted.Virtual.All.Count > 0)
+        if (desired.Virtual.All.Count > 0)
             AppendLine(script, "    ip saddr . ip daddr @virtual_callers jump virtual");
         AppendLine(script, "    fib daddr type local jump ports");
         AppendLine(script, "  }");
         AppendLine(script, "  chain output {");
         AppendLine(script, "    type nat hook output priority -110; policy accept;");
-        if (wanted.Virtual.All.Count > 0)
+        if (desired.Virtual.All.Count > 0)
             AppendLine(script, "    ip daddr @virtual_addresses jump virtual");
         AppendLine(script, "    fib daddr type local jump ports");
         AppendLine(script, "  }");
@@ -205,7 +205,7 @@ internal static class NftablesScriptBuilder
         var isOurs = $"ct mark and {FormatHex(Mark)} == {FormatHex(Mark)} ct status dnat";
         AppendLine(script, "  chain postrouting {");
         AppendLine(script, "    type nat hook postrouting priority 90; policy accept;");
-        wanted.Mesh?.WriteSources(script, $"ct mark and {FormatHex(Mark | ServiceVirtualAddresses.Mark)} == {FormatHex(Mark)} ct status dnat");
+        desired.Mesh?.WriteSources(script, $"ct mark and {FormatHex(Mark | ServiceVirtualAddresses.Mark)} == {FormatHex(Mark)} ct status dnat");
         AppendLine(script, $"    {isOurs} ip saddr 127.0.0.0/8 masquerade");
         AppendLine(script, $"    {isOurs} ip saddr @container_subnets masquerade");
         AppendLine(script, "  }");
@@ -213,18 +213,18 @@ internal static class NftablesScriptBuilder
 
     // The engine has such rules too. A firewall that is reloaded removes them until the engine restarts: its containers would be open
     // to each other, and offline. The mesh has an isolation of its own.
-    private static void WriteEngineRules(StringBuilder script, DesiredNftablesRuleset wanted)
+    private static void WriteEngineRules(StringBuilder script, DesiredNftablesRuleset desired)
     {
-        if (wanted.Bridges.Count == 0)
+        if (desired.Bridges.Count == 0)
             return;
         AppendLine(script, "  chain isolation {");
         AppendLine(script, "    type filter hook forward priority -5; policy accept;");
         AppendLine(script, "    ct state != new accept");
         AppendLine(script, "    ct status dnat accept");
-        foreach (var subnet in SortSubnets([.. wanted.Bridges.Where(b => b.IsIsolated && wanted.Mesh is null).Select(b => b.Subnet)]))
+        foreach (var subnet in SortSubnets([.. desired.Bridges.Where(b => b.IsIsolated && desired.Mesh is null).Select(b => b.Subnet)]))
             AppendLine(script, $"    ip daddr {subnet} ip saddr != {subnet} drop");
         AppendLine(script, "  }");
-        WriteSet(script, "masqueraded", "ipv4_addr; flags interval; auto-merge", SortSubnets([.. wanted.Bridges.Where(b => b.IsMasqueraded).Select(b => b.Subnet)]));
+        WriteSet(script, "masqueraded", "ipv4_addr; flags interval; auto-merge", SortSubnets([.. desired.Bridges.Where(b => b.IsMasqueraded).Select(b => b.Subnet)]));
         AppendLine(script, "  chain outbound {");
         AppendLine(script, "    type nat hook postrouting priority 110; policy accept;");
         AppendLine(script, "    ip saddr @masqueraded ip daddr != @container_subnets ip daddr < 224.0.0.0 masquerade");
@@ -238,8 +238,8 @@ internal static class NftablesScriptBuilder
         foreach (var (route, last) in routes)
         {
             // Rejects only new connections: one that this host opened may use the same port number on its own side.
-            var how = route.Protocol == PortProtocol.Tcp ? "reject with tcp reset" : "reject";
-            AppendLine(script, $"    ct state new {FormatMatch(route, last)} {how}");
+            var mode = route.Protocol == PortProtocol.Tcp ? "reject with tcp reset" : "reject";
+            AppendLine(script, $"    ct state new {FormatMatch(route, last)} {mode}");
         }
 
         AppendLine(script, "  }");

@@ -13,14 +13,14 @@ namespace Gantry.Worker.Networking;
 /// <param name="Held">The skipped routes whose port a local process uses.</param>
 internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IReadOnlyList<string> Problems, IReadOnlyList<ConflictingPort> Held)
 {
-    /// <param name="holderOf">Returns the process that uses a port; null if it is free or ours.</param>
+    /// <param name="findHolder">Returns the process that uses a port; null if it is free or ours.</param>
     public static PortRouteMappingResult Create(
-        IReadOnlyList<AssignedPortRoute> routes, IReadOnlyList<AssignedNetwork> networks, Func<PortRoute, string?> holderOf)
+        IReadOnlyList<AssignedPortRoute> routes, IReadOnlyList<AssignedNetwork> networks, Func<PortRoute, string?> findHolder)
     {
         var read = new List<PortRoute>();
         var owners = new Dictionary<PublishedPortKey, AssignedPortRoute>();
         var problems = new List<string>();
-        var held = new List<ConflictingPort>();
+        var conflicts = new List<ConflictingPort>();
         foreach (var route in routes)
         {
             if (Validate(route) is { } problem)
@@ -32,7 +32,7 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
             var next = new PortRoute(ParseHostIp(route), route.Published, ParseProtocol(route.Protocol) ?? default, ParseBackends(route));
             if (!owners.TryAdd(next.Key, route))
                 Merge(next, route);
-            else if (holderOf(next) is { } holder)
+            else if (findHolder(next) is { } holder)
                 RecordConflict(route, holder);
             else
                 read.Add(next);
@@ -45,12 +45,12 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
                 subnets.Add(subnet);
         }
 
-        return new PortRouteMappingResult(new DesiredNftablesRuleset(read, subnets), problems, held);
+        return new PortRouteMappingResult(new DesiredNftablesRuleset(read, subnets), problems, conflicts);
 
         // The process that used the port first keeps it: a route would silently take its traffic away.
         void RecordConflict(AssignedPortRoute route, string holder)
         {
-            held.Add(new ConflictingPort(route.Stack, route.Service, route.Published, route.Protocol, holder));
+            conflicts.Add(new ConflictingPort(route.Stack, route.Service, route.Published, route.Protocol, holder));
             problems.Add($"Port {route.Published}/{route.Protocol} of {route.Stack}_{route.Service} is not published: it is in use by {holder}. "
                 + "It will be published as soon as the port is free. You can also choose another port.");
         }

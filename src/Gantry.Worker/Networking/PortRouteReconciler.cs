@@ -56,9 +56,9 @@ internal sealed partial class PortRouteReconciler
     /// <exception cref="ArgumentException">An invalid route: not IPv4, or a duplicate port. Nothing was changed.</exception>
     public async Task<PortRouteApplyResult> ApplyAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
-        var (wanted, bridges) = FilterExistingNetworks(assigned);
-        var result = await CompareAsync(wanted, bridges, ct);
-        if (!await ApplyIpv6Async(wanted.Ipv6, isCompared: true, ct))
+        var (desired, bridges) = FilterExistingNetworks(assigned);
+        var result = await CompareAsync(desired, bridges, ct);
+        if (!await ApplyIpv6Async(desired.Ipv6, isCompared: true, ct))
             return result;
         LogRepaired(_table);
         return PortRouteApplyResult.Repaired;
@@ -72,39 +72,39 @@ internal sealed partial class PortRouteReconciler
     /// <inheritdoc cref="ApplyAsync" path="/exception"/>
     public async Task FollowAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
-        var (wanted, bridges) = FilterExistingNetworks(assigned);
-        await (wanted.IsEmpty || _script is null ? CompareAsync(wanted, bridges, ct) : ChangeAsync(wanted, bridges, ct));
-        await ApplyIpv6Async(wanted.Ipv6, isCompared: false, ct);
+        var (desired, bridges) = FilterExistingNetworks(assigned);
+        await (desired.IsEmpty || _script is null ? CompareAsync(desired, bridges, ct) : ChangeAsync(desired, bridges, ct));
+        await ApplyIpv6Async(desired.Ipv6, isCompared: false, ct);
     }
 
-    private async Task<bool> ApplyIpv6Async(DesiredIpv6Networks wanted, bool isCompared, CancellationToken ct)
+    private async Task<bool> ApplyIpv6Async(DesiredIpv6Networks desired, bool isCompared, CancellationToken ct)
     {
         try
         {
-            var isRepaired = await _ipv6.ApplyAsync(wanted, isCompared, ct);
+            var isRepaired = await _ipv6.ApplyAsync(desired, isCompared, ct);
             Ipv6Problem = null;
             return isRepaired;
         }
-        catch (NetworkingException failure)
+        catch (NetworkingException ex)
         {
-            Ipv6Problem = failure.Message;
+            Ipv6Problem = ex.Message;
             return false;
         }
     }
 
-    private async Task ChangeAsync(DesiredNftablesRuleset wanted, IReadOnlyList<string> bridges, CancellationToken ct)
+    private async Task ChangeAsync(DesiredNftablesRuleset desired, IReadOnlyList<string> bridges, CancellationToken ct)
     {
-        var script = NftablesScriptBuilder.Write(_table, wanted, bridges);
+        var script = NftablesScriptBuilder.Write(_table, desired, bridges);
         if (script != _script)
         {
             var before = _bridges;
             await ReplaceAsync(script, bridges, before, ct);
-            ForgetStaleFlows(wanted);
+            ForgetStaleFlows(desired);
             foreach (var bridge in bridges.Except(before))
                 await LocalBridges.SetRouteLocalnetAsync(bridge, on: true, ct);
         }
 
-        await SetHairpinsAsync(wanted, ct);
+        await SetHairpinsAsync(desired, ct);
     }
 
     /// <summary>Reads the ports that the kernel routes for this suffix, including those set by a previous process.</summary>
@@ -139,21 +139,21 @@ internal sealed partial class PortRouteReconciler
     private static (DesiredNftablesRuleset Wanted, IReadOnlyList<string> Bridges) FilterExistingNetworks(DesiredNftablesRuleset assigned)
     {
         var connected = LocalBridges.FindInSubnets(assigned.ContainerSubnets);
-        List<IPNetwork> made = [.. assigned.ContainerSubnets.Where(s => connected.Any(c => s.Contains(c.Range.BaseAddress)))];
-        var wanted = assigned with { ContainerSubnets = made, Bridges = [.. assigned.Bridges.Where(b => made.Contains(b.Subnet))] };
+        List<IPNetwork> created = [.. assigned.ContainerSubnets.Where(s => connected.Any(c => s.Contains(c.Range.BaseAddress)))];
+        var desired = assigned with { ContainerSubnets = created, Bridges = [.. assigned.Bridges.Where(b => created.Contains(b.Subnet))] };
 
         // Published ports answer on loopback, also where a container of another node answers.
         var meshed = assigned.Mesh is { } mesh ? [mesh.Interface] : Array.Empty<string>();
-        return (wanted, [.. connected.Select(c => c.Interface).Concat(meshed).Distinct().Order(StringComparer.Ordinal)]);
+        return (desired, [.. connected.Select(c => c.Interface).Concat(meshed).Distinct().Order(StringComparer.Ordinal)]);
     }
 
-    private async Task<PortRouteApplyResult> CompareAsync(DesiredNftablesRuleset wanted, IReadOnlyList<string> bridges, CancellationToken ct)
+    private async Task<PortRouteApplyResult> CompareAsync(DesiredNftablesRuleset desired, IReadOnlyList<string> bridges, CancellationToken ct)
     {
-        if (wanted.IsEmpty)
-            return await ApplyNothingAsync(wanted, ct);
+        if (desired.IsEmpty)
+            return await ApplyNothingAsync(desired, ct);
 
         _isRemoved = false;
-        var script = NftablesScriptBuilder.Write(_table, wanted, bridges);
+        var script = NftablesScriptBuilder.Write(_table, desired, bridges);
         var listing = await ListAsync(ct);
 
         // Without a listing, rules were changed by FollowAsync since the last comparison.
@@ -165,7 +165,7 @@ internal sealed partial class PortRouteReconciler
             _listing = await ListAsync(ct);
             if (ConntrackTimeouts.TryKeepHalfClosed() is { } problem)
                 LogTimeoutKept(problem);
-            ForgetStaleFlows(wanted);
+            ForgetStaleFlows(desired);
         }
 
         // Check every part, even if the first one was wrong.
@@ -173,7 +173,7 @@ internal sealed partial class PortRouteReconciler
         foreach (var bridge in bridges)
             isChanged |= await LocalBridges.SetRouteLocalnetAsync(bridge, on: true, ct);
         (_reflected, _hairpins) = ([], []);
-        await SetHairpinsAsync(wanted, ct);
+        await SetHairpinsAsync(desired, ct);
 
         if (!isChanged)
             return PortRouteApplyResult.Unchanged;
@@ -208,9 +208,9 @@ internal sealed partial class PortRouteReconciler
     }
 
     // Not reported as a change: every container that starts adds a port.
-    private async Task SetHairpinsAsync(DesiredNftablesRuleset wanted, CancellationToken ct)
+    private async Task SetHairpinsAsync(DesiredNftablesRuleset desired, CancellationToken ct)
     {
-        var reflected = wanted.Backends.ToHashSet();
+        var reflected = desired.Backends.ToHashSet();
         var added = reflected.Except(_reflected).ToList();
         if (added.Count > 0)
         {
@@ -222,16 +222,16 @@ internal sealed partial class PortRouteReconciler
         _reflected = reflected;
     }
 
-    private void ForgetStaleFlows(DesiredNftablesRuleset wanted)
+    private void ForgetStaleFlows(DesiredNftablesRuleset desired)
     {
-        var hasUdp = wanted.Routes.Any(route => route.Protocol == PortProtocol.Udp);
-        var backends = wanted.Virtual.All.SelectMany(v => v.Backends).ToHashSet();
+        var hasUdp = desired.Routes.Any(route => route.Protocol == PortProtocol.Udp);
+        var backends = desired.Virtual.All.SelectMany(v => v.Backends).ToHashSet();
 
         // This walks over all connections of the host, so skip it where none can be stale: without a published UDP port, only
         // a replica that left a service has some.
         if (hasUdp || _mayHaveUdpFlows || !_virtualBackends.IsSubsetOf(backends))
         {
-            var forgotten = ConntrackTable.Forget(flow => flow.Protocol == PortProtocol.Udp && !flow.Destination.Address.IsIpv6() && flow.IsStale(wanted, LocalBridges.IsLocal));
+            var forgotten = ConntrackTable.Forget(flow => flow.Protocol == PortProtocol.Udp && !flow.Destination.Address.IsIpv6() && flow.IsStale(desired, LocalBridges.IsLocal));
             if (forgotten > 0)
                 LogForgotten(forgotten);
         }

@@ -13,9 +13,9 @@ namespace Gantry.Worker.Networking;
 /// process already listens on a port, the process keeps it until it stops listening.
 /// </summary>
 /// <param name="published">Updated once the kernel has the rules.</param>
-/// <param name="learned">Called with the full state after every change, to store it in the worker's memory.</param>
+/// <param name="onUpdated">Called with the full state after every change, to store it in the worker's memory.</param>
 internal sealed partial class ServiceDiscoveryReconciler(
-    DnsServer dns, PortRouteReconciler ports, PublishedBackendAddresses published, Action<ServiceDiscoveryState> learned, TimeProvider time, ILogger<ServiceDiscoveryReconciler> log) : BackgroundService
+    DnsServer dns, PortRouteReconciler ports, PublishedBackendAddresses published, Action<ServiceDiscoveryState> onUpdated, TimeProvider time, ILogger<ServiceDiscoveryReconciler> log) : BackgroundService
 {
     /// <summary>Interval for repairing rules: a restarting engine flushes the rules of others, and people do too.</summary>
     private static readonly TimeSpan RepairInterval = TimeSpan.FromSeconds(3);
@@ -31,10 +31,10 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private IReadOnlyList<DnsClientContainer>? _clients;
     private IReadOnlyDictionary<string, ExternalNetworkSubnet>? _external;
     private AppliedMeshConfig? _mesh;
-    private volatile ServiceDiscoveryState? _known;
+    private volatile ServiceDiscoveryState? _state;
     private volatile string? _problem;
-    private volatile bool _isToldByManager;
-    private volatile IReadOnlyList<ConflictingPort>? _held;
+    private volatile bool _isSetByManager;
+    private volatile IReadOnlyList<ConflictingPort>? _conflicts;
     private readonly ChangeSignal _heldChanged = new();
     private readonly ChangeSignal _applied = new();
     private readonly LeavingBackends _leaving = new(time);
@@ -54,16 +54,16 @@ internal sealed partial class ServiceDiscoveryReconciler(
     public DateTimeOffset? RepairedAt { get; private set; }
 
     /// <summary>The networks of this node, with the services on them.</summary>
-    public IReadOnlyList<AssignedNetwork> Networks => _known?.Networks ?? [];
+    public IReadOnlyList<AssignedNetwork> Networks => _state?.Networks ?? [];
 
     /// <summary>Ports that are left to other processes; null before the first check.</summary>
-    public IReadOnlyList<ConflictingPort>? Held => _held;
+    public IReadOnlyList<ConflictingPort>? Held => _conflicts;
 
     /// <summary>Completes at the next change of <see cref="Held"/>.</summary>
     public Task HeldChange => _heldChanged.Next;
 
     /// <summary>Loads the routes that the previous process stored, so that DNS works before the manager is reached.</summary>
-    public void Restore(ServiceDiscoveryState known) => Become(known, isNews: false);
+    public void Restore(ServiceDiscoveryState state) => Become(state, isNews: false);
 
     /// <summary>The newest version of the manager's assignments whose names and routes are in effect.</summary>
     public long AppliedVersion => Interlocked.Read(ref _appliedVersion);
@@ -86,10 +86,10 @@ internal sealed partial class ServiceDiscoveryReconciler(
                 return;
             }
 
-            _isToldByManager = true;
-            var known = _known ?? ServiceDiscoveryState.None;
+            _isSetByManager = true;
+            var state = _state ?? ServiceDiscoveryState.None;
             Become(
-                new ServiceDiscoveryState(networks is null ? known.Networks : WithExternalSubnets(MergeNetworkUpdates(networks, known)), routes ?? known.Routes, _clients ?? known.Clients) { Mesh = assignments.Mesh ?? known.Mesh },
+                new ServiceDiscoveryState(networks is null ? state.Networks : WithExternalSubnets(MergeNetworkUpdates(networks, state)), routes ?? state.Routes, _clients ?? state.Clients) { Mesh = assignments.Mesh ?? state.Mesh },
                 isNews: true);
         }
     }
@@ -103,8 +103,8 @@ internal sealed partial class ServiceDiscoveryReconciler(
         lock (_lock)
         {
             _clients = clients;
-            if (_known is { } known && !known.HasClients(clients))
-                Become(known with { Clients = clients }, isNews: true);
+            if (_state is { } state && !state.HasClients(clients))
+                Become(state with { Clients = clients }, isNews: true);
         }
 
         _changed.Writer.TryWrite(true);
@@ -116,8 +116,8 @@ internal sealed partial class ServiceDiscoveryReconciler(
         lock (_lock)
         {
             _external = external;
-            if (_known is { } known)
-                Become(known with { Networks = WithExternalSubnets(known.Networks) }, isNews: true);
+            if (_state is { } state)
+                Become(state with { Networks = WithExternalSubnets(state.Networks) }, isNews: true);
         }
     }
 
@@ -129,8 +129,8 @@ internal sealed partial class ServiceDiscoveryReconciler(
             if (mesh == _mesh)
                 return;
             _mesh = mesh;
-            if (_known is { } known)
-                Become(known, isNews: false);
+            if (_state is { } state)
+                Become(state, isNews: false);
         }
     }
 
@@ -146,16 +146,16 @@ internal sealed partial class ServiceDiscoveryReconciler(
         {
             // The kernel still has the previous process's rules, which are newer than its stored state if it was
             // killed. Do not change them until the manager has sent an update.
-            if (_isToldByManager)
+            if (_isSetByManager)
             {
-                var (known, version) = GetLatest();
-                await ApplyAsync(known, isDue, ipv6, stoppingToken);
+                var (state, version) = GetLatest();
+                await ApplyAsync(state, isDue, ipv6, stoppingToken);
 
                 // Also after a failure: other nodes must not wait for a node that cannot apply updates.
                 if (_leaving.HaveClientsConnecting())
                     recheck.Change(LeavingBackends.CheckInterval, Timeout.InfiniteTimeSpan);
                 else
-                    AcknowledgeApplied(known, version);
+                    AcknowledgeApplied(state, version);
             }
 
             isDue = await WaitAsync(stoppingToken);
@@ -165,14 +165,14 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private (ServiceDiscoveryState Known, long Version) GetLatest()
     {
         lock (_lock)
-            return (_known ?? ServiceDiscoveryState.None, _version);
+            return (_state ?? ServiceDiscoveryState.None, _version);
     }
 
     // A message that came meanwhile and changed nothing here is in effect too, and nothing else would acknowledge it.
-    private void AcknowledgeApplied(ServiceDiscoveryState known, long version)
+    private void AcknowledgeApplied(ServiceDiscoveryState state, long version)
     {
         lock (_lock)
-            Acknowledge(ReferenceEquals(known, _known ?? ServiceDiscoveryState.None) ? _version : version);
+            Acknowledge(ReferenceEquals(state, _state ?? ServiceDiscoveryState.None) ? _version : version);
     }
 
     private void Acknowledge(long version)
@@ -182,28 +182,28 @@ internal sealed partial class ServiceDiscoveryReconciler(
     }
 
     /// <param name="isDue">Whether to compare with the kernel's rules, which others may have changed.</param>
-    private async Task ApplyAsync(ServiceDiscoveryState known, bool isDue, Ipv6PortForwarder ipv6, CancellationToken ct)
+    private async Task ApplyAsync(ServiceDiscoveryState state, bool isDue, Ipv6PortForwarder ipv6, CancellationToken ct)
     {
         string? problem;
         isDue |= _ours is null;
         try
         {
-            var reading = await ReadAsync(known, ipv6, ct);
-            LogConflicts(reading.Held);
+            var result = await ReadAsync(state, ipv6, ct);
+            LogConflicts(result.Held);
             _ours = null;
             if (!isDue)
-                await ports.FollowAsync(reading.Routes, ct);
-            else if (await ports.ApplyAsync(reading.Routes, ct) == PortRouteApplyResult.Repaired)
+                await ports.FollowAsync(result.Routes, ct);
+            else if (await ports.ApplyAsync(result.Routes, ct) == PortRouteApplyResult.Repaired)
                 RepairedAt = time.GetUtcNow();
-            _leaving.Follow(reading.Routes, _mesh);
-            _ours = reading.Routes.Routes.Select(r => r.Key).ToHashSet();
+            _leaving.Follow(result.Routes, _mesh);
+            _ours = result.Routes.Routes.Select(r => r.Key).ToHashSet();
             ipv6.Listen(_ours.Where(port => port is { HostIp: null, Protocol: PortProtocol.Tcp }).Select(port => port.Port).ToHashSet());
-            published.Set(reading.Routes.Backends.Select(b => $"{b}").Except(GetPublishedAddresses(reading.Held, known.Routes)).ToHashSet());
-            problem = string.Join(' ', reading.Problems.Append(ports.Ipv6Problem).OfType<string>()) is { Length: > 0 } all ? all : null;
+            published.Set(result.Routes.Backends.Select(b => $"{b}").Except(GetPublishedAddresses(result.Held, state.Routes)).ToHashSet());
+            problem = string.Join(' ', result.Problems.Append(ports.Ipv6Problem).OfType<string>()) is { Length: > 0 } all ? all : null;
         }
-        catch (Exception failure) when (failure is NetworkingException or ArgumentException)
+        catch (Exception ex) when (ex is NetworkingException or ArgumentException)
         {
-            problem = failure.Message;
+            problem = ex.Message;
         }
 
         if (problem is not null && problem != _problem)
@@ -211,46 +211,46 @@ internal sealed partial class ServiceDiscoveryReconciler(
         _problem = problem;
     }
 
-    private async Task<PortRouteMappingResult> ReadAsync(ServiceDiscoveryState known, Ipv6PortForwarder ipv6, CancellationToken ct)
+    private async Task<PortRouteMappingResult> ReadAsync(ServiceDiscoveryState state, Ipv6PortForwarder ipv6, CancellationToken ct)
     {
         var ours = _ours ?? await ports.ReadRoutedPortsAsync(ct);
         var mesh = _mesh;
-        var routes = known.GetReachableRoutes(mesh);
-        var reading = PortRouteMappingResult.Create(routes, known.Networks, _ => null);
-        if (!reading.Routes.Routes.All(r => ours.Contains(r.Key)))
+        var routes = state.GetReachableRoutes(mesh);
+        var result = PortRouteMappingResult.Create(routes, state.Networks, _ => null);
+        if (!result.Routes.Routes.All(r => ours.Contains(r.Key)))
         {
             var listening = await ListeningPorts.ReadAsync(ct);
-            reading = PortRouteMappingResult.Create(
+            result = PortRouteMappingResult.Create(
                 routes,
-                known.Networks,
+                state.Networks,
                 route => ours.Contains(route.Key) ? null : listening.FindHolder(route.HostIp, route.Port, route.Protocol, [.. dns.Bound, .. ipv6.Bound]));
         }
 
-        return reading with
+        return result with
         {
-            Routes = reading.Routes with
+            Routes = result.Routes with
             {
-                Mesh = mesh is null ? null : MeshFirewallRules.Build(mesh, known.Networks, known.Clients),
-                Virtual = ServiceVirtualAddresses.Build(known.Networks, known.Clients, mesh),
-                Closed = InternalNetworkSubnets.Build(known.Networks, known.Clients),
-                Bridges = BridgeSubnet.FromNetworks(known.Networks),
-                Ipv6 = DesiredIpv6Networks.Build(known.Networks, known.Clients, mesh),
+                Mesh = mesh is null ? null : MeshFirewallRules.Build(mesh, state.Networks, state.Clients),
+                Virtual = ServiceVirtualAddresses.Build(state.Networks, state.Clients, mesh),
+                Closed = InternalNetworkSubnets.Build(state.Networks, state.Clients),
+                Bridges = BridgeSubnet.FromNetworks(state.Networks),
+                Ipv6 = DesiredIpv6Networks.Build(state.Networks, state.Clients, mesh),
             },
         };
     }
 
     // A container counts as published once all ports of its service route to it.
-    private static IEnumerable<string> GetPublishedAddresses(IReadOnlyList<ConflictingPort> held, IReadOnlyList<AssignedPortRoute> routes) =>
-        from port in held
+    private static IEnumerable<string> GetPublishedAddresses(IReadOnlyList<ConflictingPort> conflicts, IReadOnlyList<AssignedPortRoute> routes) =>
+        from port in conflicts
         from route in routes
         where route.Stack == port.Stack && route.Service == port.Service
         from backend in route.Backends
         select backend.Address;
 
-    private void LogConflicts(IReadOnlyList<ConflictingPort> held)
+    private void LogConflicts(IReadOnlyList<ConflictingPort> conflicts)
     {
-        var isNews = _held is not { } before || !before.SequenceEqual(held);
-        _held = held;
+        var isNews = _conflicts is not { } before || !before.SequenceEqual(conflicts);
+        _conflicts = conflicts;
         if (isNews)
             _heldChanged.Raise();
     }
@@ -258,17 +258,17 @@ internal sealed partial class ServiceDiscoveryReconciler(
     /// <returns>True if it is time to compare with the kernel; false if there is an update.</returns>
     private async Task<bool> WaitAsync(CancellationToken ct)
     {
-        var left = (_held is { Count: > 0 } ? PortRetryInterval : RepairInterval) - time.GetElapsedTime(_dueSince);
-        if (left > TimeSpan.Zero)
+        var remaining = (_conflicts is { Count: > 0 } ? PortRetryInterval : RepairInterval) - time.GetElapsedTime(_dueSince);
+        if (remaining > TimeSpan.Zero)
         {
-            using var due = new CancellationTokenSource(left, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
+            using var timeoutCts = new CancellationTokenSource(remaining, time);
+            using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
             try
             {
-                await _changed.Reader.ReadAsync(either.Token);
+                await _changed.Reader.ReadAsync(linkedCts.Token);
                 return false;
             }
-            catch (OperationCanceledException) when (due.IsCancellationRequested && !ct.IsCancellationRequested)
+            catch (OperationCanceledException) when (timeoutCts.IsCancellationRequested && !ct.IsCancellationRequested)
             {
                 // Time to compare.
             }
@@ -279,23 +279,23 @@ internal sealed partial class ServiceDiscoveryReconciler(
         return true;
     }
 
-    private void Become(ServiceDiscoveryState known, bool isNews)
+    private void Become(ServiceDiscoveryState state, bool isNews)
     {
-        _known = known;
-        dns.Names = known.BuildNameTable(_mesh);
-        dns.Listen(known.Resolvers);
+        _state = state;
+        dns.Names = state.BuildNameTable(_mesh);
+        dns.Listen(state.Resolvers);
         _changed.Writer.TryWrite(true);
         if (isNews)
-            learned(known);
+            onUpdated(state);
     }
 
-    private static List<AssignedNetwork> MergeNetworkUpdates(IReadOnlyList<AssignedNetwork> networks, ServiceDiscoveryState known) =>
-        [.. networks.Select(n => n.ApplyTo(known.Networks.FirstOrDefault(k => k.Spec.Name == n.Spec.Name)))];
+    private static List<AssignedNetwork> MergeNetworkUpdates(IReadOnlyList<AssignedNetwork> networks, ServiceDiscoveryState state) =>
+        [.. networks.Select(n => n.ApplyTo(state.Networks.FirstOrDefault(k => k.Spec.Name == n.Spec.Name)))];
 
     // Until the engine was queried, the ranges known to the previous process still apply.
     private List<AssignedNetwork> WithExternalSubnets(IReadOnlyList<AssignedNetwork> networks)
     {
-        var external = _external ?? (_known?.Networks ?? []).Where(n => n is { Spec.External: true, Subnet: not null, Gateway: not null })
+        var external = _external ?? (_state?.Networks ?? []).Where(n => n is { Spec.External: true, Subnet: not null, Gateway: not null })
             .ToDictionary(n => n.Spec.Name, n => new ExternalNetworkSubnet(n.Subnet ?? "", n.Gateway ?? "", n.Spec.Internal));
         return
         [

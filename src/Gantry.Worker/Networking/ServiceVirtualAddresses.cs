@@ -25,11 +25,11 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
             var reachable = ReachableReplicaAddresses.Create(network, clients, mesh);
 
             // A container on several networks sends from its address on the first of them.
-            var strangers = clients.Where(c => c.Networks.Contains(network.Spec.Name)).SelectMany(c => c.Addresses).Where(a => !a.IsIpv6() && !reachable.Subnet.Contains(a)).ToList();
+            var unknownAddresses = clients.Where(c => c.Networks.Contains(network.Spec.Name)).SelectMany(c => c.Addresses).Where(a => !a.IsIpv6() && !reachable.Subnet.Contains(a)).ToList();
             foreach (var service in reachable.GetVirtualAddresses(network))
             {
                 all.Add(service);
-                callers.AddRange(strangers.Select(a => $"{a}").Prepend($"{reachable.Subnet}").Select(from => (from, service.Address)));
+                callers.AddRange(unknownAddresses.Select(a => $"{a}").Prepend($"{reachable.Subnet}").Select(from => (from, service.Address)));
             }
         }
 

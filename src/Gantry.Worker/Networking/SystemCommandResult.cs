@@ -33,15 +33,15 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
             return null;
         }
 
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        deadline.CancelAfter(CommandTimeout);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeoutCts.CancelAfter(CommandTimeout);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync(deadline.Token);
-            var errors = process.StandardError.ReadToEndAsync(deadline.Token);
-            await process.StandardInput.WriteAsync(input.AsMemory(), deadline.Token);
+            var output = process.StandardOutput.ReadToEndAsync(timeoutCts.Token);
+            var errors = process.StandardError.ReadToEndAsync(timeoutCts.Token);
+            await process.StandardInput.WriteAsync(input.AsMemory(), timeoutCts.Token);
             process.StandardInput.Close();
-            await process.WaitForExitAsync(deadline.Token);
+            await process.WaitForExitAsync(timeoutCts.Token);
             return new SystemCommandResult(process.ExitCode, await output, await errors);
         }
         catch (OperationCanceledException)
@@ -51,9 +51,9 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
             throw new NetworkingException(
                 $"'{tool} {string.Join(' ', arguments)}' timed out after {CommandTimeout.TotalSeconds:0} s and was killed.");
         }
-        catch (IOException e)
+        catch (IOException ex)
         {
-            throw new NetworkingException($"'{tool} {string.Join(' ', arguments)}' exited before it read its input.", e);
+            throw new NetworkingException($"'{tool} {string.Join(' ', arguments)}' exited before it read its input.", ex);
         }
     }
 }

@@ -32,29 +32,29 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
     // Reads everything, because the process would block on a full pipe, but keeps only the beginning.
     private static async Task<string> ReadAsync(ExecProcessConnection session, CancellationToken ct)
     {
-        var kept = new MemoryStream();
+        var retained = new MemoryStream();
         await foreach (var frame in session.ReadOutputAsync(ct))
         {
-            var room = ProbeResult.OutputLimitBytes - (int)kept.Length;
-            kept.Write(frame.Bytes.Span[..Math.Min(room, frame.Bytes.Length)]);
+            var capacity = ProbeResult.OutputLimitBytes - (int)retained.Length;
+            retained.Write(frame.Bytes.Span[..Math.Min(capacity, frame.Bytes.Length)]);
         }
 
-        return Encoding.UTF8.GetString(kept.GetBuffer(), 0, (int)kept.Length);
+        return Encoding.UTF8.GetString(retained.GetBuffer(), 0, (int)retained.Length);
     }
 
     // The engine has no call to stop an exec, and a hanging command would leave one more process at each interval.
     private async Task KillAsync(string exec, string container)
     {
-        using var deadline = new CancellationTokenSource(CleanupTimeout);
+        using var timeoutCts = new CancellationTokenSource(CleanupTimeout);
         try
         {
-            var details = await engine.Execs.InspectAsync(exec, deadline.Token);
+            var details = await engine.Execs.InspectAsync(exec, timeoutCts.Token);
 
             // On a busy machine the timeout can pass before the engine has started the process, which would then run forever.
             while (details is { Pid: 0, ExitCode: null })
             {
-                await Task.Delay(StartInterval, time, deadline.Token);
-                details = await engine.Execs.InspectAsync(exec, deadline.Token);
+                await Task.Delay(StartInterval, time, timeoutCts.Token);
+                details = await engine.Execs.InspectAsync(exec, timeoutCts.Token);
             }
 
             if (details.Running && IsIn(container, details.Pid))
@@ -63,7 +63,7 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
                 process.Kill();
             }
         }
-        catch (Exception gone) when (gone is EngineException or OperationCanceledException or ArgumentException or InvalidOperationException or System.ComponentModel.Win32Exception)
+        catch (Exception ex) when (ex is EngineException or OperationCanceledException or ArgumentException or InvalidOperationException or System.ComponentModel.Win32Exception)
         {
             // It ended by itself, the engine is down, or the process runs on another machine's kernel.
         }

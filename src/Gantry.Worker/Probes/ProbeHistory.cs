@@ -21,17 +21,17 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
     public TimeSpan? CountedAt { get; init; }
 
     /// <param name="age">How long the container's process had been running when the result came.</param>
-    public ProbeHistory WithResult(ProbeResult answer, HealthProbe probe, TimeSpan age)
+    public ProbeHistory WithResult(ProbeResult result, HealthProbe probe, TimeSpan age)
     {
-        if (answer.HasPassed is not { } hasPassed)
+        if (result.HasPassed is not { } hasPassed)
             return this;
         if (hasPassed)
             return this with { Health = TaskHealth.Healthy, FailuresInARow = 0 };
         if (IsForgiven(probe, age))
-            return this with { LastFailure = answer.Output };
+            return this with { LastFailure = result.Output };
 
         var failures = FailuresInARow + 1;
-        return new ProbeHistory(failures >= Math.Max(1, probe.Retries) ? TaskHealth.Unhealthy : Health, failures, answer.Output) { CountedAt = age };
+        return new ProbeHistory(failures >= Math.Max(1, probe.Retries) ? TaskHealth.Unhealthy : Health, failures, result.Output) { CountedAt = age };
     }
 
     /// <summary>How long to wait before the next probe.</summary>
@@ -44,8 +44,8 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
         var soon = Math.Min(interval.Ticks, Math.Clamp(age.Ticks / 4, MinStartingInterval.Ticks, MaxStartingInterval.Ticks));
 
         // Probe again when the next failure counts, so that early probes do not delay the verdict.
-        var left = GetNextCountedAge(probe) - age;
-        return TimeSpan.FromTicks(left > TimeSpan.Zero ? Math.Min(soon, left.Ticks) : soon);
+        var remaining = GetNextCountedAge(probe) - age;
+        return TimeSpan.FromTicks(remaining > TimeSpan.Zero ? Math.Min(soon, remaining.Ticks) : soon);
     }
 
     // Once the container was healthy, every failure counts, as with the engine's own health checks. Before that, one

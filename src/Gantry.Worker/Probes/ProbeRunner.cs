@@ -33,37 +33,37 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
     /// <param name="address">The container's address in its service's network; null while it has none.</param>
     public async Task<ProbeResult> RunAsync(HealthProbe probe, ObservedTaskContainer container, string? address, CancellationToken ct)
     {
-        var timeout = probe.Timeout is { Ticks: > 0 } given ? given : DefaultTimeout;
-        using var due = new CancellationTokenSource(timeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
+        var timeout = probe.Timeout is { Ticks: > 0 } specified ? specified : DefaultTimeout;
+        using var timeoutCts = new CancellationTokenSource(timeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
             return probe.Kind switch
             {
-                HealthProbeType.Command => await _commands.ExecuteAsync(new CreateExecRequest(probe.Command ?? []), container.Id, either.Token),
+                HealthProbeType.Command => await _commands.ExecuteAsync(new CreateExecRequest(probe.Command ?? []), container.Id, linkedCts.Token),
                 HealthProbeType.Unrecognized => ProbeResult.CreateFailed("The worker on this node does not support this type of probe. Upgrade Gantry on the node."),
                 HealthProbeType.Http or HealthProbeType.Tcp when address is null => ProbeResult.CreateFailed("The container has no IP address on its network yet."),
-                HealthProbeType.Http => await ProbeHttpAsync(probe, address ?? "", either.Token),
-                HealthProbeType.Tcp => await ProbeTcpAsync(probe, address ?? "", either.Token),
+                HealthProbeType.Http => await ProbeHttpAsync(probe, address ?? "", linkedCts.Token),
+                HealthProbeType.Tcp => await ProbeTcpAsync(probe, address ?? "", linkedCts.Token),
                 _ => throw new ArgumentOutOfRangeException(nameof(probe), probe.Kind, "Unexpected type of probe."),
             };
         }
-        catch (OperationCanceledException) when (due.IsCancellationRequested && !ct.IsCancellationRequested)
+        catch (OperationCanceledException) when (timeoutCts.IsCancellationRequested && !ct.IsCancellationRequested)
         {
             return ProbeResult.CreateFailed($"No response within {timeout.TotalSeconds:0.###} s.");
         }
-        catch (EngineException away) when (away.Failure is EngineFailureReason.Unreachable or EngineFailureReason.DeadlinePassed)
+        catch (EngineException ex) when (ex.Failure is EngineFailureReason.Unreachable or EngineFailureReason.DeadlinePassed)
         {
-            return ProbeResult.CreateUnknown(away.Message);
+            return ProbeResult.CreateUnknown(ex.Message);
         }
         catch (EngineException ex) when (ex.IsConflict)
         {
             // The container is paused or has ended, and the event has not arrived yet.
             return ProbeResult.CreateUnknown(ex.Message);
         }
-        catch (Exception failure) when (failure is HttpRequestException or SocketException or IOException or EngineException or UriFormatException)
+        catch (Exception ex) when (ex is HttpRequestException or SocketException or IOException or EngineException or UriFormatException)
         {
-            return ProbeResult.CreateFailed(failure.Message);
+            return ProbeResult.CreateFailed(ex.Message);
         }
     }
 
@@ -74,15 +74,15 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{address}:{probe.Port}{probe.Path}"));
         request.Headers.ConnectionClose = true;
         request.Headers.UserAgent.ParseAdd("gantry-probe");
-        using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
-        if ((int)answer.StatusCode is >= 200 and < 400)
+        using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
+        if ((int)response.StatusCode is >= 200 and < 400)
             return ProbeResult.Passed;
-        return ProbeResult.CreateFailed($"HTTP {(int)answer.StatusCode} {answer.ReasonPhrase}\n{await ReadBodyPrefixAsync(answer, ct)}".Trim());
+        return ProbeResult.CreateFailed($"HTTP {(int)response.StatusCode} {response.ReasonPhrase}\n{await ReadBodyPrefixAsync(response, ct)}".Trim());
     }
 
-    private static async Task<string> ReadBodyPrefixAsync(HttpResponseMessage answer, CancellationToken ct)
+    private static async Task<string> ReadBodyPrefixAsync(HttpResponseMessage response, CancellationToken ct)
     {
-        await using var body = await answer.Content.ReadAsStreamAsync(ct);
+        await using var body = await response.Content.ReadAsStreamAsync(ct);
         var bytes = new byte[ProbeResult.OutputLimitBytes];
         var count = await body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
         return Encoding.UTF8.GetString(bytes, 0, count);

@@ -10,12 +10,12 @@ namespace Gantry.Worker.Probes;
 /// interval after a start and after a pause, so the worker runs the same command itself until it has one.
 /// </remarks>
 /// <param name="isAdopted">The container was already running when this process started.</param>
-internal sealed class TaskHealthMonitor(ProbeRunner calls, TimeProvider time, bool isAdopted)
+internal sealed class TaskHealthMonitor(ProbeRunner probeRunner, TimeProvider time, bool isAdopted)
 {
     /// <summary>A check that the engine runs this often needs no earlier one.</summary>
     private static readonly TimeSpan ShortInterval = TimeSpan.FromSeconds(1);
 
-    private readonly TaskProbeMonitor _probes = new(calls, time, isAdopted ? null : ProbeSummary.Starting);
+    private readonly TaskProbeMonitor _probes = new(probeRunner, time, isAdopted ? null : ProbeSummary.Starting);
     private TaskProbeMonitor? _interim;
 
     /// <summary>The health at the last <see cref="FollowAsync"/>. Null: what the previous process reported still applies.</summary>
@@ -25,19 +25,19 @@ internal sealed class TaskHealthMonitor(ProbeRunner calls, TimeProvider time, bo
     public bool IsProvisional => _interim is not null && Result?.Health == TaskHealth.Healthy;
 
     /// <summary>Starts or stops probing as the container requires, and updates <see cref="Result"/>. Idempotent.</summary>
-    /// <param name="changed">Called when this method must be called again.</param>
-    public async Task FollowAsync(AssignedTask task, ObservedTaskContainer? container, Action changed, CancellationToken ct)
+    /// <param name="onChanged">Called when this method must be called again.</param>
+    public async Task FollowAsync(AssignedTask task, ObservedTaskContainer? container, Action onChanged, CancellationToken ct)
     {
         if (task.Container.Probes.Count > 0)
         {
-            await _probes.FollowAsync(task.Container.Probes, task, container, changed, ct);
+            await _probes.FollowAsync(task.Container.Probes, task, container, onChanged, ct);
             Result = _probes.Result;
         }
         else if (container is { Phase: ContainerPhase.Running, Health: TaskHealth.Starting, HealthCheck: { } check }
             && (check.Interval > ShortInterval || GetKnownHealth(task)?.Health != TaskHealth.Starting))
         {
-            _interim ??= new TaskProbeMonitor(calls, time, GetKnownHealth(task));
-            await _interim.FollowAsync([check], task, container, changed, ct);
+            _interim ??= new TaskProbeMonitor(probeRunner, time, GetKnownHealth(task));
+            await _interim.FollowAsync([check], task, container, onChanged, ct);
             Result = _interim.Result is { } result ? result with { Output = container.HealthOutput ?? result.Output } : null;
         }
         else if (container is not null)

@@ -11,7 +11,7 @@ namespace Gantry.Worker.Probes;
 /// </summary>
 /// <param name="known">The health so far. Null: the container was already running when this process started, and the
 /// previous health applies until the probes have a result.</param>
-internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, ProbeSummary? known)
+internal sealed class TaskProbeMonitor(ProbeRunner probeRunner, TimeProvider time, ProbeSummary? known)
 {
     // A container in the host's network has no address of its own: it listens on the host's.
     private const string OnHost = "127.0.0.1";
@@ -29,8 +29,8 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, Pro
     public ProbeSummary? Result => _result;
 
     /// <summary>Starts probing when the container runs, and stops when it ends or is about to be stopped. Idempotent.</summary>
-    /// <param name="changed">Called when <see cref="Result"/> changes.</param>
-    public async Task FollowAsync(IReadOnlyList<HealthProbe> probes, AssignedTask task, ObservedTaskContainer? container, Action changed, CancellationToken ct)
+    /// <param name="onChanged">Called when <see cref="Result"/> changes.</param>
+    public async Task FollowAsync(IReadOnlyList<HealthProbe> probes, AssignedTask task, ObservedTaskContainer? container, Action onChanged, CancellationToken ct)
     {
         if (container is not { Phase: ContainerPhase.Running } || task.Desired > DesiredTaskState.Running || probes.Count == 0)
         {
@@ -45,7 +45,7 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, Pro
         if (_stopped is not null)
             return;
         _stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _watch = WatchAsync(probes, container, changed, _stopped.Task, ct);
+        _watch = WatchAsync(probes, container, onChanged, _stopped.Task, ct);
     }
 
     /// <summary>Stops probing and waits for running probes.</summary>
@@ -57,9 +57,9 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, Pro
     }
 
     private async Task WatchAsync(
-        IReadOnlyList<HealthProbe> probes, ObservedTaskContainer container, Action changed, Task stopped, CancellationToken ct)
+        IReadOnlyList<HealthProbe> probes, ObservedTaskContainer container, Action onChanged, Task stopped, CancellationToken ct)
     {
-        var tallies = probes.Select(_ => ProbeHistory.Initial with { Health = _result?.Health ?? TaskHealth.Starting }).ToArray();
+        var histories = probes.Select(_ => ProbeHistory.Initial with { Health = _result?.Health ?? TaskHealth.Starting }).ToArray();
         var age = CreateUptimeClock(container);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var loops = Task.WhenAll(probes.Select((probe, index) => RunProbeLoopAsync(probe, index, stop.Token)).ToList());
@@ -72,21 +72,21 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, Pro
             while (!token.IsCancellationRequested)
             {
                 var pauses = Volatile.Read(ref _pauses);
-                var answer = _isPaused ? null : await calls.RunAsync(probe, container, Volatile.Read(ref _address), token);
+                var result = _isPaused ? null : await probeRunner.RunAsync(probe, container, Volatile.Read(ref _address), token);
 
                 // A paused container is not unhealthy: keep its previous health, even if the pause has since ended.
-                if (answer is not null && !_isPaused && pauses == Volatile.Read(ref _pauses) && Record(index, answer))
-                    changed();
-                await Task.Delay(tallies[index].Pause(probe, age()), time, token);
+                if (result is not null && !_isPaused && pauses == Volatile.Read(ref _pauses) && Record(index, result))
+                    onChanged();
+                await Task.Delay(histories[index].Pause(probe, age()), time, token);
             }
         }
 
-        bool Record(int index, ProbeResult answer)
+        bool Record(int index, ProbeResult result)
         {
             lock (_lock)
             {
-                tallies[index] = tallies[index].WithResult(answer, probes[index], age());
-                return Publish(ProbeSummary.Combine(tallies));
+                histories[index] = histories[index].WithResult(result, probes[index], age());
+                return Publish(ProbeSummary.Combine(histories));
             }
         }
     }
@@ -108,9 +108,9 @@ internal sealed class TaskProbeMonitor(ProbeRunner calls, TimeProvider time, Pro
     // time is monotonic.
     private Func<TimeSpan> CreateUptimeClock(ObservedTaskContainer container)
     {
-        var begun = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         var before = _isAdopted && container.StartedAt is { } started && time.GetUtcNow() > started ? time.GetUtcNow() - started : TimeSpan.Zero;
-        return () => before + time.GetElapsedTime(begun);
+        return () => before + time.GetElapsedTime(startedAt);
     }
 
     private static string? FindAddress(AssignedTask task, ObservedTaskContainer container) => task.Container switch
@@ -128,11 +128,11 @@ internal sealed record ProbeSummary(TaskHealth Health, string? Output)
     public static readonly ProbeSummary Starting = new(TaskHealth.Starting, Output: null);
 
     /// <summary>Combines the probes' results. The worst counts: a container is healthy only if all its probes pass. Pure.</summary>
-    public static ProbeSummary Combine(IReadOnlyList<ProbeHistory> tallies)
+    public static ProbeSummary Combine(IReadOnlyList<ProbeHistory> histories)
     {
-        var worst = tallies.FirstOrDefault(t => t.Health == TaskHealth.Unhealthy)
-            ?? tallies.FirstOrDefault(t => t.Health == TaskHealth.Starting)
-            ?? tallies[0];
-        return new ProbeSummary(worst.Health, worst.LastFailure ?? tallies.Select(t => t.LastFailure).FirstOrDefault(f => f is not null));
+        var worst = histories.FirstOrDefault(t => t.Health == TaskHealth.Unhealthy)
+            ?? histories.FirstOrDefault(t => t.Health == TaskHealth.Starting)
+            ?? histories[0];
+        return new ProbeSummary(worst.Health, worst.LastFailure ?? histories.Select(t => t.LastFailure).FirstOrDefault(f => f is not null));
     }
 }

@@ -12,7 +12,7 @@ namespace Gantry.Worker.Session;
 /// Runs a command in a running container over a stream: stdin frames in, stdout and stderr frames out, then the exit
 /// code.
 /// </summary>
-internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler tasks)
+internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler tasks)
 {
     // A shell's exit codes for a command that cannot be started, and for one that does not exist.
     private const int CannotInvoke = 126;
@@ -24,7 +24,7 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
     public async Task RunAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
     {
         var first = await ExecFrame.ReadFromAsync(stream, ct);
-        if (first is not { Channel: ExecChannel.Control } || ParseControlMessage(first.Value).Start is not { } start)
+        if (first is not { Channel: ExecChannel.Control } || ParseControlMessage(first.Value).Start is not { } execRequest)
         {
             await SendControlMessageAsync(stream, new ExecControlMessage(Error: "The first message of an exec stream must contain the start request."), ct);
             return;
@@ -32,30 +32,30 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
 
         try
         {
-            await RunAsync(request, start, stream, ct);
+            await RunAsync(request, execRequest, stream, ct);
         }
-        catch (EngineException refused)
+        catch (EngineException ex)
         {
             // An exit code exists only for a command that could not be run, not for a missing container or an engine
             // that is down.
-            var isCommand = refused is { Failure: EngineFailureReason.Refused, IsConflict: false, IsNotFound: false };
-            await SendControlMessageAsync(stream, isCommand ? ToErrorMessage(refused.Message) : new ExecControlMessage(Error: refused.Message), ct);
+            var isCommand = ex is { Failure: EngineFailureReason.Refused, IsConflict: false, IsNotFound: false };
+            await SendControlMessageAsync(stream, isCommand ? ToErrorMessage(ex.Message) : new ExecControlMessage(Error: ex.Message), ct);
         }
     }
 
-    private async Task RunAsync(WorkerStreamRequest request, ExecRequest start, Stream stream, CancellationToken ct)
+    private async Task RunAsync(WorkerStreamRequest request, ExecRequest execRequest, Stream stream, CancellationToken ct)
     {
         if (request.TaskId is not { } id || tasks.Find(id) is not { Container.Id: { } container } runner)
             await SendControlMessageAsync(stream, new ExecControlMessage(Error: "The task no longer has a container on this node."), ct);
         else
-            await (start.Attach ? AttachAsync(runner, container, stream, ct) : ExecAsync(container, start, stream, ct));
+            await (execRequest.Attach ? AttachAsync(runner, container, stream, ct) : ExecAsync(container, execRequest, stream, ct));
     }
 
     // The engine's log is unsuitable: it replaces bytes that are not UTF-8, and drops output that exceeds its file
     // limits.
     private async Task AttachAsync(TaskRunner runner, string container, Stream stream, CancellationToken ct)
     {
-        await using var session = await node.Engine.Execs.AttachAsync(container, runner.Wanted.Container.Tty, ct);
+        await using var session = await context.Engine.Execs.AttachAsync(container, runner.Wanted.Container.Tty, ct);
         if (!runner.TryRelease())
         {
             await SendControlMessageAsync(stream, new ExecControlMessage(Error: "The container started before this client attached to it. Read its output with 'gantry logs'."), ct);
@@ -69,54 +69,54 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
 
     private static ExecFrame ToFrame(OutputStreamType source, ReadOnlyMemory<byte> bytes) => new(source == OutputStreamType.StandardError ? ExecChannel.Stderr : ExecChannel.Stdout, bytes);
 
-    private async Task ExecAsync(string container, ExecRequest start, Stream stream, CancellationToken ct)
+    private async Task ExecAsync(string container, ExecRequest request, Stream stream, CancellationToken ct)
     {
-        var exec = await node.Engine.Execs.CreateAsync(container, ToEngineRequest(start), ct);
-        if (start.Detach)
+        var exec = await context.Engine.Execs.CreateAsync(container, ToEngineRequest(request), ct);
+        if (request.Detach)
         {
-            await node.Engine.Execs.StartDetachedAsync(exec, start.Tty, ct);
+            await context.Engine.Execs.StartDetachedAsync(exec, request.Tty, ct);
             await SendControlMessageAsync(stream, new ExecControlMessage(ExitCode: 0), ct);
             return;
         }
 
-        await using var session = await node.Engine.Execs.StartAsync(exec, start.Tty, ct);
-        if (start is { Tty: true, Rows: > 0, Columns: > 0 })
-            await ResizeAsync(exec, start.Columns, start.Rows, ct);
+        await using var session = await context.Engine.Execs.StartAsync(exec, request.Tty, ct);
+        if (request is { Tty: true, Rows: > 0, Columns: > 0 })
+            await ResizeAsync(exec, request.Columns, request.Rows, ct);
 
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var input = PumpInputAsync(exec, start, session, stream, ended.CancelAsync, ended.Token);
+        using var endedCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var input = PumpInputAsync(exec, request, session, stream, endedCts.CancelAsync, endedCts.Token);
         try
         {
-            var refusal = "";
-            await foreach (var output in session.ReadOutputAsync(ended.Token))
+            var rejection = "";
+            await foreach (var output in session.ReadOutputAsync(endedCts.Token))
             {
                 if (output.Bytes.Span.StartsWith(RefusalStart))
                 {
-                    refusal = Encoding.UTF8.GetString(output.Bytes.Span).Trim();
+                    rejection = Encoding.UTF8.GetString(output.Bytes.Span).Trim();
                     continue;
                 }
 
-                await ToFrame(output.Source, output.Bytes).WriteToAsync(stream, ended.Token);
+                await ToFrame(output.Source, output.Bytes).WriteToAsync(stream, endedCts.Token);
             }
 
-            var details = await node.Engine.Execs.InspectAsync(exec, ct);
-            await SendControlMessageAsync(stream, refusal.Length > 0 ? ToErrorMessage(refusal) : new ExecControlMessage(ExitCode: details.ExitCode ?? CannotInvoke), ct);
+            var details = await context.Engine.Execs.InspectAsync(exec, ct);
+            await SendControlMessageAsync(stream, rejection.Length > 0 ? ToErrorMessage(rejection) : new ExecControlMessage(ExitCode: details.ExitCode ?? CannotInvoke), ct);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             // The client has disconnected. As with docker, the command continues without it.
         }
 
-        await ended.CancelAsync();
+        await endedCts.CancelAsync();
         await input.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     // The end of this stream means that the client disconnected; the end of its input is sent as a message.
-    private async Task PumpInputAsync(string exec, ExecRequest start, ExecProcessConnection session, Stream stream, Func<Task> leave, CancellationToken ct)
+    private async Task PumpInputAsync(string exec, ExecRequest request, ExecProcessConnection session, Stream stream, Func<Task> leave, CancellationToken ct)
     {
         try
         {
-            await PumpInputAsync(exec, start, session, stream, ct);
+            await PumpInputAsync(exec, request, session, stream, ct);
         }
         finally
         {
@@ -124,7 +124,7 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
         }
     }
 
-    private async Task PumpInputAsync(string exec, ExecRequest start, ExecProcessConnection session, Stream stream, CancellationToken ct)
+    private async Task PumpInputAsync(string exec, ExecRequest request, ExecProcessConnection session, Stream stream, CancellationToken ct)
     {
         while (await ExecFrame.ReadFromAsync(stream, ct) is { } frame)
         {
@@ -137,22 +137,22 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
             var control = ParseControlMessage(frame);
             if (control is { Rows: { } rows, Columns: { } columns })
                 await ResizeAsync(exec, columns, rows, ct);
-            if (control.StdinEnded && !start.Tty)
+            if (control.StdinEnded && !request.Tty)
                 session.CloseInput();
         }
     }
 
-    private static ExecControlMessage ToErrorMessage(string words)
+    private static ExecControlMessage ToErrorMessage(string message)
     {
-        var isMissing = words.Contains("executable file not found", StringComparison.Ordinal) || words.Contains("no such file or directory", StringComparison.Ordinal);
-        return new ExecControlMessage(Error: words, ExitCode: isMissing ? NoSuchCommand : CannotInvoke);
+        var isMissing = message.Contains("executable file not found", StringComparison.Ordinal) || message.Contains("no such file or directory", StringComparison.Ordinal);
+        return new ExecControlMessage(Error: message, ExitCode: isMissing ? NoSuchCommand : CannotInvoke);
     }
 
     private async Task ResizeAsync(string exec, int columns, int rows, CancellationToken ct)
     {
         try
         {
-            await node.Engine.Execs.ResizeAsync(exec, columns, rows, ct);
+            await context.Engine.Execs.ResizeAsync(exec, columns, rows, ct);
         }
         catch (EngineException)
         {
@@ -172,15 +172,15 @@ internal sealed class ExecStream(TaskRunnerContext node, NodeTaskReconciler task
         }
     }
 
-    private static CreateExecRequest ToEngineRequest(ExecRequest start) => new(start.Command)
+    private static CreateExecRequest ToEngineRequest(ExecRequest request) => new(request.Command)
     {
-        Tty = start.Tty,
-        AttachStdin = start.Stdin && !start.Detach,
-        AttachStdout = !start.Detach,
-        AttachStderr = !start.Detach,
-        User = start.User,
-        WorkingDir = start.WorkingDir,
-        Env = start.Environment,
+        Tty = request.Tty,
+        AttachStdin = request.Stdin && !request.Detach,
+        AttachStdout = !request.Detach,
+        AttachStderr = !request.Detach,
+        User = request.User,
+        WorkingDir = request.WorkingDir,
+        Env = request.Environment,
     };
 
     private static ExecControlMessage ParseControlMessage(ExecFrame frame) =>

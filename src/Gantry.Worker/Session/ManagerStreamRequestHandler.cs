@@ -8,12 +8,12 @@ namespace Gantry.Worker.Session;
 
 /// <summary>Opens the streams that the manager requests, and owns each until it ends.</summary>
 internal sealed partial class ManagerStreamRequestHandler(
-    IManagerClient link, WorkerIdentity identity, TaskRunnerContext node, NodeTaskReconciler tasks, NodeNetworkStatusReader network, TaskUsageSampler usage, ImageGarbageCollector images, TimeProvider time, ILogger<ManagerStreamRequestHandler> log)
+    IManagerClient managerClient, WorkerIdentity identity, TaskRunnerContext context, NodeTaskReconciler tasks, NodeNetworkStatusReader network, TaskUsageSampler usage, ImageGarbageCollector images, TimeProvider time, ILogger<ManagerStreamRequestHandler> log)
 {
     private const int MaxReasonLength = 500;
 
     private readonly ConcurrentDictionary<string, Task> _open = new();
-    private readonly VolumeStreamHandler _volumes = new(node, time);
+    private readonly VolumeStreamHandler _volumes = new(context, time);
 
     public void Handle(WorkerStreamRequest request, CancellationToken ct) => _open[request.Id] = RunAsync(request, ct);
 
@@ -21,14 +21,14 @@ internal sealed partial class ManagerStreamRequestHandler(
     {
         try
         {
-            await using var stream = await link.OpenStreamAsync(identity.Id, request.Id, ct);
+            await using var stream = await managerClient.OpenStreamAsync(identity.Id, request.Id, ct);
             switch (request.Kind)
             {
                 case WorkerStreamType.Logs:
-                    await new TaskLogStream(node, tasks, time).RunAsync(request, stream, ct);
+                    await new TaskLogStream(context, tasks, time).RunAsync(request, stream, ct);
                     break;
                 case WorkerStreamType.Exec:
-                    await new ExecStream(node, tasks).RunAsync(request, stream, ct);
+                    await new ExecStream(context, tasks).RunAsync(request, stream, ct);
                     break;
                 case WorkerStreamType.Usage:
                     await new TaskUsageStream(usage, identity.Name).RunAsync(stream, ct);
@@ -40,10 +40,10 @@ internal sealed partial class ManagerStreamRequestHandler(
                     await stream.WriteAsync(await ReadAsync(request, ct), ct);
                     break;
                 case WorkerStreamType.SendImage:
-                    await node.Images.Transfers.SendAsync(request.Image ?? "", stream, ct);
+                    await context.Images.Transfers.SendAsync(request.Image ?? "", stream, ct);
                     break;
                 case WorkerStreamType.ReceiveImage:
-                    await node.Images.ReceiveAsync(request.Image, stream, ct);
+                    await context.Images.ReceiveAsync(request.Image, stream, ct);
                     break;
                 default:
                     await _volumes.RunAsync(request, stream, ct);
@@ -54,10 +54,10 @@ internal sealed partial class ManagerStreamRequestHandler(
         {
             // The session has ended, and its streams with it.
         }
-        catch (Exception failure)
+        catch (Exception ex)
         {
             // Loop boundary: a broken stream, usually because its reader disconnected, must not affect the others.
-            LogBroken(request.Kind, failure.Message);
+            LogBroken(request.Kind, ex.Message);
         }
         finally
         {
@@ -76,11 +76,11 @@ internal sealed partial class ManagerStreamRequestHandler(
         try
         {
             if (GetRegistryAuth(request) is { } login)
-                await node.Engine.CheckLoginAsync(login, ct);
+                await context.Engine.CheckLoginAsync(login, ct);
         }
-        catch (EngineException refused)
+        catch (EngineException ex)
         {
-            problem = refused.Message;
+            problem = ex.Message;
         }
 
         await stream.WriteAsync(System.Text.Encoding.UTF8.GetBytes(problem + "\n"), ct);
@@ -90,13 +90,13 @@ internal sealed partial class ManagerStreamRequestHandler(
     {
         try
         {
-            var found = await node.Engine.Images.InspectInRegistryAsync(request.Image ?? "", GetRegistryAuth(request), ct);
+            var found = await context.Engine.Images.InspectInRegistryAsync(request.Image ?? "", GetRegistryAuth(request), ct);
             return new ResolvedImage(found.Descriptor.Digest);
         }
-        catch (EngineException refused)
+        catch (EngineException ex)
         {
             // A proxy in front of a registry may respond with a whole page.
-            var reason = refused.Message;
+            var reason = ex.Message;
             return new ResolvedImage(Digest: null, reason.Length <= MaxReasonLength ? reason : reason[..MaxReasonLength] + "…");
         }
     }

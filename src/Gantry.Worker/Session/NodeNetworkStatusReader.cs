@@ -14,7 +14,7 @@ using Gantry.Worker.Tasks;
 namespace Gantry.Worker.Session;
 
 /// <summary>Reads the actual state of this node's DNS names, virtual addresses, ingress and mesh connections.</summary>
-internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler routes, PortRouteReconciler ports, MeshReconciler mesh, DnsServer dns, IngressProcessSupervisor ingress, NodeTaskReconciler tasks)
+internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler discovery, PortRouteReconciler ports, MeshReconciler mesh, DnsServer dns, IngressProcessSupervisor ingress, NodeTaskReconciler tasks)
 {
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(2);
 
@@ -25,7 +25,7 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
         return new NodeNetworkStatus(
             await ReadPeersAsync(ct),
             [
-                .. from network in routes.Networks
+                .. from network in discovery.Networks
                    where network.Subnet is not null
                    let view = dns.Names.FindView(NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(network.Subnet ?? ""), network.Gateway))
                    from service in network.Services ?? []
@@ -44,12 +44,12 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
             ],
             [
                 .. from runner in tasks.Current
-                   let wanted = runner.Wanted
+                   let desired = runner.Wanted
                    from address in runner.Container is { Phase: ContainerPhase.Running } container ? container.Addresses : []
-                   select new ContainerAddress(wanted.Slot > 0 ? $"{wanted.Stack}_{wanted.Service}.{wanted.Slot}" : $"{wanted.Stack}_{wanted.Service}", address.Network, address.Address),
+                   select new ContainerAddress(desired.Slot > 0 ? $"{desired.Stack}_{desired.Service}.{desired.Slot}" : $"{desired.Stack}_{desired.Service}", address.Network, address.Address),
             ])
         {
-            Problem = mesh.Problem ?? routes.Problem,
+            Problem = mesh.Problem ?? discovery.Problem,
             Ingress = [.. routed.Services.Select(s => new IngressBackendStatus(s.FullName, s.Backends))],
             IngressProblem = routed.Problem,
         };
@@ -75,12 +75,12 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
 
     private async Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(CancellationToken ct)
     {
-        if (mesh.Link is not { } link)
+        if (mesh.Link is not { } appliedMesh)
             return [];
-        var dump = link.Plan.IsEncrypted ? await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["show", link.Interface, "dump"], "", ct) : null;
+        var dump = appliedMesh.Plan.IsEncrypted ? await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["show", appliedMesh.Interface, "dump"], "", ct) : null;
         var known = (dump?.Output ?? "").Split('\n').Select(line => line.Split('\t')).Where(fields => fields.Length > 6).ToDictionary(fields => fields[0]);
-        var mtu = await MeshInterface.ReadMtuAsync(link.Interface, ct);
-        return await Task.WhenAll(link.Plan.Others.Select(async node =>
+        var mtu = await MeshInterface.ReadMtuAsync(appliedMesh.Interface, ct);
+        return await Task.WhenAll(appliedMesh.Plan.Others.Select(async node =>
         {
             var roundTrip = await MeasureRoundTripAsync(NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range)), ct);
             return known.GetValueOrDefault(node.PublicKey ?? "") is [_, _, var endpoint, _, var handshake, var received, var sent, ..]

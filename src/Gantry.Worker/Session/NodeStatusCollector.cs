@@ -9,7 +9,7 @@ using Gantry.Worker.Tasks;
 namespace Gantry.Worker.Session;
 
 /// <summary>Collects the node's status for the manager: its hardware, its load, and whether its engine answers.</summary>
-internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher engine, NodeImageWatcher images, Func<NodeResourceUsage> usage, Func<IReadOnlyList<TaskCgroupUsage>> tasks)
+internal sealed class NodeStatusCollector(TaskRunnerContext context, EngineWatcher engine, NodeImageWatcher images, Func<NodeResourceUsage> usage, Func<IReadOnlyList<TaskCgroupUsage>> tasks)
 {
     // Reports must not wait for an engine that hangs.
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
@@ -27,13 +27,13 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
     /// <summary>Builds the report without the current load, which is read when the report is sent.</summary>
     public async Task<NodeReport> ReportAsync(NodeId id, CancellationToken ct)
     {
-        var facts = await GetPropertiesAsync(ct);
-        var (asked, askedVolumes) = (QueryEngineAsync(node.Networks.GetInventoryAsync, ct), QueryEngineAsync(node.Volumes.GetInventoryAsync, ct));
-        var (networks, volumes) = (await asked, await askedVolumes);
-        return new NodeReport(id, facts, NodeResourceUsage.None, engine.Problem)
+        var properties = await GetPropertiesAsync(ct);
+        var (requested, requestedVolumes) = (QueryEngineAsync(context.Networks.GetInventoryAsync, ct), QueryEngineAsync(context.Volumes.GetInventoryAsync, ct));
+        var (networks, volumes) = (await requested, await requestedVolumes);
+        return new NodeReport(id, properties, NodeResourceUsage.None, engine.Problem)
         {
             ForeignRanges = networks?.ForeignRanges,
-            RefusedRanges = node.Networks.Refused,
+            RefusedRanges = context.Networks.Refused,
             ForeignVolumes = volumes?.Foreign,
             MadeNetworks = networks?.Made,
             MadeVolumes = volumes?.Made,
@@ -56,15 +56,15 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
         var lost = engine.Lost;
         if (_known is { } known && (known.Lost == lost || engine.Problem is not null))
             return WithAddresses(known);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         if (_known is not null)
-            patience.CancelAfter(QueryTimeout);
+            timeoutCts.CancelAfter(QueryTimeout);
         try
         {
-            var version = await node.Engine.GetVersionAsync(patience.Token);
-            var info = await node.Engine.GetInfoAsync(patience.Token);
+            var version = await context.Engine.GetVersionAsync(timeoutCts.Token);
+            var info = await context.Engine.GetInfoAsync(timeoutCts.Token);
             var folder = Directory.Exists(info.DockerRootDir) ? info.DockerRootDir : "/";
-            var facts = new ReportedNodeProperties(
+            var properties = new ReportedNodeProperties(
                 info.OsType ?? "linux", NormalizeArchitecture(info.Architecture), version.Version, version.ApiVersion, info.Cpus, info.MemTotal, new DriveInfo(folder).TotalSize)
             {
                 EngineLabels = NodePropertiesMapper.ParseLabels(info),
@@ -72,9 +72,9 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
                 Kernel = info.KernelVersion ?? "",
                 Gpus = NodePropertiesMapper.CountGpus(info, NodePropertiesMapper.DriverFolder),
             };
-            return WithAddresses(new CachedNodeProperties(facts, folder, lost));
+            return WithAddresses(new CachedNodeProperties(properties, folder, lost));
         }
-        catch (Exception silent) when (silent is EngineException || (silent is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception ex) when (ex is EngineException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
         {
             return _known?.Facts ?? ReportedNodeProperties.Unknown;
         }
@@ -98,7 +98,7 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
         return known.Facts;
     }
 
-    public async Task<IReadOnlyList<string>?> GetForeignRangesAsync(CancellationToken ct) => (await QueryEngineAsync(node.Networks.GetInventoryAsync, ct))?.ForeignRanges;
+    public async Task<IReadOnlyList<string>?> GetForeignRangesAsync(CancellationToken ct) => (await QueryEngineAsync(context.Networks.GetInventoryAsync, ct))?.ForeignRanges;
 
     /// <returns>Null if the engine does not respond soon.</returns>
     private async Task<T?> QueryEngineAsync<T>(Func<CancellationToken, Task<T>> ask, CancellationToken ct)
@@ -106,13 +106,13 @@ internal sealed class NodeStatusCollector(TaskRunnerContext node, EngineWatcher 
     {
         if (engine.Problem is not null)
             return null;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        patience.CancelAfter(QueryTimeout);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeoutCts.CancelAfter(QueryTimeout);
         try
         {
-            return await ask(patience.Token);
+            return await ask(timeoutCts.Token);
         }
-        catch (Exception unknown) when (unknown is EngineException or NetworkingException)
+        catch (Exception ex) when (ex is EngineException or NetworkingException)
         {
             return null;
         }

@@ -9,7 +9,7 @@ using Gantry.Worker.Tasks;
 namespace Gantry.Worker.Session;
 
 /// <summary>Streams a task's logs as JSON lines. Works for dead tasks too, as long as their container is kept.</summary>
-internal sealed class TaskLogStream(TaskRunnerContext node, NodeTaskReconciler tasks, TimeProvider time)
+internal sealed class TaskLogStream(TaskRunnerContext context, NodeTaskReconciler tasks, TimeProvider time)
 {
     public async Task RunAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
     {
@@ -18,7 +18,7 @@ internal sealed class TaskLogStream(TaskRunnerContext node, NodeTaskReconciler t
 
         var task = runner.Wanted;
         var name = task.Slot > 0 ? $"{task.Stack}_{task.Service}.{task.Slot}" : $"{task.Stack}_{task.Service}.{task.Id.Value.Shown}";
-        var frames = node.Engine.Containers.ReadLogsAsync(
+        var frames = context.Engine.Containers.ReadLogsAsync(
             runner.Container?.Id ?? task.ContainerName, ToQuery(request.Logs ?? new TaskLogOptions()), ct);
         var batch = new ArrayBufferWriter<byte>();
         try
@@ -34,19 +34,19 @@ internal sealed class TaskLogStream(TaskRunnerContext node, NodeTaskReconciler t
         {
             // The container is being pruned. A moment later, its logs would not have been requested.
         }
-        catch (EngineException failure)
+        catch (EngineException ex)
         {
             // Report the error as a line; just ending the stream would look like the end of the output.
-            Write(new LogLine(name, LogLine.OwnStream, time.GetUtcNow(), $"Cannot read the logs: {failure.Message}"), batch);
+            Write(new LogLine(name, LogLine.OwnStream, time.GetUtcNow(), $"Cannot read the logs: {ex.Message}"), batch);
             await SendAsync(batch, stream, ct);
         }
     }
 
-    private static ContainerLogQuery ToQuery(TaskLogOptions range) => new(
-        range.Follow,
-        range.Since is { } since ? EngineTimestamp.From(since) : null,
-        range.Until is { } until ? EngineTimestamp.From(until) : null,
-        range.Tail,
+    private static ContainerLogQuery ToQuery(TaskLogOptions options) => new(
+        options.Follow,
+        options.Since is { } since ? EngineTimestamp.From(since) : null,
+        options.Until is { } until ? EngineTimestamp.From(until) : null,
+        options.Tail,
         Timestamps: true);
 
     private static string GetStreamName(OutputStreamType source) => source == OutputStreamType.StandardError ? "stderr" : "stdout";

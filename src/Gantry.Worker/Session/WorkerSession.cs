@@ -15,16 +15,16 @@ namespace Gantry.Worker.Session;
 /// containers are not affected.
 /// </summary>
 internal sealed partial class WorkerSession(
-    IManagerClient link,
+    IManagerClient managerClient,
     WorkerIdentity identity,
-    TaskRunnerContext node,
+    TaskRunnerContext context,
     NodeTaskReconciler tasks,
-    ServiceDiscoveryReconciler routes,
+    ServiceDiscoveryReconciler discovery,
     MeshReconciler mesh,
     IngressProcessSupervisor ingress,
     ImageGarbageCollector images,
-    NodeStatusCollector vitals,
-    ManagerStreamRequestHandler answers,
+    NodeStatusCollector statusCollector,
+    ManagerStreamRequestHandler streamHandler,
     ManagerContactTracker contact,
     TimeProvider time,
     ILogger<WorkerSession> log) : BackgroundService
@@ -63,32 +63,32 @@ internal sealed partial class WorkerSession(
             var delay = ReconnectDelay;
             try
             {
-                var facts = await vitals.GetPropertiesAsync(stoppingToken);
-                var hello = new WorkerHello(identity.Id, identity.Name, identity.DetectAddress?.Invoke() ?? identity.Address, WorkerProtocolVersion.Oldest, WorkerProtocolVersion.Newest, facts)
+                var properties = await statusCollector.GetPropertiesAsync(stoppingToken);
+                var hello = new WorkerHello(identity.Id, identity.Name, identity.DetectAddress?.Invoke() ?? identity.Address, WorkerProtocolVersion.Oldest, WorkerProtocolVersion.Newest, properties)
                 {
                     Process = identity.Process,
-                    ForeignRanges = await vitals.GetForeignRangesAsync(stoppingToken),
+                    ForeignRanges = await statusCollector.GetForeignRangesAsync(stoppingToken),
                     Mesh = identity.Mesh,
                 };
-                var welcome = await link.RegisterAsync(hello, stoppingToken);
-                (_term, _earlierVersions, _version) = (welcome.Term, _earlierVersions + _version, 0);
-                contact.HeartbeatEvery = welcome.HeartbeatEvery > TimeSpan.Zero ? welcome.HeartbeatEvery : ManagerContactTracker.DefaultHeartbeatInterval;
+                var helloResponse = await managerClient.RegisterAsync(hello, stoppingToken);
+                (_term, _earlierVersions, _version) = (helloResponse.Term, _earlierVersions + _version, 0);
+                contact.HeartbeatEvery = helloResponse.HeartbeatEvery > TimeSpan.Zero ? helloResponse.HeartbeatEvery : ManagerContactTracker.DefaultHeartbeatInterval;
                 using var session = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
                 await RunAsync(session, stoppingToken);
             }
-            catch (WorkerConnectionException lost)
+            catch (WorkerConnectionException ex)
             {
-                LogLost(lost.Message);
-                delay = lost.IsRefused ? RefusedDelay : ReconnectDelay;
+                LogLost(ex.Message);
+                delay = ex.IsRefused ? RefusedDelay : ReconnectDelay;
             }
             catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)
             {
                 // One part of the session ended, which cancelled the others.
             }
-            catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
+            catch (Exception ex) when (!stoppingToken.IsCancellationRequested)
             {
                 // Loop boundary: if a worker silently stopped listening, its tasks would wait forever.
-                LogBroken(failure);
+                LogBroken(ex);
             }
 
             await Task.Delay(delay, time, stoppingToken);
@@ -117,10 +117,10 @@ internal sealed partial class WorkerSession(
 
     private async Task ReceiveAsync(CancellationToken ct)
     {
-        await foreach (var message in link.ReceiveAsync(identity.Id, ct))
+        await foreach (var message in managerClient.ReceiveAsync(identity.Id, ct))
         {
             if (message.Stream is { } request)
-                answers.Handle(request, ct);
+                streamHandler.Handle(request, ct);
             if (message.Assignments is { } assignments)
                 await FollowAsync(assignments, ct);
         }
@@ -140,11 +140,11 @@ internal sealed partial class WorkerSession(
 
         // Apply networks and other requirements before the tasks that need them.
         if (assignments.Networks is { } networks)
-            node.Networks.Assign(networks);
+            context.Networks.Assign(networks);
         if (assignments.Volumes is { } volumes)
-            node.Volumes.Assign(volumes);
-        if (assignments.ImagesToKeep is { } kept)
-            images.SetRetainedImages(kept);
+            context.Volumes.Assign(volumes);
+        if (assignments.ImagesToKeep is { } retained)
+            images.SetRetainedImages(retained);
         _volumesToRemove = assignments.VolumesToRemove ?? _volumesToRemove;
         if (assignments.Ingress is { } routed)
             ingress.Follow(routed, overall);
@@ -153,20 +153,20 @@ internal sealed partial class WorkerSession(
 
         // The next session may have begun, with newer ones.
         if (overall == _earlierVersions + _version)
-            routes.Follow(assignments with { Version = overall });
+            discovery.Follow(assignments with { Version = overall });
     }
 
     private async Task ReportAsync(CancellationToken ct)
     {
         while (true)
         {
-            await node.Outbox.WaitForReportAsync().WaitAsync(ct);
-            await Task.WhenAny(node.Outbox.WaitForUrgentReportAsync(), Task.Delay(ReportInterval, time, ct));
+            await context.Outbox.WaitForReportAsync().WaitAsync(ct);
+            await Task.WhenAny(context.Outbox.WaitForUrgentReportAsync(), Task.Delay(ReportInterval, time, ct));
             ct.ThrowIfCancellationRequested();
-            var (reports, mark) = node.Outbox.TakePending();
+            var (reports, mark) = context.Outbox.TakePending();
             Model.Faults.Failpoint.Hit("worker.before-report");
-            await link.ReportAsync(new TaskStatusReport(identity.Id, _term, reports), ct);
-            node.Outbox.Acknowledge(mark);
+            await managerClient.ReportAsync(new TaskStatusReport(identity.Id, _term, reports), ct);
+            context.Outbox.Acknowledge(mark);
         }
     }
 
@@ -177,11 +177,11 @@ internal sealed partial class WorkerSession(
         while (true)
         {
             // Read before the version, so that no change is missed: others may wait for this node.
-            var (applied, routed) = (routes.AppliedChange, ingress.AppliedChange);
-            var said = await link.SendHeartbeatAsync(identity.Id, new Heartbeat(_term, Math.Max(0, ingress.GetAppliedVersion(routes.AppliedVersion) - _earlierVersions)), ct);
+            var (applied, routed) = (discovery.AppliedChange, ingress.AppliedChange);
+            var response = await managerClient.SendHeartbeatAsync(identity.Id, new Heartbeat(_term, Math.Max(0, ingress.GetAppliedVersion(discovery.AppliedVersion) - _earlierVersions)), ct);
             contact.RecordContact();
-            if (said.HeartbeatEvery is { } every && every > TimeSpan.Zero && every != timer.Period)
-                timer.Period = contact.HeartbeatEvery = every;
+            if (response.HeartbeatEvery is { } interval && interval > TimeSpan.Zero && interval != timer.Period)
+                timer.Period = contact.HeartbeatEvery = interval;
             if (await Task.WhenAny(tick, applied, routed) != tick)
                 continue;
             if (!await tick)
@@ -192,21 +192,21 @@ internal sealed partial class WorkerSession(
 
     private async Task ReportNodeAsync(CancellationToken ct)
     {
-        var told = Array.Empty<byte>();
-        var toldAt = time.GetTimestamp();
-        IReadOnlyList<NodeImage>? toldImages = null;
+        var reported = Array.Empty<byte>();
+        var reportedAt = time.GetTimestamp();
+        IReadOnlyList<NodeImage>? reportedImages = null;
         while (true)
         {
             // Read before the state is checked, so that no change is missed: a deployment must learn of a held port
             // before it counts as done.
-            var (held, engine, network, volume, image) = (routes.HeldChange, vitals.EngineTurn, node.Networks.NextMade, node.Volumes.NextMade, vitals.Images.Next);
-            var report = await vitals.ReportAsync(identity.Id, ct) with { HeldPorts = routes.Held, RulesRepairedAt = Nullable.Compare(routes.RepairedAt, mesh.RepairedAt) > 0 ? routes.RepairedAt : mesh.RepairedAt, IngressProblem = ingress.Problem };
+            var (held, engine, network, volume, image) = (discovery.HeldChange, statusCollector.EngineTurn, context.Networks.NextMade, context.Volumes.NextMade, statusCollector.Images.Next);
+            var report = await statusCollector.ReportAsync(identity.Id, ct) with { HeldPorts = discovery.Held, RulesRepairedAt = Nullable.Compare(discovery.RepairedAt, mesh.RepairedAt) > 0 ? discovery.RepairedAt : mesh.RepairedAt, IngressProblem = ingress.Problem };
             var lasting = JsonWithoutDefaults.WriteBytes(report);
-            var images = vitals.Images.Images;
-            if (!lasting.AsSpan().SequenceEqual(told) || images != toldImages || time.GetElapsedTime(toldAt) >= UsageInterval)
+            var images = statusCollector.Images.Images;
+            if (!lasting.AsSpan().SequenceEqual(reported) || images != reportedImages || time.GetElapsedTime(reportedAt) >= UsageInterval)
             {
-                await link.ReportAsync(vitals.WithUsage(report) with { Ingress = ingress.Traffic, Images = images == toldImages ? null : images }, ct);
-                (told, toldAt, toldImages) = (lasting, time.GetTimestamp(), images);
+                await managerClient.ReportAsync(statusCollector.WithUsage(report) with { Ingress = ingress.Traffic, Images = images == reportedImages ? null : images }, ct);
+                (reported, reportedAt, reportedImages) = (lasting, time.GetTimestamp(), images);
             }
 
             var due = Task.WhenAny(held, engine, image, Task.Delay(PollInterval, time, ct));
@@ -224,15 +224,15 @@ internal sealed partial class WorkerSession(
         using var timer = new PeriodicTimer(ReconnectDelay, time);
         while (await timer.WaitForNextTickAsync(ct))
         {
-            var gone = new List<string>();
+            var removed = new List<string>();
             foreach (var volume in _volumesToRemove)
             {
                 if (await TryRemoveAsync(volume, ct))
-                    gone.Add(volume);
+                    removed.Add(volume);
             }
 
-            if (gone.Count > 0)
-                await link.ReportAsync(new TaskStatusReport(identity.Id, _term, []) { RemovedVolumes = gone }, ct);
+            if (removed.Count > 0)
+                await managerClient.ReportAsync(new TaskStatusReport(identity.Id, _term, []) { RemovedVolumes = removed }, ct);
         }
     }
 
@@ -240,11 +240,11 @@ internal sealed partial class WorkerSession(
     {
         try
         {
-            return await node.Volumes.RemoveAsync(volume, ct);
+            return await context.Volumes.RemoveAsync(volume, ct);
         }
-        catch (EngineException failure)
+        catch (EngineException ex)
         {
-            LogVolume(volume, failure.Message);
+            LogVolume(volume, ex.Message);
             return false;
         }
     }

@@ -7,7 +7,7 @@ namespace Gantry.Worker.Tasks;
 /// Drains a container before it gets the stop signal: stops new connections, then waits for open ones to close or for a
 /// timeout. A container without connections is not delayed.
 /// </summary>
-internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider time)
+internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider time)
 {
     /// <summary>
     /// Clients that resolved its name just before it was withdrawn still connect in this time, and on a busy machine packets that
@@ -23,31 +23,31 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <param name="wanted">The newest assignment: its bound may change, for example when the stack is removed meanwhile.</param>
-    public async Task RunAsync(Func<AssignedTask> wanted, ObservedTaskContainer? container, CancellationToken ct)
+    /// <param name="desired">The newest assignment: its bound may change, for example when the stack is removed meanwhile.</param>
+    public async Task RunAsync(Func<AssignedTask> desired, ObservedTaskContainer? container, CancellationToken ct)
     {
         // On the host network, the container's connections cannot be distinguished from others.
         if (container is not { Phase: ContainerPhase.Running, Addresses.Count: > 0, Pid: > 0 })
             return;
         var since = time.GetTimestamp();
-        while (wanted().DrainFor > TimeSpan.Zero && ReceivesTraffic(wanted(), container) && time.GetElapsedTime(since) < WithdrawalTimeout)
+        while (desired().DrainFor > TimeSpan.Zero && ReceivesTraffic(desired(), container) && time.GetElapsedTime(since) < WithdrawalTimeout)
             await Task.Delay(CheckInterval, time, ct);
-        if (!await IsIdleAsync(wanted, container, ct))
-            node.ForgetConnections(container.Addresses);
+        if (!await IsIdleAsync(desired, container, ct))
+            context.ForgetConnections(container.Addresses);
     }
 
     /// <returns>False if the bound was reached.</returns>
-    private async Task<bool> IsIdleAsync(Func<AssignedTask> wanted, ObservedTaskContainer container, CancellationToken ct)
+    private async Task<bool> IsIdleAsync(Func<AssignedTask> desired, ObservedTaskContainer container, CancellationToken ct)
     {
         var since = time.GetTimestamp();
         long? idleSince = null;
-        while (wanted().DrainFor > time.GetElapsedTime(since))
+        while (desired().DrainFor > time.GetElapsedTime(since))
         {
             await Task.Delay(CheckInterval, time, ct);
 
             // Reading thousands of closed connections takes long, and one that opens meanwhile is not seen: look twice.
             var now = time.GetTimestamp();
-            if (ReceivesTraffic(wanted(), container) || node.ConnectionsOf(container.Pid) > 0)
+            if (ReceivesTraffic(desired(), container) || context.ConnectionsOf(container.Pid) > 0)
                 idleSince = null;
             else if (idleSince is { } first && time.GetElapsedTime(first, now) >= LateClientGracePeriod && IsStillIdle(container))
                 return true;
@@ -58,8 +58,8 @@ internal sealed class ConnectionDrainer(TaskRunnerContext node, TimeProvider tim
         return false;
     }
 
-    private bool ReceivesTraffic(AssignedTask task, ObservedTaskContainer container) => task.IsAnnounced || node.Published.Contains(container.Addresses) == true;
+    private bool ReceivesTraffic(AssignedTask task, ObservedTaskContainer container) => task.IsAnnounced || context.Published.Contains(container.Addresses) == true;
 
     // In this order: a client that is answered while the kernel's flows are read is no longer connecting, but has a socket.
-    private bool IsStillIdle(ObservedTaskContainer container) => !node.ForgetConnections(container.Addresses) && node.ConnectionsOf(container.Pid) == 0;
+    private bool IsStillIdle(ObservedTaskContainer container) => !context.ForgetConnections(container.Addresses) && context.ConnectionsOf(container.Pid) == 0;
 }

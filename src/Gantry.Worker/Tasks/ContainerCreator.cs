@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Tasks;
 
 /// <summary>Creates a container of a task and connects it to its networks. Idempotent.</summary>
-internal sealed partial class ContainerCreator(TaskRunnerContext node, ILogger log)
+internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogger log)
 {
     /// <param name="image">By its name or id on this node.</param>
     /// <returns>The container's id, and the engine's warnings about settings that it ignores.</returns>
@@ -15,21 +15,21 @@ internal sealed partial class ContainerCreator(TaskRunnerContext node, ILogger l
     public async Task<(string Id, IReadOnlyList<string> Warnings)> CreateAsync(
         AssignedTask task, string name, string image, Dictionary<string, string> labels, CancellationToken ct)
     {
-        var networks = await node.Networks.AssignAddressesAsync(task.Container.Networks, ct);
+        var networks = await context.Networks.AssignAddressesAsync(task.Container.Networks, ct);
         task = task with { Container = task.Container with { Networks = networks } };
-        var body = ContainerCreateRequestBuilder.Build(task, node.ClusterId, image, GetResolvers(task)) with { Labels = labels };
+        var body = ContainerCreateRequestBuilder.Build(task, context.ClusterId, image, GetResolvers(task)) with { Labels = labels };
         string id;
         IReadOnlyList<string> warnings = [];
         try
         {
-            var created = await node.Engine.Containers.CreateAsync(name, body, platform: null, ct);
+            var created = await context.Engine.Containers.CreateAsync(name, body, platform: null, ct);
             (id, warnings) = (created.Id, created.Warnings);
             foreach (var warning in warnings)
                 LogWarned(name, warning);
         }
-        catch (EngineException taken) when (taken.IsConflict)
+        catch (EngineException ex) when (ex.IsConflict)
         {
-            id = await AdoptAsync(task, name, taken, ct);
+            id = await AdoptAsync(task, name, ex, ct);
         }
 
         // Engines before API 1.44 accept only one network at creation. The others are connected before the start, so
@@ -42,9 +42,9 @@ internal sealed partial class ContainerCreator(TaskRunnerContext node, ILogger l
     // The create call succeeded but its response was lost: the name belongs to our own container.
     private async Task<string> AdoptAsync(AssignedTask task, string name, EngineException taken, CancellationToken ct)
     {
-        var existing = await node.Engine.Containers.InspectAsync(name, ct);
+        var existing = await context.Engine.Containers.InspectAsync(name, ct);
         var labels = existing.Config.Labels ?? new Dictionary<string, string>();
-        var isOurs = labels.GetValueOrDefault(GantryObjectLabels.Cluster) == node.ClusterId
+        var isOurs = labels.GetValueOrDefault(GantryObjectLabels.Cluster) == context.ClusterId
             && (GantryObjectLabels.FindTaskId(labels) ?? GantryObjectLabels.FindTaskId(labels, GantryObjectLabels.InitForTask)) == task.Id;
         return isOurs ? existing.Id : throw taken;
     }
@@ -53,16 +53,16 @@ internal sealed partial class ContainerCreator(TaskRunnerContext node, ILogger l
     {
         try
         {
-            await node.Engine.Networks.ConnectAsync(attachment.Network, container, ContainerCreateRequestBuilder.BuildAdditionalEndpoint(attachment), ct);
+            await context.Engine.Networks.ConnectAsync(attachment.Network, container, ContainerCreateRequestBuilder.BuildAdditionalEndpoint(attachment), ct);
         }
-        catch (EngineException joined) when (joined.Failure == EngineFailureReason.Refused && joined.Reason.Contains("already exists in network", StringComparison.Ordinal))
+        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused && ex.Reason.Contains("already exists in network", StringComparison.Ordinal))
         {
             // Already done before a crash.
         }
     }
 
     private List<string> GetResolvers(AssignedTask task) =>
-        [.. task.Container.Networks.Select(n => node.Networks.FindGateway(n.Network)).OfType<System.Net.IPAddress>().Take(1).Select(a => $"{a}")];
+        [.. task.Container.Networks.Select(n => context.Networks.FindGateway(n.Network)).OfType<System.Net.IPAddress>().Take(1).Select(a => $"{a}")];
 
     // The engine accepted a setting but ignores it: a limit that this kernel does not support, for example.
     [LoggerMessage(LogLevel.Warning, "Docker created {Container} with a warning: {Warning}")]

@@ -29,13 +29,13 @@ internal sealed partial class ContainerExitWatcher : IDisposable
     }
 
     /// <summary>Does nothing if the process cannot be seen, or on kernels before 5.3: the engine's event follows anyway.</summary>
-    /// <param name="ended">Called once, and must return soon.</param>
-    public void Watch(int pid, Action ended)
+    /// <param name="onEnded">Called once, and must return soon.</param>
+    public void Watch(int pid, Action onEnded)
     {
         var process = new SafeFileHandle(Call(OpenProcess, pid, 0), ownsHandle: true);
         if (process.IsInvalid)
             return;
-        _added.Enqueue((process, ended));
+        _added.Enqueue((process, onEnded));
         _wake.WriteByte(0);
     }
 
@@ -61,10 +61,10 @@ internal sealed partial class ContainerExitWatcher : IDisposable
             {
                 if (requests[i + 1].Happened == 0)
                     continue;
-                var (process, ended) = watched[i];
+                var (process, onEnded) = watched[i];
                 watched.RemoveAt(i);
                 process.Dispose();
-                ended();
+                onEnded();
             }
 
             while (_added.TryDequeue(out var next))

@@ -17,16 +17,16 @@ internal static class ContainerOutputTailReader
     /// <returns>Null if it wrote nothing, or its output cannot be read.</returns>
     public static async Task<string?> ReadAsync(IEngine engine, string container, bool tty, TimeProvider time, CancellationToken ct)
     {
-        using var due = new CancellationTokenSource(RequestTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
+        using var timeoutCts = new CancellationTokenSource(RequestTimeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         var lines = new List<OutputLine>();
         try
         {
-            var frames = engine.Containers.ReadLogsAsync(container, new ContainerLogQuery(Tail: TailLines, Timestamps: true), either.Token);
-            await foreach (var next in LogLineAssembler.ReadAsync(frames, tty, either.Token))
+            var frames = engine.Containers.ReadLogsAsync(container, new ContainerLogQuery(Tail: TailLines, Timestamps: true), linkedCts.Token);
+            await foreach (var next in LogLineAssembler.ReadAsync(frames, tty, linkedCts.Token))
                 lines.AddRange(next);
         }
-        catch (Exception unreadable) when (unreadable is EngineException || (unreadable is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception ex) when (ex is EngineException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
         {
             return null;
         }

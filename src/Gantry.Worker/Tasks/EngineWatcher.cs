@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Tasks;
 
 /// <summary>Watches the engine's events to wake the affected tasks, and tracks whether the engine answers.</summary>
-internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReconciler tasks, TimeProvider time, ILogger<EngineWatcher> log)
+internal sealed partial class EngineWatcher(TaskRunnerContext context, NodeTaskReconciler tasks, TimeProvider time, ILogger<EngineWatcher> log)
     : BackgroundService
 {
     /// <summary>
@@ -22,7 +22,7 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ListInterval = TimeSpan.FromSeconds(15);
 
-    private readonly ChangeSignal _turned = new();
+    private readonly ChangeSignal _stateChanged = new();
     private volatile string? _problem;
     private volatile int _lost;
     private volatile int _listTimeouts;
@@ -31,7 +31,7 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
     public string? Problem => _problem;
 
     /// <summary>Completes when the engine stops responding or responds again.</summary>
-    public Task Turn => _turned.Next;
+    public Task Turn => _stateChanged.Next;
 
     /// <summary>How often the connection was lost. After each loss the engine may have changed, since an upgrade restarts it.</summary>
     public int Lost => _lost;
@@ -41,30 +41,30 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
 
     private async Task ListenAsync(CancellationToken ct)
     {
-        var filter = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={node.ClusterId}").With("type", "container");
+        var filter = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={context.ClusterId}").With("type", "container");
         while (!ct.IsCancellationRequested)
         {
             try
             {
                 // Changes from before the subscription are found by a full comparison, not by requesting old events:
                 // the engine keeps only the last 256, and none from before its own start.
-                node.Networks.Forget();
+                context.Networks.Forget();
                 await tasks.PostAsync(new NodeTaskReconcilerMessage.Resync(), ct);
-                await foreach (var happened in node.Engine.WatchEventsAsync(filter, since: null, ct))
+                await foreach (var engineEvent in context.Engine.WatchEventsAsync(filter, since: null, ct))
                 {
-                    if (IsStateChange(happened.Action) && GantryObjectLabels.FindTaskId(happened.Actor.Attributes) is { } id)
+                    if (IsStateChange(engineEvent.Action) && GantryObjectLabels.FindTaskId(engineEvent.Actor.Attributes) is { } id)
                         await tasks.PostAsync(new NodeTaskReconcilerMessage.ContainerChanged(id), ct);
                 }
             }
-            catch (EngineException failure) when (!ct.IsCancellationRequested)
+            catch (EngineException ex) when (!ct.IsCancellationRequested)
             {
-                Become(failure.Message);
-                LogLost(failure.Message);
+                Become(ex.Message);
+                LogLost(ex.Message);
             }
-            catch (Exception failure) when (!ct.IsCancellationRequested)
+            catch (Exception ex) when (!ct.IsCancellationRequested)
             {
                 // Loop boundary: without events, changes are found only some seconds later.
-                LogBroken(failure);
+                LogBroken(ex);
             }
 
             _lost++;
@@ -77,7 +77,7 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
         var turns = _problem is null != problem is null;
         _problem = problem;
         if (turns)
-            _turned.Raise();
+            _stateChanged.Raise();
         if (problem is null)
             return;
         foreach (var runner in tasks.Current)
@@ -95,18 +95,18 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
         {
             try
             {
-                await node.Engine.PingAsync(ct);
+                await context.Engine.PingAsync(ct);
                 Become(_listTimeouts >= DeadlockThreshold ? DeadlockMessage : null);
                 await RecoverVolumesAsync(ct);
             }
-            catch (EngineException failure) when (!ct.IsCancellationRequested)
+            catch (EngineException ex) when (!ct.IsCancellationRequested)
             {
-                Become(failure.Message);
+                Become(ex.Message);
             }
-            catch (Exception failure) when (!ct.IsCancellationRequested)
+            catch (Exception ex) when (!ct.IsCancellationRequested)
             {
-                Become(failure.Message);
-                LogBroken(failure);
+                Become(ex.Message);
+                LogBroken(ex);
             }
         }
         while (await timer.WaitForNextTickAsync(ct));
@@ -120,10 +120,10 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
         {
             try
             {
-                await node.Networks.ListOursAsync(ct);
+                await context.Networks.ListOursAsync(ct);
                 _listTimeouts = 0;
             }
-            catch (EngineException silent) when (silent.Failure == EngineFailureReason.DeadlinePassed)
+            catch (EngineException ex) when (ex.Failure == EngineFailureReason.DeadlinePassed)
             {
                 // An engine that does not answer pings either may just be starting, and is back with the first that it answers.
                 if (_problem is null)
@@ -142,11 +142,11 @@ internal sealed partial class EngineWatcher(TaskRunnerContext node, NodeTaskReco
     {
         try
         {
-            await node.VolumeContents.RecoverAsync(ct);
+            await context.VolumeContents.RecoverAsync(ct);
         }
-        catch (EngineException failure) when (!ct.IsCancellationRequested)
+        catch (EngineException ex) when (!ct.IsCancellationRequested)
         {
-            LogLeft(failure.Message);
+            LogLeft(ex.Message);
         }
     }
 

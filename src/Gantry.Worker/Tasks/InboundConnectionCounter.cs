@@ -39,7 +39,7 @@ internal static class InboundConnectionCounter
         {
             return File.ReadAllLines(path);
         }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             // The process has ended, or the kernel has no IPv6.
             return [];

@@ -12,7 +12,7 @@ namespace Gantry.Worker.Tasks;
 /// that a restarted worker continues where it was and runs none of them twice.
 /// </summary>
 /// <param name="addressesChanged">Called when <see cref="Addresses"/> has changed.</param>
-internal sealed class InitContainerRunner(TaskRunnerContext node, Action addressesChanged, TimeProvider time, ILogger log)
+internal sealed class InitContainerRunner(TaskRunnerContext context, Action addressesChanged, TimeProvider time, ILogger log)
 {
     /// <summary>The addresses of the init container that runs now, by which the node's DNS server knows it; null if none runs.</summary>
     public IReadOnlyList<TaskAddress>? Addresses { get; private set; }
@@ -32,11 +32,11 @@ internal sealed class InitContainerRunner(TaskRunnerContext node, Action address
             {
                 await CreateAsync(task, step, name, ct);
                 if (await RunToEndAsync(name, ct) is not 0 and var code)
-                    return new Failure($"{title} exited with code {code}.", await ContainerOutputTailReader.ReadAsync(node.Engine, name, tty: false, time, ct));
+                    return new Failure($"{title} exited with code {code}.", await ContainerOutputTailReader.ReadAsync(context.Engine, name, tty: false, time, ct));
             }
-            catch (EngineException refused) when (refused.Failure is EngineFailureReason.Refused or EngineFailureReason.Unsupported)
+            catch (EngineException ex) when (ex.Failure is EngineFailureReason.Refused or EngineFailureReason.Unsupported)
             {
-                return new Failure($"{title} could not run: {refused.Message}", Output: null);
+                return new Failure($"{title} could not run: {ex.Message}", Output: null);
             }
         }
 
@@ -48,10 +48,10 @@ internal sealed class InitContainerRunner(TaskRunnerContext node, Action address
     {
         if (task.Container.PreStart.Count == 0)
             return;
-        foreach (var container in await node.Engine.Containers.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.InitForTask}={task.Id}"), all: true, ct))
+        foreach (var container in await context.Engine.Containers.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.InitForTask}={task.Id}"), all: true, ct))
         {
-            await node.Engine.Containers.StopAsync(container.Id, task.Container.EffectiveStopGracePeriod, ct);
-            await node.Engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, ct);
+            await context.Engine.Containers.StopAsync(container.Id, task.Container.EffectiveStopGracePeriod, ct);
+            await context.Engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, ct);
         }
     }
 
@@ -84,25 +84,25 @@ internal sealed class InitContainerRunner(TaskRunnerContext node, Action address
     private async Task CreateAsync(AssignedTask task, InitContainer step, string name, CancellationToken ct)
     {
         var init = task with { Container = BuildSpec(task, step) };
-        init = init with { Container = await TaskPlaceholderExpander.FillAsync(init, node.Self, node.Engine, ct) };
+        init = init with { Container = await TaskPlaceholderExpander.FillAsync(init, context.Self, context.Engine, ct) };
 
         // The tag of the task's image may name another one by now.
         var image = init.Container.Image == task.Container.Image
-            ? (await node.Engine.Containers.InspectAsync(task.ContainerName, ct)).Image
+            ? (await context.Engine.Containers.InspectAsync(task.ContainerName, ct)).Image
             : init.Container.Image;
-        await new ContainerCreator(node, log).CreateAsync(init, name, image, GantryObjectLabels.CreateForInitContainer(node.ClusterId, task), ct);
+        await new ContainerCreator(context, log).CreateAsync(init, name, image, GantryObjectLabels.CreateForInitContainer(context.ClusterId, task), ct);
     }
 
     /// <returns>The exit code.</returns>
     private async Task<int> RunToEndAsync(string name, CancellationToken ct)
     {
         if ((await InspectAsync(name, ct)).Phase == ContainerPhase.Created)
-            await node.StartOnSeveralNetworks(() => node.Engine.Containers.StartAsync(name, ct));
+            await context.StartOnSeveralNetworks(() => context.Engine.Containers.StartAsync(name, ct));
         try
         {
             Addresses = (await InspectAsync(name, ct)).Addresses;
             addressesChanged();
-            return (await node.Engine.Containers.WaitAsync(name, ct)).ExitCode;
+            return (await context.Engine.Containers.WaitAsync(name, ct)).ExitCode;
         }
         finally
         {
@@ -112,7 +112,7 @@ internal sealed class InitContainerRunner(TaskRunnerContext node, Action address
     }
 
     private async Task<ObservedTaskContainer> InspectAsync(string name, CancellationToken ct) =>
-        ObservedTaskContainer.From(await node.Engine.Containers.InspectAsync(name, ct));
+        ObservedTaskContainer.From(await context.Engine.Containers.InspectAsync(name, ct));
 
     /// <param name="Message">Which step failed and how, for display.</param>
     /// <param name="Output">The last lines that it wrote; null if there are none.</param>

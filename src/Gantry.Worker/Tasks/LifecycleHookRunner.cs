@@ -10,9 +10,9 @@ namespace Gantry.Worker.Tasks;
 /// Runs the commands of <c>post_start</c> and <c>pre_stop</c> in a task's container, one after the other. After a crash of the worker
 /// they may run again.
 /// </summary>
-internal sealed class LifecycleHookRunner(TaskRunnerContext node, TimeProvider time)
+internal sealed class LifecycleHookRunner(TaskRunnerContext context, TimeProvider time)
 {
-    private readonly CommandProbe _commands = new(node.Engine, time);
+    private readonly CommandProbe _commands = new(context.Engine, time);
 
     /// <summary>Runs the commands until one fails.</summary>
     /// <returns>A description of the failure; null if all hooks succeeded.</returns>
@@ -35,13 +35,13 @@ internal sealed class LifecycleHookRunner(TaskRunnerContext node, TimeProvider t
     {
         if (spec.PreStop.Count == 0)
             return;
-        using var due = new CancellationTokenSource(spec.EffectiveStopGracePeriod, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
+        using var timeoutCts = new CancellationTokenSource(spec.EffectiveStopGracePeriod, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            await RunAsync("pre_stop", spec.PreStop, container, either.Token);
+            await RunAsync("pre_stop", spec.PreStop, container, linkedCts.Token);
         }
-        catch (Exception failure) when (failure is EngineException || (failure is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception ex) when (ex is EngineException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
         {
             // The container has ended meanwhile, or the time is up: the command was killed.
         }

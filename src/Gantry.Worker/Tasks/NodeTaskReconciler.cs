@@ -15,10 +15,10 @@ namespace Gantry.Worker.Tasks;
 /// Reconciles the node's assigned tasks with the engine's containers, with one runner per task. A single loop owns the
 /// state; others post messages to it.
 /// </summary>
-/// <param name="moved">Called with the containers that are on more than one network or have a health check or their own DNS servers,
+/// <param name="onMoved">Called with the containers that are on more than one network or have a health check or their own DNS servers,
 /// whenever containers came or went.</param>
 internal sealed partial class NodeTaskReconciler(
-    TaskRunnerContext node, Action<IReadOnlyList<DnsClientContainer>> moved, TimeProvider time, ILogger<NodeTaskReconciler> log) : BackgroundService
+    TaskRunnerContext context, Action<IReadOnlyList<DnsClientContainer>> onMoved, TimeProvider time, ILogger<NodeTaskReconciler> log) : BackgroundService
 {
     /// <summary>Events can be lost. This is how long a lost one can go unnoticed.</summary>
     private static readonly TimeSpan ResyncInterval = TimeSpan.FromSeconds(10);
@@ -30,9 +30,9 @@ internal sealed partial class NodeTaskReconciler(
     private readonly Channel<NodeTaskReconcilerMessage> _inputs = Channel.CreateBounded<NodeTaskReconcilerMessage>(
         new BoundedChannelOptions(10_000) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
 
-    private readonly Dictionary<TaskId, AssignedTask> _wanted = [];
+    private readonly Dictionary<TaskId, AssignedTask> _desired = [];
     private readonly Dictionary<TaskId, RunningTask> _runners = [];
-    private readonly OrphanContainerRemover _orphans = new(node, log);
+    private readonly OrphanContainerRemover _orphans = new(context, log);
     private bool _hasFullSet;
     private volatile IReadOnlyList<TaskRunner> _current = [];
 
@@ -46,7 +46,7 @@ internal sealed partial class NodeTaskReconciler(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        node.Handover.FindDesired = id => Find(id)?.Wanted.Desired;
+        context.Handover.FindDesired = id => Find(id)?.Wanted.Desired;
         var (ticking, published) = (RunResyncTimerAsync(stoppingToken), FollowPublishedAsync(stoppingToken));
         await foreach (var input in _inputs.Reader.ReadAllAsync(stoppingToken))
         {
@@ -58,16 +58,16 @@ internal sealed partial class NodeTaskReconciler(
                     await HandleAsync(input, stoppingToken);
                     isCompared = true;
                 }
-                catch (EngineException failure) when (!stoppingToken.IsCancellationRequested)
+                catch (EngineException ex) when (!stoppingToken.IsCancellationRequested)
                 {
                     // The engine's containers must be known before any is created: otherwise a task could get a second container.
-                    LogEngineFailed(failure.Message);
+                    LogEngineFailed(ex.Message);
                     await Task.Delay(RetryDelay, time, stoppingToken);
                 }
-                catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
+                catch (Exception ex) when (!stoppingToken.IsCancellationRequested)
                 {
                     // Loop boundary: a dropped assignment is never sent again.
-                    LogFailed(failure);
+                    LogFailed(ex);
                     await Task.Delay(RetryDelay, time, stoppingToken);
                 }
             }
@@ -93,7 +93,7 @@ internal sealed partial class NodeTaskReconciler(
     {
         while (true)
         {
-            var change = node.Published.Change;
+            var change = context.Published.Change;
             foreach (var runner in _current)
                 runner.CheckPublished();
             await change.WaitAsync(ct);
@@ -129,11 +129,11 @@ internal sealed partial class NodeTaskReconciler(
         DropFinished();
         _current = [.. _runners.Values.Select(r => r.Runner)];
         if (input is NodeTaskReconcilerMessage.ContainerStarted or NodeTaskReconcilerMessage.RunnerCompleted)
-            moved(GetResolverClients());
+            onMoved(GetResolverClients());
 
         // Any input may have ended the last container of a network.
         if (_hasFullSet)
-            await node.Networks.RemoveDroppedAsync(GetNetworksInUse, ct);
+            await context.Networks.RemoveDroppedAsync(GetNetworksInUse, ct);
     }
 
     // A stopped container is still attached to its networks until it is removed.
@@ -146,7 +146,7 @@ internal sealed partial class NodeTaskReconciler(
            let spec = runner.Wanted.Container
            let addresses = runner.ClientAddresses
            let isChecked = spec.Networks.Count > 0 && (spec.Probes.Count > 0 || runner.Container is { Health: not TaskHealth.None })
-           where addresses.Count > 1 || (addresses.Count == 1 && (isChecked || spec is { Networks.Count: > 0, Dns.Servers.Count: > 0 } || spec.Networks.Any(n => node.Networks.IsAmbiguous(n.Network, runner.Wanted.Stack))))
+           where addresses.Count > 1 || (addresses.Count == 1 && (isChecked || spec is { Networks.Count: > 0, Dns.Servers.Count: > 0 } || spec.Networks.Any(n => context.Networks.IsAmbiguous(n.Network, runner.Wanted.Stack))))
            select new DnsClientContainer(
                [.. addresses.Select(a => IPAddress.Parse(a.Address))],
                [.. spec.Networks.Select(n => n.Network)])
@@ -160,14 +160,14 @@ internal sealed partial class NodeTaskReconciler(
     private async Task ApplyAsync(Assignments assignments, CancellationToken ct)
     {
         if (assignments.Networks is not null)
-            await node.Networks.InspectExternalNetworksAsync(ct);
+            await context.Networks.InspectExternalNetworksAsync(ct);
         var containers = assignments.IsFull || !_hasFullSet ? await ListAsync(ct) : null;
         if (assignments.IsFull)
         {
             var named = assignments.Tasks.Select(t => t.Id).ToHashSet();
-            foreach (var id in _wanted.Keys.Where(id => !named.Contains(id)).ToList())
+            foreach (var id in _desired.Keys.Where(id => !named.Contains(id)).ToList())
                 Forget(id);
-            node.Files.RemoveExcept(named);
+            context.Files.RemoveExcept(named);
         }
 
         foreach (var id in assignments.Gone)
@@ -187,21 +187,21 @@ internal sealed partial class NodeTaskReconciler(
     {
         foreach (var task in tasks)
         {
-            if (!node.Outbox.TryRepeat(task.Id) && !task.Observed.IsTerminal())
+            if (!context.Outbox.TryRepeat(task.Id) && !task.Observed.IsTerminal())
                 _runners[task.Id].Runner.MarkStale();
         }
     }
 
     private void SetDesired(AssignedTask task, Dictionary<TaskId, ObservedTaskContainer>? containers, CancellationToken ct)
     {
-        _wanted[task.Id] = task;
+        _desired[task.Id] = task;
         if (_runners.TryGetValue(task.Id, out var running))
         {
             running.Runner.SetDesired(task);
             return;
         }
 
-        var runner = new TaskRunner(task, containers?.GetValueOrDefault(task.Id), node, OnTaskStarted, time, log);
+        var runner = new TaskRunner(task, containers?.GetValueOrDefault(task.Id), context, OnTaskStarted, time, log);
 
         // Add the runner before it starts: it must be registered by the time the task is reported as running.
         _current = [.. _current, runner];
@@ -221,7 +221,7 @@ internal sealed partial class NodeTaskReconciler(
     // worker reports that.
     private void StopCutOff(TimeSpan since)
     {
-        foreach (var runner in _runners.Values.Select(r => r.Runner).Where(r => r.Wanted is { Desired: <= DesiredTaskState.Running } wanted && wanted.StopAfter <= since))
+        foreach (var runner in _runners.Values.Select(r => r.Runner).Where(r => r.Wanted is { Desired: <= DesiredTaskState.Running } desired && desired.StopAfter <= since))
         {
             LogCutOff(runner.Id, since.TotalSeconds);
             runner.SetDesired(runner.Wanted with { Desired = DesiredTaskState.Shutdown });
@@ -231,7 +231,7 @@ internal sealed partial class NodeTaskReconciler(
     // The manager has deleted the task: remove its container, then its runner.
     private void Forget(TaskId id)
     {
-        _wanted.Remove(id);
+        _desired.Remove(id);
         if (_runners.TryGetValue(id, out var running))
             running.Runner.SetDesired(running.Runner.Wanted with { Desired = DesiredTaskState.Remove });
     }
@@ -240,8 +240,8 @@ internal sealed partial class NodeTaskReconciler(
     {
         foreach (var (id, running) in _runners)
         {
-            if (running.Loop.IsCompleted && !_wanted.ContainsKey(id) && _runners.Remove(id))
-                node.Outbox.Forget(id);
+            if (running.Loop.IsCompleted && !_desired.ContainsKey(id) && _runners.Remove(id))
+                context.Outbox.Forget(id);
         }
     }
 
@@ -260,35 +260,35 @@ internal sealed partial class NodeTaskReconciler(
         }
 
         RemoveOrphans(containers, ct);
-        await node.Networks.InspectExternalNetworksAsync(ct);
-        await node.Networks.RemoveUnusedAsync(GetNetworksInUse(), ct);
-        moved(GetResolverClients());
+        await context.Networks.InspectExternalNetworksAsync(ct);
+        await context.Networks.RemoveUnusedAsync(GetNetworksInUse(), ct);
+        onMoved(GetResolverClients());
     }
 
     private async Task<Dictionary<TaskId, ObservedTaskContainer>> ListAsync(CancellationToken ct)
     {
-        var views = new Dictionary<TaskId, ObservedTaskContainer>();
+        var containers = new Dictionary<TaskId, ObservedTaskContainer>();
         var initContainers = new List<KeyValuePair<TaskId, ObservedTaskContainer>>();
-        var ours = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={node.ClusterId}");
-        foreach (var summary in await node.Engine.Containers.ListAsync(ours, all: true, ct))
+        var ours = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={context.ClusterId}");
+        foreach (var summary in await context.Engine.Containers.ListAsync(ours, all: true, ct))
         {
-            var view = new ObservedTaskContainer(summary.Id, ObservedTaskContainer.ToPhase(summary.State));
+            var container = new ObservedTaskContainer(summary.Id, ObservedTaskContainer.ToPhase(summary.State));
             if (GantryObjectLabels.FindTaskId(summary.Labels) is { } id)
-                views[id] = view;
+                containers[id] = container;
             else if (GantryObjectLabels.FindTaskId(summary.Labels, GantryObjectLabels.InitForTask) is { } owner)
-                initContainers.Add(new(owner, view));
+                initContainers.Add(new(owner, container));
         }
 
         // An init container does not outlive the container of its task.
-        _orphans.Remove(initContainers.Where(init => !views.ContainsKey(init.Key)), ct);
-        return views;
+        _orphans.Remove(initContainers.Where(init => !containers.ContainsKey(init.Key)), ct);
+        return containers;
     }
 
     // Containers with our label but without a task: left by a crash between two steps, a restored store, or a lost node.
     private void RemoveOrphans(Dictionary<TaskId, ObservedTaskContainer> containers, CancellationToken ct)
     {
         if (_hasFullSet)
-            _orphans.Remove(containers.Where(c => !_wanted.ContainsKey(c.Key) && !_runners.ContainsKey(c.Key)), ct);
+            _orphans.Remove(containers.Where(c => !_desired.ContainsKey(c.Key) && !_runners.ContainsKey(c.Key)), ct);
     }
 
     [LoggerMessage(LogLevel.Warning, "Cannot compare the running containers with the assigned tasks; retrying: {Reason}")]

@@ -9,7 +9,7 @@ namespace Gantry.Worker.Tasks;
 /// Removes containers whose task is unknown. Runs in the background, because a process may use its whole grace period
 /// to stop. Used by one loop only.
 /// </summary>
-internal sealed partial class OrphanContainerRemover(TaskRunnerContext node, ILogger log)
+internal sealed partial class OrphanContainerRemover(TaskRunnerContext context, ILogger log)
 {
     /// <summary>The engine's default grace period for containers without one.</summary>
     private static readonly TimeSpan EngineGrace = TimeSpan.FromSeconds(10);
@@ -25,10 +25,10 @@ internal sealed partial class OrphanContainerRemover(TaskRunnerContext node, ILo
                 _removals.Remove(container);
         }
 
-        foreach (var (task, view) in orphans.Where(o => !_removals.ContainsKey(o.Value.Id)))
+        foreach (var (task, container) in orphans.Where(o => !_removals.ContainsKey(o.Value.Id)))
         {
-            LogOrphan(task, view.Id);
-            _removals[view.Id] = RemoveAsync(view.Id, ct);
+            LogOrphan(task, container.Id);
+            _removals[container.Id] = RemoveAsync(container.Id, ct);
         }
     }
 
@@ -39,19 +39,19 @@ internal sealed partial class OrphanContainerRemover(TaskRunnerContext node, ILo
         try
         {
             // The task's spec is gone, but the container still has its grace period.
-            var made = await node.Engine.Containers.InspectAsync(container, ct);
-            var grace = made.Config.StopTimeout is { } seconds ? TimeSpan.FromSeconds(seconds) : EngineGrace;
-            await node.Engine.Containers.StopAsync(container, grace, ct);
-            await node.Engine.Containers.RemoveAsync(container, force: true, volumes: true, ct);
+            var created = await context.Engine.Containers.InspectAsync(container, ct);
+            var grace = created.Config.StopTimeout is { } seconds ? TimeSpan.FromSeconds(seconds) : EngineGrace;
+            await context.Engine.Containers.StopAsync(container, grace, ct);
+            await context.Engine.Containers.RemoveAsync(container, force: true, volumes: true, ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
             // The next process finds it again.
         }
-        catch (EngineException failure)
+        catch (EngineException ex)
         {
             // Already removed, or found again by the next comparison.
-            LogOrphanStays(container, failure.Message);
+            LogOrphanStays(container, ex.Message);
         }
     }
 

@@ -10,7 +10,7 @@ internal static class TaskPlaceholderExpander
 {
     /// <exception cref="EngineException">Refused: a template is unknown. Compose files with such templates are already
     /// rejected, but <c>service update</c> may add one.</exception>
-    public static async Task<ContainerSpec> FillAsync(AssignedTask task, WorkerIdentity self, IEngine engine, CancellationToken ct)
+    public static async Task<ContainerSpec> FillAsync(AssignedTask task, WorkerIdentity identity, IEngine engine, CancellationToken ct)
     {
         var spec = task.Container;
         var texts = GetExpandableTexts(spec).Where(t => t.Contains("{{", StringComparison.Ordinal)).ToList();
@@ -22,7 +22,7 @@ internal static class TaskPlaceholderExpander
                 throw EngineException.CreateRefused(null, new EngineCallDescription("create the container"), $"unknown template '{unknown}'");
         }
 
-        var values = await GetValuesAsync(task, self, engine, ct);
+        var values = await GetValuesAsync(task, identity, engine, ct);
         var hostname = spec.Hostname is { } template ? SwarmPlaceholderExpander.Expand(template, values) : null;
         if (hostname?.Length > ContainerSpec.MaxHostnameLength)
             throw EngineException.CreateRefused(null, new EngineCallDescription("create the container"), $"its hostname {hostname} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.MaxHostnameLength}");
@@ -41,10 +41,10 @@ internal static class TaskPlaceholderExpander
     private static bool IsFilled(Mount mount) => mount is { Type: MountType.Bind, Source: not null };
 
     /// <returns>The values of <see cref="SwarmPlaceholderExpander.Fields"/>.</returns>
-    public static async Task<IReadOnlyDictionary<string, string>> GetValuesAsync(AssignedTask task, WorkerIdentity self, IEngine engine, CancellationToken ct)
+    public static async Task<IReadOnlyDictionary<string, string>> GetValuesAsync(AssignedTask task, WorkerIdentity identity, IEngine engine, CancellationToken ct)
     {
         var info = await engine.GetInfoAsync(ct);
-        return new Dictionary<string, string>(AssignedTask.GetPlaceholders(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, self.Id, self.Name))
+        return new Dictionary<string, string>(AssignedTask.GetPlaceholders(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, identity.Id, identity.Name))
         {
             [SwarmPlaceholderExpander.NodeOs] = info.OsType ?? "",
             [SwarmPlaceholderExpander.NodeArchitecture] = info.Architecture ?? "",

@@ -15,32 +15,32 @@ namespace Gantry.Worker.Tasks;
 /// Prepares an assigned task up to a created but not started container. Idempotent: the container's name tells whether
 /// it was already created.
 /// </summary>
-internal sealed class TaskPreparer(TaskRunnerContext node, ILogger log)
+internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
 {
     /// <param name="progress">Called with the current step, for display.</param>
-    /// <param name="waiting">Called with the volume that it waits for, for display.</param>
+    /// <param name="onWaiting">Called with the volume that it waits for, for display.</param>
     /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
-    public async Task<PreparedContainer> RunAsync(AssignedTask task, Action<string> progress, Action<string> waiting, CancellationToken ct)
+    public async Task<PreparedContainer> RunAsync(AssignedTask task, Action<string> progress, Action<string> onWaiting, CancellationToken ct)
     {
         EnsurePrivilegesGranted(task);
         foreach (var attachment in task.Container.Networks)
-            await node.Networks.EnsureAsync(attachment.Network, mustBePlain: task.PlainNetworks?.Contains(attachment.Network) is true, ct);
+            await context.Networks.EnsureAsync(attachment.Network, mustBePlain: task.PlainNetworks?.Contains(attachment.Network) is true, ct);
 
         foreach (var volume in task.Container.GetVolumeNames())
-            await node.Volumes.EnsureAsync(volume, mustBePlain: task.PlainVolumes?.Any(name => VolumeNameTemplate.Matches(name, volume)) is true, waiting, ct);
+            await context.Volumes.EnsureAsync(volume, mustBePlain: task.PlainVolumes?.Any(name => VolumeNameTemplate.Matches(name, volume)) is true, onWaiting, ct);
 
-        task = task with { Container = await TaskPlaceholderExpander.FillAsync(task, node.Self, node.Engine, ct) };
-        task = task with { Container = await node.Files.MountAsync(task, node.Self, node.Engine, ct) };
+        task = task with { Container = await TaskPlaceholderExpander.FillAsync(task, context.Self, context.Engine, ct) };
+        task = task with { Container = await context.Files.MountAsync(task, context.Self, context.Engine, ct) };
         if (task.HostContainer is { } host)
             task = task with { Container = task.Container with { Namespaces = task.Container.Namespaces?.WithHostContainer(host), VolumesFrom = ResolveVolumesFrom(task.Container, host) } };
         try
         {
-            return await CreateContainerAsync(task, progress, waiting, ct);
+            return await CreateContainerAsync(task, progress, onWaiting, ct);
         }
-        catch (EngineException gone) when (gone.IsNotFound && gone.Reason.Contains("No such image", StringComparison.Ordinal))
+        catch (EngineException ex) when (ex.IsNotFound && ex.Reason.Contains("No such image", StringComparison.Ordinal))
         {
             // Somebody removed the image after it was checked. Try once more, which pulls it.
-            return await CreateContainerAsync(task, progress, waiting, ct);
+            return await CreateContainerAsync(task, progress, onWaiting, ct);
         }
     }
 
@@ -55,42 +55,42 @@ internal sealed class TaskPreparer(TaskRunnerContext node, ILogger log)
     private static string? ResolveVolumesFrom(ContainerSpec spec, string host) =>
         spec.VolumesFrom is null ? null : spec.VolumesFrom.EndsWith(":ro", StringComparison.Ordinal) ? $"{host}:ro" : host;
 
-    private async Task<PreparedContainer> CreateContainerAsync(AssignedTask task, Action<string> progress, Action<string> waiting, CancellationToken ct)
+    private async Task<PreparedContainer> CreateContainerAsync(AssignedTask task, Action<string> progress, Action<string> onWaiting, CancellationToken ct)
     {
-        var image = await node.Images.EnsureAsync(task.Image, task.Container, progress, ct, task.ImageContent);
-        await node.Images.EnsureAuxiliaryAsync(task.Container, progress, ct);
+        var image = await context.Images.EnsureAsync(task.Image, task.Container, progress, ct, task.ImageContent);
+        await context.Images.EnsureAuxiliaryAsync(task.Container, progress, ct);
         Failpoint.Hit("worker.before-create");
         var mounted = task;
         foreach (var path in GetAnonymousPaths(task, image))
-            mounted = await MountAnonymousAsync(mounted, path, waiting, ct);
-        var prepared = await node.Volumes.MountAsync(mounted.Container.GetVolumeNames(), () => CreateContainerAsync(mounted, image, ct), ct);
+            mounted = await MountAnonymousAsync(mounted, path, onWaiting, ct);
+        var prepared = await context.Volumes.MountAsync(mounted.Container.GetVolumeNames(), () => CreateContainerAsync(mounted, image, ct), ct);
         return prepared with { Warnings = [.. prepared.Warnings, .. DescribeImageVolumes(task, image)] };
     }
 
     private static IEnumerable<string> GetAnonymousPaths(AssignedTask task, ImageDetails image) =>
         task.KeepsAnonymousVolumes ? AnonymousVolume.GetPaths(task.Container, image.Config?.Volumes?.Keys ?? []).Order(StringComparer.Ordinal) : [];
 
-    private async Task<AssignedTask> MountAnonymousAsync(AssignedTask task, string path, Action<string> waiting, CancellationToken ct)
+    private async Task<AssignedTask> MountAnonymousAsync(AssignedTask task, string path, Action<string> onWaiting, CancellationToken ct)
     {
         var spec = AnonymousVolume.CreateSpec(task.Stack, task.Service, task.Container, path);
-        spec = spec with { Name = VolumeNameTemplate.Expand(spec.Name, task.Slot, node.Self.Id), Stack = task.Stack };
-        await node.Volumes.EnsureAnonymousAsync(spec, waiting, ct);
+        spec = spec with { Name = VolumeNameTemplate.Expand(spec.Name, task.Slot, context.Self.Id), Stack = task.Stack };
+        await context.Volumes.EnsureAnonymousAsync(spec, onWaiting, ct);
         var mount = AnonymousVolume.FindMount(task.Container, path) ?? new Mount(MountType.Volume, null, path);
         return task with { Container = task.Container with { Mounts = [.. task.Container.Mounts.Where(m => m != mount), mount with { Source = spec.Name }] } };
     }
 
     private async Task<PreparedContainer> CreateContainerAsync(AssignedTask task, ImageDetails image, CancellationToken ct)
     {
-        var turn = await node.Turns.AcquireAsync(ct);
+        var lease = await context.Turns.AcquireAsync(ct);
         try
         {
-            var (id, warnings) = await new ContainerCreator(node, log)
-                .CreateAsync(task, task.ContainerName, GetImageNameOrId(task, image), GantryObjectLabels.Build(node.ClusterId, task), ct);
-            return new PreparedContainer(id, GetImageIdentity(task.Image, image), warnings, turn) { ImageContent = ImageContentHash.Compute(image) };
+            var (id, warnings) = await new ContainerCreator(context, log)
+                .CreateAsync(task, task.ContainerName, GetImageNameOrId(task, image), GantryObjectLabels.Build(context.ClusterId, task), ct);
+            return new PreparedContainer(id, GetImageIdentity(task.Image, image), warnings, lease) { ImageContent = ImageContentHash.Compute(image) };
         }
         catch
         {
-            turn.Dispose();
+            lease.Dispose();
             throw;
         }
     }

@@ -11,20 +11,20 @@ namespace Gantry.Worker.Tasks;
 
 /// <summary>Reconciles one task with its desired state, one <see cref="TaskRunnerStep"/> at a time, and reports its status.</summary>
 internal sealed partial class TaskRunner(
-    AssignedTask task, ObservedTaskContainer? container, TaskRunnerContext node, Action<TaskId> started, TimeProvider time, ILogger log)
+    AssignedTask task, ObservedTaskContainer? container, TaskRunnerContext context, Action<TaskId> onStarted, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly WakeSignal _wake = new();
-    private readonly TaskPreparer _preparation = new(node, log);
-    private readonly ConnectionDrainer _drain = new(node, time);
-    private readonly LifecycleHookRunner _hooks = new(node, time);
-    private readonly InitContainerRunner _init = new(node, () => started(task.Id), time, log);
+    private readonly TaskPreparer _preparer = new(context, log);
+    private readonly ConnectionDrainer _drain = new(context, time);
+    private readonly LifecycleHookRunner _hooks = new(context, time);
+    private readonly InitContainerRunner _init = new(context, () => onStarted(task.Id), time, log);
     private readonly InterruptibleStep _longStep = new();
-    private readonly TaskHealthMonitor _probes = new(node.Probes, time, isAdopted: container is { Phase: ContainerPhase.Running });
+    private readonly TaskHealthMonitor _probes = new(context.Probes, time, isAdopted: container is { Phase: ContainerPhase.Running });
     private readonly ClientAttachGate _client = new(time);
-    private volatile AssignedTask _wanted = task;
+    private volatile AssignedTask _desired = task;
     private volatile bool _isStale = container is not null and not { Phase: ContainerPhase.Created };
     private volatile bool _isProcessUnsure;
     private volatile bool _isMissed;
@@ -34,12 +34,12 @@ internal sealed partial class TaskRunner(
     private bool _hadProcess;
     private int _watchedPid;
     private volatile int _endedPid;
-    private bool _isTold;
+    private bool _isReported;
     private bool _isStarted;
 
-    public TaskId Id => _wanted.Id;
+    public TaskId Id => _desired.Id;
 
-    public AssignedTask Wanted => _wanted;
+    public AssignedTask Wanted => _desired;
 
     /// <summary>The last known state of the container. Written only by the runner's own loop.</summary>
     public ObservedTaskContainer? Container => _container;
@@ -53,13 +53,13 @@ internal sealed partial class TaskRunner(
     /// <summary>The task has ended and its container is removed.</summary>
     public bool IsFinished => _observed.State.IsTerminal() && _observed.IsContainerGone;
 
-    public void SetDesired(AssignedTask wanted)
+    public void SetDesired(AssignedTask desired)
     {
-        var before = _wanted.Desired;
-        _wanted = wanted;
-        if (wanted.Desired == before)
+        var before = _desired.Desired;
+        _desired = desired;
+        if (desired.Desired == before)
             return;
-        _longStep.SetStopping(wanted.Desired >= DesiredTaskState.Shutdown);
+        _longStep.SetStopping(desired.Desired >= DesiredTaskState.Shutdown);
         _wake.Signal();
     }
 
@@ -76,7 +76,7 @@ internal sealed partial class TaskRunner(
     /// <summary>Tells the runner that the rules of published ports have changed.</summary>
     public void CheckPublished()
     {
-        if (_container is { Phase: ContainerPhase.Running } view && node.Published.Contains(view.Addresses) is { } isPublished && isPublished != _observed.IsPublished)
+        if (_container is { Phase: ContainerPhase.Running } observed && context.Published.Contains(observed.Addresses) is { } isPublished && isPublished != _observed.IsPublished)
             _wake.Signal();
     }
 
@@ -105,7 +105,7 @@ internal sealed partial class TaskRunner(
         {
             try
             {
-                while (await AdvanceAsync(turn: null, ct))
+                while (await AdvanceAsync(lease: null, ct))
                     retry = InitialRetryDelay;
                 if (!IsFinished)
                     await (_client.IsHolding ? _wake.ConsumeAsync(InitialRetryDelay, time, ct) : _wake.ConsumeAsync(ct));
@@ -119,98 +119,98 @@ internal sealed partial class TaskRunner(
             {
                 // Only a long step was interrupted: check the desired state again.
             }
-            catch (Exception failure)
+            catch (Exception ex)
             {
                 // Loop boundary: one task's failure must not stop the worker, and a task is never given up silently.
-                LogFailed(_wanted.ContainerName, failure);
+                LogFailed(_desired.ContainerName, ex);
                 _isStale = true;
-                ReportProblem(failure.Message);
+                ReportProblem(ex.Message);
                 await _wake.WaitAsync(retry, time, ct);
                 retry = retry * 2 < MaxRetryDelay ? retry * 2 : MaxRetryDelay;
             }
         }
     }
 
-    /// <param name="turn">The start turn of a container that was just created; null if none is held.</param>
+    /// <param name="lease">The start turn of a container that was just created; null if none is held.</param>
     /// <returns>True if a step was done and the next should be decided; false if there is nothing to do.</returns>
-    private async Task<bool> AdvanceAsync(IDisposable? turn, CancellationToken ct)
+    private async Task<bool> AdvanceAsync(IDisposable? lease, CancellationToken ct)
     {
         if (_isProcessUnsure)
             FindProcess();
         if (_isStale)
             await InspectAsync(ct);
-        await _probes.FollowAsync(_wanted, _container, _wake.Signal, ct);
+        await _probes.FollowAsync(_desired, _container, _wake.Signal, ct);
 
-        switch (TaskRunnerStep.Decide(_client.GetDesiredState(_wanted, _container), _observed.State, _container))
+        switch (TaskRunnerStep.Decide(_client.GetDesiredState(_desired, _container), _observed.State, _container))
         {
             case TaskRunnerStep.Prepare:
-                using (var made = await PrepareAsync(ct))
-                    return made is null || await AdvanceAsync(made, ct);
+                using (var created = await PrepareAsync(ct))
+                    return created is null || await AdvanceAsync(created, ct);
             case TaskRunnerStep.Start:
-                await StartAsync(turn, ct);
+                await StartAsync(lease, ct);
                 return true;
             case TaskRunnerStep.Stop:
-                await _drain.RunAsync(() => _wanted, _container, ct);
-                await _hooks.RunBeforeStopAsync(_wanted.Container, _container, ct);
-                await node.Engine.Containers.StopAsync(ContainerKey, _wanted.Container.EffectiveStopGracePeriod, ct);
+                await _drain.RunAsync(() => _desired, _container, ct);
+                await _hooks.RunBeforeStopAsync(_desired.Container, _container, ct);
+                await context.Engine.Containers.StopAsync(ContainerKey, _desired.Container.EffectiveStopGracePeriod, ct);
                 Failpoint.Hit("worker.after-stop");
                 _isStale = true;
                 return true;
             case TaskRunnerStep.Remove:
                 await RemoveAsync(ct);
                 return true;
-            case TaskRunnerStep.ReportState settle:
-                return await ApplyStateAsync(settle, ct);
+            case TaskRunnerStep.ReportState report:
+                return await ApplyStateAsync(report, ct);
             default:
                 throw new InvalidOperationException("Unexpected task step.");
         }
     }
 
-    private async Task<bool> ApplyStateAsync(TaskRunnerStep.ReportState settle, CancellationToken ct)
+    private async Task<bool> ApplyStateAsync(TaskRunnerStep.ReportState report, CancellationToken ct)
     {
-        if (settle.State == TaskState.Running && _observed.State < TaskState.Running && await RunPostStartAsync(ct) is { } problem)
+        if (report.State == TaskState.Running && _observed.State < TaskState.Running && await RunPostStartAsync(ct) is { } problem)
         {
             End(TaskState.Failed, problem);
             return true;
         }
 
-        await ReadOutputAsync(settle, ct);
-        return ApplyState(settle);
+        await ReadOutputAsync(report, ct);
+        return ApplyState(report);
     }
 
     private Task<string?> RunPostStartAsync(CancellationToken ct) =>
-        _longStep.RunAsync(token => _hooks.RunAsync("post_start", _wanted.Container.PostStart, _container, token), ct);
+        _longStep.RunAsync(token => _hooks.RunAsync("post_start", _desired.Container.PostStart, _container, token), ct);
 
     /// <returns>False if the task has failed.</returns>
     private async Task<bool> RunPreStartAsync(CancellationToken ct)
     {
         void ReportStep(string text) => Report(_observed with { State = TaskState.Starting, Message = text, At = time.GetUtcNow() }, isUrgent: true);
-        if (await _longStep.RunAsync(token => _init.RunAsync(_wanted, ReportStep, token), ct) is not { } failure)
+        if (await _longStep.RunAsync(token => _init.RunAsync(_desired, ReportStep, token), ct) is not { } failure)
             return true;
         _observed = _observed with { LastOutput = failure.Output };
         End(TaskState.Failed, failure.Message);
         return false;
     }
 
-    private async Task ReadOutputAsync(TaskRunnerStep.ReportState settle, CancellationToken ct)
+    private async Task ReadOutputAsync(TaskRunnerStep.ReportState report, CancellationToken ct)
     {
-        if (_lastOutput is not null || _observed.State.IsTerminal() || _container is not { } view)
+        if (_lastOutput is not null || _observed.State.IsTerminal() || _container is not { } observed)
             return;
-        if (settle.State == TaskState.Failed || view.Health == TaskHealth.Unhealthy || _probes.Result?.Health == TaskHealth.Unhealthy)
-            _lastOutput = await ContainerOutputTailReader.ReadAsync(node.Engine, ContainerKey, _wanted.Container.Tty, time, ct);
+        if (report.State == TaskState.Failed || observed.Health == TaskHealth.Unhealthy || _probes.Result?.Health == TaskHealth.Unhealthy)
+            _lastOutput = await ContainerOutputTailReader.ReadAsync(context.Engine, ContainerKey, _desired.Container.Tty, time, ct);
     }
 
-    private string ContainerKey => _container?.Id ?? _wanted.ContainerName;
+    private string ContainerKey => _container?.Id ?? _desired.ContainerName;
 
     // If the engine hangs or was killed, its containers keep running. If a container's process has ended, nothing
     // answers at its address any more, and clients that get the address would be refused or hang.
     private void FindProcess()
     {
         _isProcessUnsure = false;
-        if (!_hadProcess || _container is not { } view || HasProcess(view))
+        if (!_hadProcess || _container is not { } observed || HasProcess(observed))
             return;
         (_hadProcess, _isMissed) = (false, true);
-        _container = view with { Addresses = [] };
+        _container = observed with { Addresses = [] };
         Report(_observed with { Addresses = [], At = time.GetUtcNow() }, isUrgent: true);
     }
 
@@ -219,7 +219,7 @@ internal sealed partial class TaskRunner(
         (_isStale, _isMissed) = (false, false);
         try
         {
-            var found = ObservedTaskContainer.From(await node.Engine.Containers.InspectAsync(ContainerKey, ct));
+            var found = ObservedTaskContainer.From(await context.Engine.Containers.InspectAsync(ContainerKey, ct));
             _hadProcess = found.Phase == ContainerPhase.Running && HasProcess(found);
             if (_hadProcess)
                 WatchProcess(found.Pid);
@@ -227,7 +227,7 @@ internal sealed partial class TaskRunner(
             // The engine notices later than the kernel.
             _container = found.Phase == ContainerPhase.Running && found.Pid == _endedPid ? found with { Addresses = [] } : found;
         }
-        catch (EngineException gone) when (gone.IsNotFound)
+        catch (EngineException ex) when (ex.IsNotFound)
         {
             _container = null;
         }
@@ -238,19 +238,19 @@ internal sealed partial class TaskRunner(
         }
     }
 
-    private bool HasProcess(ObservedTaskContainer view) => view.Pid != _endedPid && node.HasProcess(view);
+    private bool HasProcess(ObservedTaskContainer observed) => observed.Pid != _endedPid && context.HasProcess(observed);
 
     private void WatchProcess(int pid)
     {
         if (pid == _watchedPid)
             return;
         _watchedPid = pid;
-        node.WhenProcessEnds(pid, () =>
+        context.WhenProcessEnds(pid, () =>
         {
             _endedPid = pid;
 
             // A task that must stop receives no traffic.
-            if (_wanted.Desired < DesiredTaskState.Shutdown)
+            if (_desired.Desired < DesiredTaskState.Shutdown)
                 CheckProcess();
         });
     }
@@ -261,28 +261,28 @@ internal sealed partial class TaskRunner(
         try
         {
             Report(_observed with { State = TaskState.Preparing, Message = "Preparing the container.", PullingSince = null }, isUrgent: false);
-            var prepared = await _longStep.RunAsync(token => _preparation.RunAsync(_wanted, ReportProgress, ReportProblem, token), ct);
+            var prepared = await _longStep.RunAsync(token => _preparer.RunAsync(_desired, ReportProgress, ReportProblem, token), ct);
             Failpoint.Hit("worker.after-create");
             _container = new ObservedTaskContainer(prepared.Id, ContainerPhase.Created);
             _observed = prepared.ApplyTo(_observed with { State = TaskState.Preparing, PullingSince = null });
             return prepared.Turn;
         }
-        catch (EngineException refused) when (refused.Failure is EngineFailureReason.Refused or EngineFailureReason.Unsupported)
+        catch (EngineException ex) when (ex.Failure is EngineFailureReason.Refused or EngineFailureReason.Unsupported)
         {
-            End(TaskState.Failed, refused.Message);
+            End(TaskState.Failed, ex.Message);
             return null;
         }
-        catch (EngineException stalled) when (stalled.Failure == EngineFailureReason.PullStalled)
+        catch (EngineException ex) when (ex.Failure == EngineFailureReason.PullStalled)
         {
             // Trying again here could take for ever, while another node may reach the registry.
-            End(TaskState.Rejected, stalled.Message);
+            End(TaskState.Rejected, ex.Message);
             return null;
         }
     }
 
-    private async Task StartAsync(IDisposable? turn, CancellationToken ct)
+    private async Task StartAsync(IDisposable? lease, CancellationToken ct)
     {
-        if (await node.Handover.FindBlockerAsync(_wanted, ct) is { } blocker)
+        if (await context.Handover.FindBlockerAsync(_desired, ct) is { } blocker)
         {
             ReportProblem(blocker);
             await _wake.ConsumeAsync(StorageHandoverCheck.Interval, time, ct);
@@ -290,37 +290,37 @@ internal sealed partial class TaskRunner(
         }
 
         // Other containers must not wait for the turn while init containers run.
-        var hasInit = _wanted.Container.PreStart.Count > 0;
+        var hasInit = _desired.Container.PreStart.Count > 0;
         if (hasInit)
-            turn?.Dispose();
+            lease?.Dispose();
         if (hasInit && !await RunPreStartAsync(ct))
             return;
 
-        using var ownTurn = turn is null || hasInit ? await node.Turns.AcquireAsync(ct) : null;
+        using var ownTurn = lease is null || hasInit ? await context.Turns.AcquireAsync(ct) : null;
         _observed = _observed with { State = TaskState.Starting };
         try
         {
             Failpoint.Hit("worker.before-start");
-            Task StartAsync() => node.Engine.Containers.StartAsync(ContainerKey, ct);
-            await (_wanted.Container.Networks.Count > 1 ? node.StartOnSeveralNetworks(StartAsync) : StartAsync());
+            Task StartAsync() => context.Engine.Containers.StartAsync(ContainerKey, ct);
+            await (_desired.Container.Networks.Count > 1 ? context.StartOnSeveralNetworks(StartAsync) : StartAsync());
             Failpoint.Hit("worker.after-start");
             _isStale = true;
         }
-        catch (EngineException refused) when (refused.Failure == EngineFailureReason.Refused)
+        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused)
         {
-            End(TaskState.Failed, refused.Message);
+            End(TaskState.Failed, ex.Message);
         }
     }
 
     private async Task RemoveAsync(CancellationToken ct)
     {
-        await _init.RemoveAsync(_wanted, ct);
+        await _init.RemoveAsync(_desired, ct);
         try
         {
-            await node.Engine.Containers.RemoveAsync(ContainerKey, force: true, volumes: true, ct);
+            await context.Engine.Containers.RemoveAsync(ContainerKey, force: true, volumes: true, ct);
             Failpoint.Hit("worker.after-remove");
         }
-        catch (EngineException gone) when (gone.IsNotFound)
+        catch (EngineException ex) when (ex.IsNotFound)
         {
             // Already removed before a crash, or by hand.
         }
@@ -332,49 +332,49 @@ internal sealed partial class TaskRunner(
         Report(_observed with { State = state, Message = message, At = time.GetUtcNow(), IsContainerGone = _container is null, PullingSince = null }, isUrgent: true);
 
     /// <returns>True if the state changed, so that another step may follow (stopped, then removed).</returns>
-    private bool ApplyState(TaskRunnerStep.ReportState settle)
+    private bool ApplyState(TaskRunnerStep.ReportState report)
     {
-        if (settle.State == TaskState.Running && AreProbesUnsure)
+        if (report.State == TaskState.Running && AreProbesUnsure)
             return false;
 
-        var seen = _observed.State.IsTerminal() ? _observed : BuildStatus(settle);
-        seen = seen with { IsContainerGone = seen.IsContainerGone || settle.IsContainerGone };
+        var observed = _observed.State.IsTerminal() ? _observed : BuildStatus(report);
+        observed = observed with { IsContainerGone = observed.IsContainerGone || report.IsContainerGone };
 
-        if (IsKnown(seen))
+        if (IsKnown(observed))
             return false;
-        if (!_isStarted && seen.State == TaskState.Running)
-            started(Id);
-        _isStarted = seen.State == TaskState.Running;
-        Report(seen with { At = time.GetUtcNow() }, isUrgent: true);
+        if (!_isStarted && observed.State == TaskState.Running)
+            onStarted(Id);
+        _isStarted = observed.State == TaskState.Running;
+        Report(observed with { At = time.GetUtcNow() }, isUrgent: true);
         return true;
     }
 
     // Until then the health known before this process started still applies.
     private bool AreProbesUnsure => _probes.Result is null;
 
-    private ObservedTaskStatus BuildStatus(TaskRunnerStep.ReportState settle)
+    private ObservedTaskStatus BuildStatus(TaskRunnerStep.ReportState report)
     {
-        var seen = _observed with { State = settle.State, Message = settle.Message, LastOutput = _lastOutput };
+        var observed = _observed with { State = report.State, Message = report.Message, LastOutput = _lastOutput };
         if (_container is not { } view)
-            return seen;
+            return observed;
 
         // A process that is shutting down no longer answers health checks, which is not a failure.
-        if (_wanted.Desired >= DesiredTaskState.Shutdown)
-            return view.Describe(seen);
-        var health = _probes.Result ?? new ProbeSummary(seen.Health, seen.HealthOutput);
-        return view.Describe(seen) with
+        if (_desired.Desired >= DesiredTaskState.Shutdown)
+            return view.Describe(observed);
+        var health = _probes.Result ?? new ProbeSummary(observed.Health, observed.HealthOutput);
+        return view.Describe(observed) with
         {
             Health = health.Health,
             IsHealthProvisional = _probes.IsProvisional,
-            HealthOutput = health.Output ?? seen.HealthOutput,
-            IsPublished = node.Published.Contains(view.Addresses) ?? _wanted.Observed == TaskState.Running,
+            HealthOutput = health.Output ?? observed.HealthOutput,
+            IsPublished = context.Published.Contains(view.Addresses) ?? _desired.Observed == TaskState.Running,
         };
     }
 
     // The manager already knows how a task ended that ended before this process started. This process knows only the
     // state, and must not overwrite the rest.
-    private bool IsKnown(ObservedTaskStatus seen) =>
-        _isTold ? seen.HasSameContent(_observed) : _observed.State.IsTerminal() && _wanted.Observed.IsTerminal() && !seen.IsContainerGone;
+    private bool IsKnown(ObservedTaskStatus observed) =>
+        _isReported ? observed.HasSameContent(_observed) : _observed.State.IsTerminal() && _desired.Observed.IsTerminal() && !observed.IsContainerGone;
 
     private void ReportProgress(string text) => Report(
         _observed with { State = TaskState.Preparing, Message = text, At = time.GetUtcNow(), PullingSince = _observed.PullingSince ?? time.GetUtcNow() }, isUrgent: false);
@@ -382,17 +382,17 @@ internal sealed partial class TaskRunner(
     // Until the container was inspected, a report would overwrite what the manager knows.
     private void ReportProblem(string message)
     {
-        if ((_isTold || _container is null) && message != _observed.Message)
+        if ((_isReported || _container is null) && message != _observed.Message)
             Report(_observed with { Message = message, At = time.GetUtcNow() }, isUrgent: true);
     }
 
-    private void Report(ObservedTaskStatus seen, bool isUrgent)
+    private void Report(ObservedTaskStatus observed, bool isUrgent)
     {
-        _isTold = true;
-        _observed = seen;
-        if (seen.State.IsTerminal())
-            node.Files.Remove(Id);
-        node.Outbox.Put(new ReportedTaskStatus(Id, seen), isUrgent);
+        _isReported = true;
+        _observed = observed;
+        if (observed.State.IsTerminal())
+            context.Files.Remove(Id);
+        context.Outbox.Put(new ReportedTaskStatus(Id, observed), isUrgent);
     }
 
     [LoggerMessage(LogLevel.Warning, "Handling container {Container} failed; retrying")]

@@ -13,8 +13,8 @@ namespace Gantry.Worker.Tasks;
 /// <summary>The secrets and configs of this node's tasks, as files that are only in memory and end with their task.</summary>
 /// <remarks>The engine's archive API writes beneath a container's tmpfs, not into it: so they are files of the node, mounted read-only.</remarks>
 /// <param name="folder">Belongs to this worker alone.</param>
-/// <param name="valueOf">Gets a version of a secret or config from the manager; null when it no longer exists.</param>
-internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> valueOf)
+/// <param name="getValue">Gets a version of a secret or config from the manager; null when it no longer exists.</param>
+internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> getValue)
 {
     /// <summary>Unlike tmpfs, the kernel never writes it to swap.</summary>
     private const string Unswappable = "ramfs";
@@ -46,7 +46,7 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
     /// <summary>Writes the task's files. Idempotent.</summary>
     /// <returns>Its spec with the files as mounts.</returns>
     /// <exception cref="EngineException">Refused: a value no longer exists, a plug-in does not give it, or the files cannot be written.</exception>
-    public async Task<ContainerSpec> MountAsync(AssignedTask task, WorkerIdentity self, IEngine engine, CancellationToken ct)
+    public async Task<ContainerSpec> MountAsync(AssignedTask task, WorkerIdentity identity, IEngine engine, CancellationToken ct)
     {
         var spec = task.Container;
         List<(SecretKind Kind, SecretOrConfigMount Grant)> grants = [.. spec.Secrets.Select(g => (SecretKind.Secret, g)), .. spec.Configs.Select(g => (SecretKind.Config, g))];
@@ -57,15 +57,15 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
         EnsureInMemory();
         Directory.CreateDirectory(place, OwnerOnly);
         var mounts = spec.Mounts.ToList();
-        var values = new TaskValueReader(task, self, engine, valueOf);
-        foreach (var (kind, grant) in grants)
+        var values = new TaskValueReader(task, identity, engine, getValue);
+        foreach (var (kind, mount) in grants)
         {
-            var value = await values.ReadAsync(kind, grant, ct);
-            if (grant.TemplateLabels is { } labels)
+            var value = await values.ReadAsync(kind, mount, ct);
+            if (mount.TemplateLabels is { } labels)
                 value = await SecretOrConfigTemplate.Parse(value).ExpandAsync(p => values.ReadAsync(p, labels, ct));
             var path = Path.Combine(place, mounts.Count.ToString(CultureInfo.InvariantCulture));
-            await WriteAsync(path, value, grant, ct);
-            mounts.Add(new Mount(MountType.Bind, path, grant.Target) { ReadOnly = true });
+            await WriteAsync(path, value, mount, ct);
+            mounts.Add(new Mount(MountType.Bind, path, mount.Target) { ReadOnly = true });
         }
 
         return spec with { Mounts = mounts };
@@ -89,14 +89,14 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
             Directory.Delete(gone, recursive: true);
     }
 
-    private static async Task WriteAsync(string path, byte[] value, SecretOrConfigMount grant, CancellationToken ct)
+    private static async Task WriteAsync(string path, byte[] value, SecretOrConfigMount mount, CancellationToken ct)
     {
         File.Delete(path);
         await using (var file = new FileStream(path, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite }))
             await file.WriteAsync(value, ct);
-        if ((grant.Uid ?? grant.Gid) is not null && await SystemCommandResult.TryRunAsync("chown", [$"{grant.Uid ?? "0"}:{grant.Gid ?? "0"}", path], "", ct) is not { IsOk: true })
+        if ((mount.Uid ?? mount.Gid) is not null && await SystemCommandResult.TryRunAsync("chown", [$"{mount.Uid ?? "0"}:{mount.Gid ?? "0"}", path], "", ct) is not { IsOk: true })
             throw EngineException.CreateRefused(null, Operation, "its secrets and configs cannot be written: chown failed");
-        File.SetUnixFileMode(path, (UnixFileMode)(grant.Mode ?? ReadableByAll));
+        File.SetUnixFileMode(path, (UnixFileMode)(mount.Mode ?? ReadableByAll));
     }
 
     private void EnsureInMemory()
@@ -130,35 +130,35 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
     private static partial int Unmount(string target, int flags);
 
     /// <summary>Gets the values of one task's secrets and configs, and of the placeholders in them.</summary>
-    private sealed class TaskValueReader(AssignedTask task, WorkerIdentity self, IEngine engine, Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> stored)
+    private sealed class TaskValueReader(AssignedTask task, WorkerIdentity identity, IEngine engine, Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> stored)
     {
         // A plug-in may make a new password for each request: a task that has it in two files must find the same one in both.
         private readonly Dictionary<string, byte[]> _fromPlugins = [];
 
-        public async Task<byte[]> ReadAsync(SecretKind kind, SecretOrConfigMount grant, CancellationToken ct)
+        public async Task<byte[]> ReadAsync(SecretKind kind, SecretOrConfigMount mount, CancellationToken ct)
         {
-            if (grant.Driver is not { } driver)
+            if (mount.Driver is not { } driver)
             {
-                return (await stored(kind, grant.Source, grant.Version, ct))?.Bytes
-                    ?? throw EngineException.CreateRefused(null, Operation, $"version {grant.Version} of the {SecretKindNames.Format(kind)} {grant.Source} no longer exists");
+                return (await stored(kind, mount.Source, mount.Version, ct))?.Bytes
+                    ?? throw EngineException.CreateRefused(null, Operation, $"version {mount.Version} of the {SecretKindNames.Format(kind)} {mount.Source} no longer exists");
             }
 
-            if (_fromPlugins.TryGetValue(grant.Source, out var known))
+            if (_fromPlugins.TryGetValue(mount.Source, out var known))
                 return known;
             var request = new SecretProviderRequest(
-                grant.Source, driver.SecretLabels, task.Container.Hostname, $"{task.ServiceId}", $"{task.Stack}_{task.Service}", driver.ServiceLabels, $"{task.Id}", task.ContainerName, task.Image, $"{self.Id}");
-            return _fromPlugins[grant.Source] = await engine.GetSecretAsync(driver.Name, request, ct);
+                mount.Source, driver.SecretLabels, task.Container.Hostname, $"{task.ServiceId}", $"{task.Stack}_{task.Service}", driver.ServiceLabels, $"{task.Id}", task.ContainerName, task.Image, $"{identity.Id}");
+            return _fromPlugins[mount.Source] = await engine.GetSecretAsync(driver.Name, request, ct);
         }
 
         // The deploy has checked the template, unless it comes from a plug-in. The message has only the line: the text is a secret's.
         public async Task<byte[]> ReadAsync(TemplatePlaceholder placeholder, IReadOnlyDictionary<string, string> labels, CancellationToken ct)
         {
-            if (placeholder.FindGrant(task.Container) is var (kind, grant))
-                return await ReadAsync(kind, grant, ct);
+            if (placeholder.FindGrant(task.Container) is var (kind, mount))
+                return await ReadAsync(kind, mount, ct);
             var text = placeholder switch
             {
                 { Kind: TemplatePlaceholderKind.Text } => placeholder.Name,
-                { Kind: TemplatePlaceholderKind.Field } => (await TaskPlaceholderExpander.GetValuesAsync(task, self, engine, ct))[placeholder.Name],
+                { Kind: TemplatePlaceholderKind.Field } => (await TaskPlaceholderExpander.GetValuesAsync(task, identity, engine, ct))[placeholder.Name],
                 { Kind: TemplatePlaceholderKind.Label } => labels.GetValueOrDefault(placeholder.Name),
                 { Kind: TemplatePlaceholderKind.Labels } => $"map[{string.Join(' ', labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}:{l.Value}"))}]",
                 { Kind: TemplatePlaceholderKind.Variable } => task.Container.Environment.GetValueOrDefault(placeholder.Name, ""),

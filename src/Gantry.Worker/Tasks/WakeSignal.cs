@@ -12,21 +12,21 @@ internal sealed class WakeSignal
 
     public async Task ConsumeAsync(CancellationToken ct) => await _wake.Reader.ReadAsync(ct);
 
-    /// <summary>Waits for a signal and consumes it, but not longer than <paramref name="most"/>.</summary>
-    public async Task ConsumeAsync(TimeSpan most, TimeProvider time, CancellationToken ct)
+    /// <summary>Waits for a signal and consumes it, but not longer than <paramref name="max"/>.</summary>
+    public async Task ConsumeAsync(TimeSpan max, TimeProvider time, CancellationToken ct)
     {
-        await WaitAsync(most, time, ct);
+        await WaitAsync(max, time, ct);
         _wake.Reader.TryRead(out _);
     }
 
     /// <summary>Waits for a signal, without consuming it, until the timeout or the end of the process.</summary>
-    public async Task WaitAsync(TimeSpan most, TimeProvider time, CancellationToken ct)
+    public async Task WaitAsync(TimeSpan max, TimeProvider time, CancellationToken ct)
     {
-        using var due = new CancellationTokenSource(most, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
+        using var timeoutCts = new CancellationTokenSource(max, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            await _wake.Reader.WaitToReadAsync(either.Token);
+            await _wake.Reader.WaitToReadAsync(linkedCts.Token);
         }
         catch (OperationCanceledException)
         {

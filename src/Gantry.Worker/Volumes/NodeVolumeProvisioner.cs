@@ -13,15 +13,15 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     // Both lists are stored in the node's record; a thousand names add at most about 64 kB.
     private const int MaxReported = 1_000;
 
-    private readonly ChangeSignal _made = new();
-    private readonly ChangeSignal _surveyed = new();
+    private readonly ChangeSignal _created = new();
+    private readonly ChangeSignal _inventoryChanged = new();
     private readonly ConcurrentDictionary<string, VolumeInitializationLock> _firstUses = new();
     private volatile Dictionary<string, VolumeSpec> _assigned = [];
 
     public string ClusterId => clusterId;
 
     /// <summary>Like <see cref="NodeNetworkProvisioner.NextMade"/>, for volumes.</summary>
-    public Task NextMade => _made.Next;
+    public Task NextMade => _created.Next;
 
     public VolumeMarkers Markers { get; } = new();
 
@@ -31,30 +31,30 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     {
         _assigned = volumes.ToDictionary(v => v.Name);
         RequestReport();
-        _surveyed.Raise();
+        _inventoryChanged.Raise();
     }
 
     /// <summary>Makes the worker report its volumes now, instead of at its next periodic check.</summary>
-    public void RequestReport() => _made.Raise();
+    public void RequestReport() => _created.Raise();
 
     /// <summary>
     /// Creates a new volume, or uses the existing one unchanged. If its data should be here and is not, this waits until a
     /// user has restored or reset it.
     /// </summary>
     /// <param name="mustBePlain">See <see cref="RequirePlain"/>.</param>
-    /// <param name="waiting">Called with a description of the reason for waiting.</param>
+    /// <param name="onWaiting">Called with a description of the reason for waiting.</param>
     /// <exception cref="EngineException">It cannot be created, is external and missing, or is not plain.</exception>
-    public Task EnsureAsync(string volume, bool mustBePlain, Action<string> waiting, CancellationToken ct) =>
-        EnsureAsync(new VolumeSpec(volume), mustBePlain, waiting, ct);
+    public Task EnsureAsync(string volume, bool mustBePlain, Action<string> onWaiting, CancellationToken ct) =>
+        EnsureAsync(new VolumeSpec(volume), mustBePlain, onWaiting, ct);
 
     /// <summary>Like <see cref="EnsureAsync(string, bool, Action{string}, CancellationToken)"/>, for an <see cref="AnonymousVolume"/>.</summary>
     /// <param name="spec">The volume spec, with the stack of its task.</param>
-    public async Task EnsureAnonymousAsync(VolumeSpec spec, Action<string> waiting, CancellationToken ct)
+    public async Task EnsureAnonymousAsync(VolumeSpec spec, Action<string> onWaiting, CancellationToken ct)
     {
         // The name is predictable, and another stack must not be able to plant data for the task.
         if (await FindAsync(spec.Name, ct) is { } found && found.Labels.GetValueOrDefault(GantryObjectLabels.Stack) != spec.Stack)
             throw EngineException.CreateRefused(null, new EngineCallDescription("mount the volume", spec.Name), $"a volume with this name exists on this node, but does not belong to stack {spec.Stack}. Remove it, or mount a named volume at its path");
-        await EnsureAsync(spec, mustBePlain: false, waiting, ct);
+        await EnsureAsync(spec, mustBePlain: false, onWaiting, ct);
     }
 
     /// <summary>Creates a volume that belongs to this cluster.</summary>
@@ -73,7 +73,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             },
             ct);
         _firstUses.TryRemove(spec.Name, out _);
-        _made.Raise();
+        _created.Raise();
         return created;
     }
 
@@ -109,7 +109,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// </exception>
     public void RequirePlain(VolumeDetails volume)
     {
-        if (!IsOurs(volume) || HostPrivilegeDetector.HasHostAccess(ToSpec(volume, wanted: null)))
+        if (!IsOurs(volume) || HostPrivilegeDetector.HasHostAccess(ToSpec(volume, desired: null)))
             throw CreateUnsupportedVolumeError(volume.Name);
     }
 
@@ -155,7 +155,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             [.. volumes.Where(v => !IsOurs(v)).Select(v => v.Name).Take(MaxReported)],
             [.. volumes.Where(v => IsOurs(v) || assigned.GetValueOrDefault(v.Name) is { External: false }).Select(v => ToSpec(v, assigned.GetValueOrDefault(v.Name))).Take(MaxReported)],
             [.. missing.Concat(volumes.Select(v => Markers.Reconcile(v, GetAssigned))).OfType<VolumeCopy>().Take(MaxReported)]);
-        _surveyed.Raise();
+        _inventoryChanged.Raise();
         return list;
     }
 
@@ -170,7 +170,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             await engine.Volumes.RemoveAsync(volume, force: false, ct);
             return true;
         }
-        catch (EngineException inUse) when (inUse.IsConflict)
+        catch (EngineException ex) when (ex.IsConflict)
         {
             return false;
         }
@@ -205,7 +205,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         {
             return await engine.Volumes.InspectAsync(volume, ct);
         }
-        catch (EngineException missing) when (missing.IsNotFound)
+        catch (EngineException ex) when (ex.IsNotFound)
         {
             return null;
         }
@@ -214,15 +214,15 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     private VolumeSpec GetAssigned(string volume) => _assigned.GetValueOrDefault(volume) ?? new VolumeSpec(volume);
 
     /// <param name="fallback">The spec to use if the manager has not assigned one.</param>
-    private async Task EnsureAsync(VolumeSpec fallback, bool mustBePlain, Action<string> waiting, CancellationToken ct)
+    private async Task EnsureAsync(VolumeSpec fallback, bool mustBePlain, Action<string> onWaiting, CancellationToken ct)
     {
         for (string? reported = null; ;)
         {
-            var next = _surveyed.Next;
+            var next = _inventoryChanged.Next;
             if (await TryEnsureAsync(_assigned.GetValueOrDefault(fallback.Name) ?? fallback, mustBePlain, ct) is not { } problem)
                 return;
             if (problem != reported)
-                waiting(reported = problem);
+                onWaiting(reported = problem);
             await next.WaitAsync(ct);
         }
     }
@@ -247,12 +247,12 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     private static EngineException CreateUnsupportedVolumeError(string volume) => EngineException.CreateRefused(
         null, new EngineCallDescription("mount the volume", volume), "on this node it was not created by Gantry, or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
 
-    private static VolumeSpec ToSpec(VolumeDetails made, VolumeSpec? wanted) => new(made.Name)
+    private static VolumeSpec ToSpec(VolumeDetails created, VolumeSpec? desired) => new(created.Name)
     {
-        Stack = made.Labels.GetValueOrDefault(GantryObjectLabels.Stack),
-        Driver = made.Driver,
-        Options = made.Options,
-        Labels = GantryObjectLabels.FromFile(made.Labels, wanted?.Labels ?? new Dictionary<string, string>()),
+        Stack = created.Labels.GetValueOrDefault(GantryObjectLabels.Stack),
+        Driver = created.Driver,
+        Options = created.Options,
+        Labels = GantryObjectLabels.FromFile(created.Labels, desired?.Labels ?? new Dictionary<string, string>()),
     };
 
     private bool IsEndedTask(ContainerSummary container) =>

@@ -178,9 +178,9 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         {
             await engine.Containers.WriteFilesAsync(helper, Parent, file, ct);
         }
-        catch (EngineException expected) when (expected.Failure == EngineFailureReason.Refused)
+        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused)
         {
-            reason = expected.Reason;
+            reason = ex.Reason;
         }
 
         await using var content = await engine.Containers.ReadFilesAsync(helper, $"{Parent}/{VolumeArchiveChecksum.Root}", ct);
@@ -273,7 +273,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         {
             await work();
         }
-        catch (EngineException gone) when (gone.IsNotFound)
+        catch (EngineException ex) when (ex.IsNotFound)
         {
             // Removed already.
         }

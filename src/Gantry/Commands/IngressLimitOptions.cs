@@ -24,19 +24,19 @@ internal sealed class IngressLimitOptions
     public IEnumerable<Option<string?>> All => [_headerBytes, _headerTimeout, _keepAliveTimeout];
 
     /// <exception cref="CliException">A value is invalid.</exception>
-    public IngressLimits Read(LayeredConfiguration values) => new(
-        values.FindValue(_headerBytes) is { } text ? ParseBytes(text) : IngressLimits.Default.MaxHeaderBytes,
-        ReadTimeout(values, _headerTimeout) ?? IngressLimits.Default.HeaderTimeout,
-        ReadTimeout(values, _keepAliveTimeout) ?? IngressLimits.Default.KeepAliveTimeout);
+    public IngressLimits Read(LayeredConfiguration configuration) => new(
+        configuration.FindValue(_headerBytes) is { } text ? ParseBytes(text) : IngressLimits.Default.MaxHeaderBytes,
+        ReadTimeout(configuration, _headerTimeout) ?? IngressLimits.Default.HeaderTimeout,
+        ReadTimeout(configuration, _keepAliveTimeout) ?? IngressLimits.Default.KeepAliveTimeout);
 
     private int ParseBytes(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes is >= MinHeaderBytes and <= MaxHeaderBytes
             ? bytes
             : throw CliException.CreateUsageError($"{_headerBytes.Name} {text}: must be a number from {MinHeaderBytes} to {MaxHeaderBytes}.");
 
-    private static TimeSpan? ReadTimeout(LayeredConfiguration values, Option<string?> option)
+    private static TimeSpan? ReadTimeout(LayeredConfiguration configuration, Option<string?> option)
     {
-        if (values.FindValue(option) is not { } text)
+        if (configuration.FindValue(option) is not { } text)
             return null;
         return TimeOptionParser.Parse(option.Name, text) is { TotalSeconds: >= 1, TotalHours: <= 24 } timeout
             ? timeout

@@ -17,7 +17,7 @@ internal static class RunServerCommand
 
     public static Command Create(CliEnvironment environment)
     {
-        var machine = new ServerAndWorkerOptions();
+        var machineOptions = new ServerAndWorkerOptions();
         var socket = TextOption.Create("--socket", "Path of the Unix socket for the control API (default /run/gantry/gantry.sock)", "PATH");
         var api = TextOption.Create("--api-listen", "Listen address of the control API, with TLS (default 0.0.0.0:4000)", "ADDR:PORT");
         var ui = TextOption.Create("--ui-listen", "Listen address of the web UI, with TLS, or 'off' (default 0.0.0.0:4001)", "ADDR:PORT");
@@ -29,28 +29,28 @@ internal static class RunServerCommand
         var roots = TextOption.Create("--acme-ca", "PEM file with the CA that signed the ACME server's own certificate (default: the CAs that this machine trusts)", "FILE");
         var config = ServerAndWorkerOptions.CreateConfigOption();
         var command = new Command("server", "Run a Gantry server: a manager and a worker in one process") { config, socket, api, ui, telemetry, sans, passphrase, directory, email, roots };
-        machine.AddTo(command);
-        command.SetAction((parsed, ct) =>
+        machineOptions.AddTo(command);
+        command.SetAction((parseResult, ct) =>
         {
-            IReadOnlyList<string> names = [.. machine.Names, .. ((Option<string?>[])[socket, api, ui, telemetry, sans, passphrase, directory, email, roots]).Select(ServerAndWorkerOptions.GetSettingName)];
-            var values = new LayeredConfiguration(parsed, environment, ServerConfigFile.Read(parsed.GetValue(config), names));
-            var worker = machine.Read(values);
+            IReadOnlyList<string> names = [.. machineOptions.Names, .. ((Option<string?>[])[socket, api, ui, telemetry, sans, passphrase, directory, email, roots]).Select(ServerAndWorkerOptions.GetSettingName)];
+            var configuration = new LayeredConfiguration(parseResult, environment, ServerConfigFile.Read(parseResult.GetValue(config), names));
+            var worker = machineOptions.Read(configuration);
             var settings = new ServerSettings(
                 worker.DataDirectory,
-                ServerOptionsParser.ParseSocketPath(values.GetValue(socket, "/run/gantry/gantry.sock")),
+                ServerOptionsParser.ParseSocketPath(configuration.GetValue(socket, "/run/gantry/gantry.sock")),
                 worker.Engine,
-                ServerOptionsParser.ParseEndpoint("--api-listen", values.GetValue(api, $"0.0.0.0:{ApiPort}")),
-                ServerOptionsParser.ParseEndpoint("--telemetry-listen", values.GetValue(telemetry, $"127.0.0.1:{TelemetryPort}")),
+                ServerOptionsParser.ParseEndpoint("--api-listen", configuration.GetValue(api, $"0.0.0.0:{ApiPort}")),
+                ServerOptionsParser.ParseEndpoint("--telemetry-listen", configuration.GetValue(telemetry, $"127.0.0.1:{TelemetryPort}")),
                 worker.Advertise,
                 worker.Name,
                 worker.DnsListen,
                 worker.MeshPort)
             {
-                Acme = ServerOptionsParser.ParseAcme(values.FindValue(directory), values.FindValue(email), values.FindValue(roots)),
+                Acme = ServerOptionsParser.ParseAcme(configuration.FindValue(directory), configuration.FindValue(email), configuration.FindValue(roots)),
                 Ingress = worker.Ingress,
-                TlsSans = [.. values.GetValue(sans, "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(n => ServerOptionsParser.ParseHost(sans.Name, n))],
-                UiListen = ServerAndWorkerOptions.ParseListener(values, ui, $"0.0.0.0:{UiPort}"),
-                SecretsPassphrase = values.FindValue(passphrase) is { } file ? ServerOptionsParser.ReadPassphrase(file) : null,
+                TlsSans = [.. configuration.GetValue(sans, "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(n => ServerOptionsParser.ParseHost(sans.Name, n))],
+                UiListen = ServerAndWorkerOptions.ParseListener(configuration, ui, $"0.0.0.0:{UiPort}"),
+                SecretsPassphrase = configuration.FindValue(passphrase) is { } file ? ServerOptionsParser.ReadPassphrase(file) : null,
             };
             return new ServerRunner(settings, environment).RunAsync(ct);
         });

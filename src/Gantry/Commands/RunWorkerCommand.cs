@@ -12,17 +12,17 @@ internal static class RunWorkerCommand
 {
     public static Command Create(CliEnvironment environment)
     {
-        var machine = new ServerAndWorkerOptions();
+        var machineOptions = new ServerAndWorkerOptions();
         var join = TextOption.Create("--join", "Address of a manager; only needed for the first start", "https://HOST:4000");
         var token = TextOption.Create("--token", "Join token from 'gantry node token create'. To hide it from the process list, set GANTRY_TOKEN instead", "TOKEN");
         var config = ServerAndWorkerOptions.CreateConfigOption();
         var command = new Command("worker", "Run a worker, which makes this machine a node of a cluster") { config, join, token, WorkerUninstallCommand.Create(environment) };
-        machine.AddTo(command);
-        command.SetAction((parsed, ct) =>
+        machineOptions.AddTo(command);
+        command.SetAction((parseResult, ct) =>
         {
-            var values = new LayeredConfiguration(parsed, environment, ServerConfigFile.Read(parsed.GetValue(config), [.. machine.Names, ServerAndWorkerOptions.GetSettingName(join), ServerAndWorkerOptions.GetSettingName(token)]));
-            var settings = machine.Read(values);
-            return new StandaloneWorkerRunner(settings, values.FindValue(join) is { } manager ? NodeOptionParser.ParseManagerAddress("--join", manager) : null, ParseToken(values.FindValue(token)), environment).RunAsync(ct);
+            var configuration = new LayeredConfiguration(parseResult, environment, ServerConfigFile.Read(parseResult.GetValue(config), [.. machineOptions.Names, ServerAndWorkerOptions.GetSettingName(join), ServerAndWorkerOptions.GetSettingName(token)]));
+            var settings = machineOptions.Read(configuration);
+            return new StandaloneWorkerRunner(settings, configuration.FindValue(join) is { } manager ? NodeOptionParser.ParseManagerAddress("--join", manager) : null, ParseToken(configuration.FindValue(token)), environment).RunAsync(ct);
         });
         return command;
     }

@@ -46,42 +46,42 @@ internal sealed class ServerAndWorkerOptions
             command.Add(option);
     }
 
-    public WorkerSettings Read(LayeredConfiguration values) => new(
-        Path.GetFullPath(values.GetValue(_dataDir, "/var/lib/gantry")),
-        ParseEngineAddress(values),
-        ServerOptionsParser.ParseHost(_advertise.Name, values.GetValue(_advertise, AdvertiseAddressDetector.Detect())),
-        NodeOptionParser.ParseName(values.GetValue(_name, Dns.GetHostName())),
-        ParseListener(values, _dns, $"127.0.0.1:{DnsPort}"),
-        ServerOptionsParser.ParsePort("--mesh-port", values.GetValue(_meshPort, "51820")))
+    public WorkerSettings Read(LayeredConfiguration configuration) => new(
+        Path.GetFullPath(configuration.GetValue(_dataDir, "/var/lib/gantry")),
+        ParseEngineAddress(configuration),
+        ServerOptionsParser.ParseHost(_advertise.Name, configuration.GetValue(_advertise, AdvertiseAddressDetector.Detect())),
+        NodeOptionParser.ParseName(configuration.GetValue(_name, Dns.GetHostName())),
+        ParseListener(configuration, _dns, $"127.0.0.1:{DnsPort}"),
+        ServerOptionsParser.ParsePort("--mesh-port", configuration.GetValue(_meshPort, "51820")))
     {
-        IsAdvertiseDetected = values.FindValue(_advertise) is null,
+        IsAdvertiseDetected = configuration.FindValue(_advertise) is null,
         Ingress = new IngressListenerSettings(
-            ParseListener(values, _ingress, $"[::]:{HttpPort}"),
-            ParseListener(values, _ingressTls, $"[::]:{HttpsPort}"))
+            ParseListener(configuration, _ingress, $"[::]:{HttpPort}"),
+            ParseListener(configuration, _ingressTls, $"[::]:{HttpsPort}"))
         {
-            TrustedProxies = [.. ParseRanges(values.GetValue(_ingressProxies, ""))],
-            Limits = _ingressLimits.Read(values),
+            TrustedProxies = [.. ParseRanges(configuration.GetValue(_ingressProxies, ""))],
+            Limits = _ingressLimits.Read(configuration),
         },
     };
 
     /// <returns>Null for <c>off</c>.</returns>
-    public static IPEndPoint? ParseListener(LayeredConfiguration values, Option<string?> option, string otherwise) =>
-        values.GetValue(option, otherwise) is var address && address == "off" ? null : ServerOptionsParser.ParseEndpoint(option.Name, address);
+    public static IPEndPoint? ParseListener(LayeredConfiguration configuration, Option<string?> option, string fallback) =>
+        configuration.GetValue(option, fallback) is var address && address == "off" ? null : ServerOptionsParser.ParseEndpoint(option.Name, address);
 
     private IEnumerable<string> ParseRanges(string text) =>
         from word in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         select IpRangeNormalizer.Normalize(word)
             ?? throw new CliException(ExitCode.Usage, $"{_ingressProxies.Name} must contain IP addresses or ranges such as 192.0.2.0/24, but '{word}' is neither.");
 
-    private EngineAddress ParseEngineAddress(LayeredConfiguration values)
+    private EngineAddress ParseEngineAddress(LayeredConfiguration configuration)
     {
         try
         {
-            return EngineAddress.From(values.FindValue(_engine), values.GetVariable("DOCKER_HOST"));
+            return EngineAddress.From(configuration.FindValue(_engine), configuration.GetVariable("DOCKER_HOST"));
         }
-        catch (FormatException wrong)
+        catch (FormatException ex)
         {
-            throw new CliException(ExitCode.Usage, wrong.Message);
+            throw new CliException(ExitCode.Usage, ex.Message);
         }
     }
 }

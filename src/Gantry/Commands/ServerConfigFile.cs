@@ -29,9 +29,9 @@ internal static class ServerConfigFile
         {
             return File.ReadAllText(file);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Usage, $"Cannot read the configuration file: {e.Message}", "Check that the path is a file and that you have permission to read it, or use another file with --config.", e);
+            throw new CliException(ExitCode.Usage, $"Cannot read the configuration file: {ex.Message}", "Check that the path is a file and that you have permission to read it, or use another file with --config.", ex);
         }
     }
 }

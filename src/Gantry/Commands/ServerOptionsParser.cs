@@ -35,9 +35,9 @@ internal static class ServerOptionsParser
         {
             return new AcmeSettings(address, email, roots is null ? null : File.ReadAllText(roots));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Usage, $"Cannot read --acme-ca: {e.Message}", "Check that the path is a file and that you have permission to read it.", e);
+            throw new CliException(ExitCode.Usage, $"Cannot read --acme-ca: {ex.Message}", "Check that the path is a file and that you have permission to read it.", ex);
         }
     }
 
@@ -51,9 +51,9 @@ internal static class ServerOptionsParser
                 ? passphrase
                 : throw new CliException(ExitCode.Usage, $"--secrets-passphrase-file {file} is empty.", "Write the passphrase on the first line of the file.");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Usage, $"Cannot read --secrets-passphrase-file: {e.Message}", "Check that the path is a file and that you have permission to read it.", e);
+            throw new CliException(ExitCode.Usage, $"Cannot read --secrets-passphrase-file: {ex.Message}", "Check that the path is a file and that you have permission to read it.", ex);
         }
     }
 

@@ -25,17 +25,17 @@ internal static class WorkerUninstallCommand
         {
             dataDir, engine, yes,
         };
-        command.SetAction(async (parsed, ct) =>
+        command.SetAction(async (parseResult, ct) =>
         {
-            var values = new LayeredConfiguration(parsed, environment, new Dictionary<string, string>());
-            var folder = Path.GetFullPath(values.GetValue(dataDir, "/var/lib/gantry"));
+            var configuration = new LayeredConfiguration(parseResult, environment, new Dictionary<string, string>());
+            var folder = Path.GetFullPath(configuration.GetValue(dataDir, "/var/lib/gantry"));
             var node = new NodeCredentialsStore(folder).Read() ?? throw new CliException(ExitCode.NotFound, $"{folder} is not the data directory of a worker.", "Specify the data directory with --data-dir.");
-            using var held = await WorkerSingleInstanceLock.AcquireAsync(folder, TimeSpan.Zero, TimeProvider.System, ct);
+            using var lease = await WorkerSingleInstanceLock.AcquireAsync(folder, TimeSpan.Zero, TimeProvider.System, ct);
             var printer = new Printer(environment);
-            if (!parsed.GetValue(yes) && !await ConfirmationPrompt.ConfirmAsync(printer, $"Remove all containers of node {node.Name} and the data directory {folder}?", ct))
+            if (!parseResult.GetValue(yes) && !await ConfirmationPrompt.ConfirmAsync(printer, $"Remove all containers of node {node.Name} and the data directory {folder}?", ct))
                 return ExitCode.Error;
 
-            using var docker = new DockerEngine(EngineAddress.From(values.FindValue(engine), values.GetVariable("DOCKER_HOST")), TimeProvider.System);
+            using var docker = new DockerEngine(EngineAddress.From(configuration.FindValue(engine), configuration.GetVariable("DOCKER_HOST")), TimeProvider.System);
             var (containers, networks) = await RemoveAsync(docker, node.ClusterId, ct);
             await new PortRouteReconciler(node.ClusterId[..RandomId.ShownLength], NullLogger<PortRouteReconciler>.Instance).RemoveAllAsync(ct);
             await new MeshInterface(WorkerComponents.GetMeshInterfaceName(node.Id), key: null).RemoveAsync(ct);

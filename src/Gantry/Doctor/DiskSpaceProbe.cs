@@ -5,7 +5,7 @@ internal static class DiskSpaceProbe
 {
     /// <param name="folder">If it does not exist yet, its nearest existing parent is used.</param>
     /// <returns>Null if unknown.</returns>
-    public static DiskSpaceProbeResult? Read(string what, string folder)
+    public static DiskSpaceProbeResult? Read(string description, string folder)
     {
         var there = folder;
         while (!Directory.Exists(there) && Path.GetDirectoryName(there) is { } parent)
@@ -13,9 +13,9 @@ internal static class DiskSpaceProbe
         try
         {
             var disk = new DriveInfo(there);
-            return new DiskSpaceProbeResult(what, folder, disk.TotalSize, disk.AvailableFreeSpace);
+            return new DiskSpaceProbeResult(description, folder, disk.TotalSize, disk.AvailableFreeSpace);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             return null;
         }

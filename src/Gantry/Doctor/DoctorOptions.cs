@@ -27,32 +27,32 @@ internal sealed class DoctorOptions
 
     public void AddTo(Command command) => command.With(_dataDir, _engine, _manager, _config);
 
-    public bool IsGiven(CommandContext session) => ((Option<string?>[])[_dataDir, _engine, _manager, _config]).Any(session.IsGiven);
+    public bool IsGiven(CommandContext context) => ((Option<string?>[])[_dataDir, _engine, _manager, _config]).Any(context.IsGiven);
 
-    public MachineProbeSettings Read(CommandContext session)
+    public MachineProbeSettings Read(CommandContext context)
     {
-        var file = ServerConfigFile.Read(session.Get(_config), FileNames);
+        var file = ServerConfigFile.Read(context.Get(_config), FileNames);
         return new MachineProbeSettings(
-            Path.GetFullPath(ResolveValue(session.Get(_dataDir), "data-dir", "/var/lib/gantry")),
-            ParseEngineAddress(session, ResolveValue(session.Get(_engine), "engine", "")),
-            ParseManagerAddress(session.Get(_manager)),
+            Path.GetFullPath(ResolveValue(context.Get(_dataDir), "data-dir", "/var/lib/gantry")),
+            ParseEngineAddress(context, ResolveValue(context.Get(_engine), "engine", "")),
+            ParseManagerAddress(context.Get(_manager)),
             ServerOptionsParser.ParseEndpoint("--api-listen", ResolveValue(null, "api-listen", "0.0.0.0:4000")),
             ServerOptionsParser.ParseEndpoint("--telemetry-listen", ResolveValue(null, "telemetry-listen", "127.0.0.1:4002")),
             ParseDnsEndpoint(ResolveValue(null, "dns-listen", "127.0.0.1:5300")));
 
-        string ResolveValue(string? typed, string name, string otherwise) =>
-            typed ?? session.Environment.Variable($"GANTRY_{name.ToUpperInvariant().Replace('-', '_')}") ?? file.GetValueOrDefault(name) ?? otherwise;
+        string ResolveValue(string? input, string name, string fallback) =>
+            input ?? context.Environment.Variable($"GANTRY_{name.ToUpperInvariant().Replace('-', '_')}") ?? file.GetValueOrDefault(name) ?? fallback;
     }
 
-    private static EngineAddress ParseEngineAddress(CommandContext session, string text)
+    private static EngineAddress ParseEngineAddress(CommandContext context, string text)
     {
         try
         {
-            return EngineAddress.From(text, session.Environment.Variable("DOCKER_HOST"));
+            return EngineAddress.From(text, context.Environment.Variable("DOCKER_HOST"));
         }
-        catch (FormatException wrong)
+        catch (FormatException ex)
         {
-            throw CliException.CreateUsageError(wrong.Message);
+            throw CliException.CreateUsageError(ex.Message);
         }
     }
 

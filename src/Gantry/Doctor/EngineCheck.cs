@@ -17,11 +17,11 @@ internal static class EngineCheck
             "engine", $"{address}: {reason}.", "Restart Docker with systemctl restart docker. To see its log, run journalctl -u docker."),
         EngineConnectionResult.Unsupported { Reason: var reason } => DoctorCheck.Fail(
             "engine", $"{address}: {reason}.", "Install Docker Engine 20.10 or newer, or specify another socket with --engine."),
-        EngineConnectionResult.Available { Os: not "linux" } told => DoctorCheck.Fail(
-            "engine", $"Docker {told.Version} runs {told.Os} containers, not Linux containers.", "Use a Docker Engine that runs Linux containers."),
-        EngineConnectionResult.Available { IsRootless: true } told => DoctorCheck.Warn(
-            "engine", $"Docker {told.Version} runs in rootless mode: published ports and resource limits may not work.", "Use a Docker Engine that runs as root: --engine unix:///var/run/docker.sock"),
-        EngineConnectionResult.Available told => DoctorCheck.Pass("engine", $"{told.Version}, API {told.Api}, {told.StorageDriver}"),
+        EngineConnectionResult.Available { Os: not "linux" } available => DoctorCheck.Fail(
+            "engine", $"Docker {available.Version} runs {available.Os} containers, not Linux containers.", "Use a Docker Engine that runs Linux containers."),
+        EngineConnectionResult.Available { IsRootless: true } available => DoctorCheck.Warn(
+            "engine", $"Docker {available.Version} runs in rootless mode: published ports and resource limits may not work.", "Use a Docker Engine that runs as root: --engine unix:///var/run/docker.sock"),
+        EngineConnectionResult.Available available => DoctorCheck.Pass("engine", $"{available.Version}, API {available.Api}, {available.StorageDriver}"),
         _ => throw new UnreachableException(),
     };
 }

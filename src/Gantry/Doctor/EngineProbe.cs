@@ -27,14 +27,14 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
             var version = await engine.GetVersionAsync(ct);
             var info = await engine.GetInfoAsync(ct);
             var networks = await engine.Networks.ListAsync(EngineObjectFilter.None, ct);
-            var told = new EngineConnectionResult.Available(
+            var available = new EngineConnectionResult.Available(
                 version.Version, $"{api}", info.OsType ?? version.Os ?? "linux", info.SecurityOptions.Any(o => o.Contains("rootless", StringComparison.Ordinal)), info.Driver ?? "");
             return new EngineProbeResult(
-                told, info.DockerRootDir, networks.FirstOrDefault(n => n.Name == OwnNetwork)?.Options.GetValueOrDefault(BridgeName), [.. networks.SelectMany(GetGateways)]);
+                available, info.DockerRootDir, networks.FirstOrDefault(n => n.Name == OwnNetwork)?.Options.GetValueOrDefault(BridgeName), [.. networks.SelectMany(GetGateways)]);
         }
-        catch (EngineException failed)
+        catch (EngineException ex)
         {
-            return EngineProbeResult.FromConnection(ToConnectionResult(failed));
+            return EngineProbeResult.FromConnection(ToConnectionResult(ex));
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
 /// <param name="Gateways">This machine's addresses on Gantry's networks, where its DNS server listens.</param>
 internal sealed record EngineProbeResult(EngineConnectionResult Answer, string? RootFolder, string? Bridge, IReadOnlyList<IPAddress> Gateways)
 {
-    public static EngineProbeResult FromConnection(EngineConnectionResult answer) => new(answer, null, null, []);
+    public static EngineProbeResult FromConnection(EngineConnectionResult result) => new(result, null, null, []);
 }
 
 /// <summary>The result of connecting to the engine.</summary>

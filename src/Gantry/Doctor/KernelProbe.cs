@@ -76,7 +76,7 @@ internal static class KernelProbe
             using var reader = new StreamReader(zipped);
             return await reader.ReadToEndAsync(ct);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             return null;
         }
@@ -88,7 +88,7 @@ internal static class KernelProbe
         {
             return (await File.ReadAllTextAsync(path, ct)).Trim();
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             return null;
         }

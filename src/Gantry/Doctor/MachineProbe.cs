@@ -51,11 +51,11 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
                 ? (facts with { HasNode = true, CertificateEnd = ToUtc(credentials.Certificate.NotAfter), RenewAt = credentials.RenewAt }, credentials)
                 : (facts, null);
         }
-        catch (InvalidDataException damaged)
+        catch (InvalidDataException ex)
         {
-            return (new DataFolderProbeResult(path, mode, HasNode: true, Problem: damaged.Message), null);
+            return (new DataFolderProbeResult(path, mode, HasNode: true, Problem: ex.Message), null);
         }
-        catch (Exception hidden) when (hidden is UnauthorizedAccessException or IOException)
+        catch (Exception ex) when (ex is UnauthorizedAccessException or IOException)
         {
             return (new DataFolderProbeResult(path, mode, IsReadable: false), null);
         }

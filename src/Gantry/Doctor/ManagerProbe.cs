@@ -29,11 +29,11 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
         {
             return new ManagerProbeResult(Address, $"{Address} did not respond within {RequestTimeout.TotalSeconds:0} s.", IsTrusted: null);
         }
-        catch (Exception failed) when (failed is HttpRequestException or IOException)
+        catch (Exception ex) when (ex is HttpRequestException or IOException)
         {
             return _isTrusted == false
                 ? new ManagerProbeResult(Address, null, IsTrusted: false)
-                : new ManagerProbeResult(Address, $"Cannot reach {Address}: {GetInnermostException(failed).Message}", IsTrusted: null);
+                : new ManagerProbeResult(Address, $"Cannot reach {Address}: {GetInnermostException(ex).Message}", IsTrusted: null);
         }
     }
 
@@ -42,40 +42,40 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
         using var handler = new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false, ConnectTimeout = RequestTimeout, SslOptions = CreateTlsOptions() };
         using var client = new HttpClient(handler) { BaseAddress = manager };
         using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/link/authority") { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
-        using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
-        var difference = answer.Headers.Date is { } there ? there - time.GetUtcNow() : (TimeSpan?)null;
-        return new ManagerProbeResult(Address, null, known is null ? null : _isTrusted, known is null ? await ReadAuthorityAsync(answer, ct) : null, difference);
+        using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
+        var difference = response.Headers.Date is { } there ? there - time.GetUtcNow() : (TimeSpan?)null;
+        return new ManagerProbeResult(Address, null, known is null ? null : _isTrusted, known is null ? await ReadAuthorityAsync(response, ct) : null, difference);
     }
 
     private SslClientAuthenticationOptions CreateTlsOptions()
     {
         // Without a known CA the other side is not authenticated: its fingerprint is shown to the user, and nothing is sent.
         var options = known is null ? new SslClientAuthenticationOptions() : ManagerCertificateValidator.CreateOptions(known, own: null);
-        var judge = options.RemoteCertificateValidationCallback;
+        var validate = options.RemoteCertificateValidationCallback;
         options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
         {
-            _isTrusted = judge?.Invoke(sender, certificate, chain, errors);
+            _isTrusted = validate?.Invoke(sender, certificate, chain, errors);
             return known is null || _isTrusted == true;
         };
         return options;
     }
 
-    private static async Task<string?> ReadAuthorityAsync(HttpResponseMessage answer, CancellationToken ct)
+    private static async Task<string?> ReadAuthorityAsync(HttpResponseMessage response, CancellationToken ct)
     {
         var bytes = new byte[MaxCaBundleBytes];
-        await using var body = await answer.Content.ReadAsStreamAsync(ct);
+        await using var body = await response.Content.ReadAsStreamAsync(ct);
         var length = await body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
-        var shown = new X509Certificate2Collection();
+        var presented = new X509Certificate2Collection();
         try
         {
-            shown.ImportFromPem(Encoding.ASCII.GetString(bytes, 0, length));
+            presented.ImportFromPem(Encoding.ASCII.GetString(bytes, 0, length));
         }
         catch (CryptographicException)
         {
             return null;
         }
 
-        return shown is [var first, ..] ? Convert.ToHexStringLower(SHA256.HashData(first.RawData)) : null;
+        return presented is [var first, ..] ? Convert.ToHexStringLower(SHA256.HashData(first.RawData)) : null;
     }
 
     private static Exception GetInnermostException(Exception failure) => failure.InnerException is { } inner ? GetInnermostException(inner) : failure;

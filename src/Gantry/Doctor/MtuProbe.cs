@@ -41,9 +41,9 @@ internal static partial class MtuProbe
             return null;
         Encoding.UTF8.GetBytes(link, request);
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        fixed (byte* asked = request)
+        fixed (byte* requested = request)
         {
-            if (Ioctl((int)socket.Handle, GetMtu, asked) != 0)
+            if (Ioctl((int)socket.Handle, GetMtu, requested) != 0)
                 return null;
         }
 

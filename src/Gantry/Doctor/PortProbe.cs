@@ -33,9 +33,9 @@ internal static partial class PortProbe
             ports.Add(new($"{names.Port}", "DNS for processes on this machine", PortRequirementLevel.Perhaps, FindUdpHolder(names) ?? FindTcpHolder(names), "set another port with --dns-listen ADDR:PORT, or turn it off with --dns-listen off"));
         return ports;
 
-        PortHolder? FindTcpHolder(IPEndPoint at) => ParseHolder(listening.FindHolder(at.Address, at.Port, PortProtocol.Tcp, []));
+        PortHolder? FindTcpHolder(IPEndPoint endpoint) => ParseHolder(listening.FindHolder(endpoint.Address, endpoint.Port, PortProtocol.Tcp, []));
 
-        PortHolder? FindUdpHolder(IPEndPoint at) => ParseHolder(listening.FindHolder(at.Address, at.Port, PortProtocol.Udp, []));
+        PortHolder? FindUdpHolder(IPEndPoint endpoint) => ParseHolder(listening.FindHolder(endpoint.Address, endpoint.Port, PortProtocol.Udp, []));
     }
 
     private static PortHolder? ParseHolder(string? text) =>

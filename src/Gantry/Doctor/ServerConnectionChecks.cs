@@ -8,7 +8,7 @@ namespace Gantry.Doctor;
 
 /// <summary>Checks the connection from the command line to the server, nearest part first, and stops at the first problem.</summary>
 /// <param name="machine">The role of this machine; null if it can be neither server nor worker.</param>
-internal sealed class ServerConnectionChecks(CommandContext session, DataFolderProbeResult? machine)
+internal sealed class ServerConnectionChecks(CommandContext context, DataFolderProbeResult? machine)
 {
     private readonly List<DoctorCheck> _checks = [];
 
@@ -19,7 +19,7 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
         {
             try
             {
-                return session.Target.Addresses.Any(a => a is not ApiAddress.UnixSocketAddress);
+                return context.Target.Addresses.Any(a => a is not ApiAddress.UnixSocketAddress);
             }
             catch (CliException)
             {
@@ -59,7 +59,7 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
 
     private bool CheckContexts()
     {
-        var file = CliContextFile.FromEnvironment(session.Environment.Variable);
+        var file = CliContextFile.FromEnvironment(context.Environment.Variable);
         try
         {
             var contexts = file.Load();
@@ -71,9 +71,9 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
                 AddPassed("context file", contexts.Contexts.Count == 0 ? "not needed for the local socket" : file.Path);
             return true;
         }
-        catch (CliException e)
+        catch (CliException ex)
         {
-            Fail("context file", e.Message, e.Hint);
+            Fail("context file", ex.Message, ex.Hint);
             return false;
         }
     }
@@ -82,13 +82,13 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
     {
         try
         {
-            var target = session.Target;
+            var target = context.Target;
             AddPassed("server address", target.ToString());
             return target;
         }
-        catch (CliException e)
+        catch (CliException ex)
         {
-            Fail("server address", e.Message, e.Hint);
+            Fail("server address", ex.Message, ex.Hint);
             return null;
         }
     }
@@ -107,9 +107,9 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
     {
         try
         {
-            await using (var answer = await session.Api.OpenAsync(ApiRequest.Get(ApiPathBuilder.Build("system")), ct))
+            await using (var answer = await context.Api.OpenAsync(ApiRequest.Get(ApiPathBuilder.Build("system")), ct))
                 CheckClock(answer);
-            var system = await session.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, ct);
+            var system = await context.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, ct);
             AddPassed("server", system.Version == ProductVersion.Text
                 ? $"{system.Version} on {system.NodeName}"
                 : $"{system.Version} on {system.NodeName}; this client is {ProductVersion.Text}");
@@ -117,9 +117,9 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
                 Add(check.Name, check.Problem is null ? DoctorCheckResult.Pass : DoctorCheckResult.Fail, check.Problem ?? check.Detail ?? "", fix: null);
             await CheckNodesAsync(ct);
         }
-        catch (CliException e)
+        catch (CliException ex)
         {
-            Fail("server", $"{target}: {e.Message}", e.Hint);
+            Fail("server", $"{target}: {ex.Message}", ex.Hint);
         }
     }
 
@@ -127,12 +127,12 @@ internal sealed class ServerConnectionChecks(CommandContext session, DataFolderP
     {
         // For a server on this machine, both clocks are the same.
         if (IsElsewhere && answer.Response.Headers.Date is { } there)
-            _checks.Add(ClockCheck.Evaluate(there - session.Time.GetUtcNow(), "server") with { Name = "server clock", Part = DoctorCheckComponent.Server });
+            _checks.Add(ClockCheck.Evaluate(there - context.Time.GetUtcNow(), "server") with { Name = "server clock", Part = DoctorCheckComponent.Server });
     }
 
     private async Task CheckNodesAsync(CancellationToken ct)
     {
-        var nodes = await session.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct);
+        var nodes = await context.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct);
         foreach (var node in nodes.Items)
         {
             if (node is { State: NodeState.Ready, Problem: null })

@@ -26,7 +26,7 @@ internal static class TimeServiceProbe
         {
             return File.ReadAllText(Path.Combine(process, "comm")).Trim();
         }
-        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             return "";
         }

@@ -22,16 +22,16 @@ internal static partial class ControlSocket
         {
             probe.Connect(new UnixDomainSocketEndPoint(path));
         }
-        catch (SocketException refused) when (refused.SocketErrorCode == SocketError.ConnectionRefused)
+        catch (SocketException ex) when (ex.SocketErrorCode == SocketError.ConnectionRefused)
         {
             if (!IsSocket(path))
                 throw new CliException(ExitCode.Error, $"{path} exists and is not a socket.", "Choose another path with --socket, or move the file away.");
             File.Delete(path);
             return;
         }
-        catch (SocketException unknown)
+        catch (SocketException ex)
         {
-            throw new CliException(ExitCode.Error, $"Cannot check whether another server uses {path}: {unknown.Message}", "Check the owner of the socket, or choose another one with --socket.");
+            throw new CliException(ExitCode.Error, $"Cannot check whether another server uses {path}: {ex.Message}", "Check the owner of the socket, or choose another one with --socket.");
         }
 
         throw new CliException(ExitCode.Error, $"Another Gantry server already listens on {path}.", "Stop that server first, or start this one with a different --socket and --data-dir.");

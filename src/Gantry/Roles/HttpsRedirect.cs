@@ -23,12 +23,12 @@ internal static partial class HttpsRedirect
     /// <returns>False if the client was answered, or sent no data.</returns>
     private static async Task<bool> IsTlsAsync(ConnectionContext connection)
     {
-        using var late = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
-        late.CancelAfter(Timeout);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
+        timeoutCts.CancelAfter(Timeout);
         var input = connection.Transport.Input;
         try
         {
-            var read = await input.ReadAsync(late.Token);
+            var read = await input.ReadAsync(timeoutCts.Token);
             if (read.Buffer.IsEmpty || read.Buffer.FirstSpan[0] == TlsHandshake)
             {
                 input.AdvanceTo(read.Buffer.Start);
@@ -38,14 +38,14 @@ internal static partial class HttpsRedirect
             while (!read.IsCompleted && read.Buffer.Length < MaxHeadLength && !Encoding.ASCII.GetString(read.Buffer).Contains("\r\n\r\n", StringComparison.Ordinal))
             {
                 input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-                read = await input.ReadAsync(late.Token);
+                read = await input.ReadAsync(timeoutCts.Token);
             }
 
             var head = Encoding.ASCII.GetString(read.Buffer);
             input.AdvanceTo(read.Buffer.End);
-            await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(BuildResponse(head)), late.Token);
+            await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(BuildResponse(head)), timeoutCts.Token);
         }
-        catch (OperationCanceledException) when (late.IsCancellationRequested)
+        catch (OperationCanceledException) when (timeoutCts.IsCancellationRequested)
         {
             connection.Abort();
         }

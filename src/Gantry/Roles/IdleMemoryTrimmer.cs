@@ -27,19 +27,19 @@ internal sealed partial class IdleMemoryTrimmer(TimeProvider time) : BackgroundS
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var (trimmed, mostAllocated) = (Environment.WorkingSet, 0L);
+        var (trimmed, maxAllocated) = (Environment.WorkingSet, 0L);
         while (true)
         {
             var (cpu, total) = (Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes());
             await Task.Delay(Interval, time, stoppingToken);
             var allocated = GC.GetTotalAllocatedBytes() - total;
-            mostAllocated = Math.Max(mostAllocated, allocated);
+            maxAllocated = Math.Max(maxAllocated, allocated);
             var isQuiet = Environment.CpuUsage.TotalTime - cpu < Interval * QuietBelow;
-            if (isQuiet && (mostAllocated - allocated > BurstFrom || Environment.WorkingSet > trimmed * GrownFrom))
+            if (isQuiet && (maxAllocated - allocated > BurstFrom || Environment.WorkingSet > trimmed * GrownFrom))
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 _ = TrimHeap(keep: 0);
-                (trimmed, mostAllocated) = (Environment.WorkingSet, allocated);
+                (trimmed, maxAllocated) = (Environment.WorkingSet, allocated);
             }
         }
     }

@@ -47,9 +47,9 @@ internal sealed class InProcessManagerClient(IManagerClient manager) : IManagerC
         {
             return await call;
         }
-        catch (Manager.State.StoreUnavailableException failure)
+        catch (Manager.State.StoreUnavailableException ex)
         {
-            throw new WorkerConnectionException(failure.Message, failure);
+            throw new WorkerConnectionException(ex.Message, ex);
         }
     }
 

@@ -17,8 +17,8 @@ internal static class IngressProcessRunner
         _ = NativeMethods.RaiseOpenFiles();
         NativeMethods.RedirectStandardStreams(Path.Combine(owner, "ingress.log"));
         using var logs = ServerLoggerFactory.Create();
-        using var keeper = new IngressServerSupervisor(new IngressRuntimeFolder(folder), owner, http, https, TimeProvider.System, logs.CreateLogger<IngressServerSupervisor>());
-        await keeper.RunAsync(ct);
+        using var supervisor = new IngressServerSupervisor(new IngressRuntimeFolder(folder), owner, http, https, TimeProvider.System, logs.CreateLogger<IngressServerSupervisor>());
+        await supervisor.RunAsync(ct);
         return ExitCode.Ok;
     }
 

@@ -34,10 +34,10 @@ internal static class LocalNodeIdResolver
         {
             return NodeId.Parse(text);
         }
-        catch (FormatException damaged)
+        catch (FormatException ex)
         {
             throw new CliException(
-                ExitCode.Error, $"Cannot read the ID of this node in {path}: {damaged.Message}", $"Empty the file with 'truncate --size 0 {path}'. The server then restores the ID from its database.", damaged);
+                ExitCode.Error, $"Cannot read the ID of this node in {path}: {ex.Message}", $"Empty the file with 'truncate --size 0 {path}'. The server then restores the ID from its database.", ex);
         }
     }
 }

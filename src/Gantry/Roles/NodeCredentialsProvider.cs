@@ -15,9 +15,9 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
     /// <returns>Null if it was stopped before it got any.</returns>
     public async Task<NodeCredentials?> GetCredentialsAsync(NodeCredentialsStore folder, CancellationToken ct)
     {
-        var known = ReadStored(folder);
-        if (known is not null && (token is null || (!await IsNewCaAsync(folder, known, ct) && !await IsShutOutAsync(folder, known, ct))))
-            return known;
+        var credentials = ReadStored(folder);
+        if (credentials is not null && (token is null || (!await IsNewCaAsync(folder, credentials, ct) && !await IsShutOutAsync(folder, credentials, ct))))
+            return credentials;
         if (token is null || manager is null)
             throw new CliException(ExitCode.Usage, $"{settings.DataDirectory} contains no node data. To join a cluster, start the worker with --join and --token.", "Run 'gantry node token create' on a manager to get the full command.");
 
@@ -27,14 +27,14 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
             {
                 return await new ClusterJoinClient(folder, time).JoinAsync(manager, token, settings.Name, settings.Advertise, ct);
             }
-            catch (WorkerConnectionException refused) when (refused.IsRefused)
+            catch (WorkerConnectionException ex) when (ex.IsRefused)
             {
-                throw new CliException(ExitCode.Error, $"Join rejected: {refused.Message}");
+                throw new CliException(ExitCode.Error, $"Join rejected: {ex.Message}");
             }
-            catch (WorkerConnectionException failed)
+            catch (WorkerConnectionException ex)
             {
                 // This happens when a machine boots before its manager.
-                LogNotYet(failed.Message);
+                LogNotYet(ex.Message);
                 await Task.Delay(RetryDelay, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -48,49 +48,49 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
         {
             return folder.Read();
         }
-        catch (InvalidDataException damaged)
+        catch (InvalidDataException ex)
         {
-            throw new CliException(ExitCode.Error, damaged.Message);
+            throw new CliException(ExitCode.Error, ex.Message);
         }
     }
 
     // Either the cluster's CA was replaced while this machine was off, and it joins again with its key, or the token is
     // for another cluster.
-    private async Task<bool> IsNewCaAsync(NodeCredentialsStore folder, NodeCredentials known, CancellationToken ct)
+    private async Task<bool> IsNewCaAsync(NodeCredentialsStore folder, NodeCredentials credentials, CancellationToken ct)
     {
         if (token is null || manager is null || folder.HasKnown(token.Authority))
             return false;
         try
         {
-            if (await new ClusterJoinClient(folder, time).FetchClusterIdAsync(manager, token, ct) == known.ClusterId)
+            if (await new ClusterJoinClient(folder, time).FetchClusterIdAsync(manager, token, ct) == credentials.ClusterId)
                 return true;
         }
-        catch (WorkerConnectionException failure) when (!failure.IsRefused)
+        catch (WorkerConnectionException ex) when (!ex.IsRefused)
         {
             // No manager responded, so continue with the known credentials; the session waits for a manager as well.
             return false;
         }
-        catch (WorkerConnectionException refused)
+        catch (WorkerConnectionException ex)
         {
-            throw new CliException(ExitCode.Error, $"Join rejected: {refused.Message}");
+            throw new CliException(ExitCode.Error, $"Join rejected: {ex.Message}");
         }
 
         throw new CliException(
-            ExitCode.Error, $"{settings.DataDirectory} belongs to cluster {known.ClusterId}, but the token is for another cluster.", "Use another --data-dir for this worker, or empty the directory.");
+            ExitCode.Error, $"{settings.DataDirectory} belongs to cluster {credentials.ClusterId}, but the token is for another cluster.", "Use another --data-dir for this worker, or empty the directory.");
     }
 
     // Unit files keep the token of the first start, so it is used only if the cluster no longer knows the node.
-    private async Task<bool> IsShutOutAsync(NodeCredentialsStore folder, NodeCredentials known, CancellationToken ct)
+    private async Task<bool> IsShutOutAsync(NodeCredentialsStore folder, NodeCredentials credentials, CancellationToken ct)
     {
         try
         {
-            using var link = new HttpsManagerClient(folder, known, time);
-            await link.RenewAsync(ct);
+            using var managerClient = new HttpsManagerClient(folder, credentials, time);
+            await managerClient.RenewAsync(ct);
             return false;
         }
-        catch (WorkerConnectionException failure)
+        catch (WorkerConnectionException ex)
         {
-            return failure.IsRefused;
+            return ex.IsRefused;
         }
     }
 

@@ -13,23 +13,23 @@ internal sealed partial class ServerComponentSupervisor(TimeProvider time, ILogg
     public static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs a part, with restarts, until it ends normally or is stopped.</summary>
-    public async Task SuperviseAsync(BackgroundService part, CancellationToken stopping)
+    public async Task SuperviseAsync(BackgroundService component, CancellationToken stopping)
     {
         while (!stopping.IsCancellationRequested)
         {
             try
             {
-                await part.StartAsync(stopping);
-                await (part.ExecuteTask ?? Task.CompletedTask);
+                await component.StartAsync(stopping);
+                await (component.ExecuteTask ?? Task.CompletedTask);
                 return;
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)
             {
                 return;
             }
-            catch (Exception failure)
+            catch (Exception ex)
             {
-                LogFailed(part.GetType().Name, failure);
+                LogFailed(component.GetType().Name, ex);
                 await Task.Delay(RestartDelay, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

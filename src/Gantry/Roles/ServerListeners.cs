@@ -22,42 +22,42 @@ namespace Gantry.Roles;
 internal sealed class ServerListeners : IAsyncDisposable
 {
     private readonly ServerSettings _settings;
-    private readonly DataKeyCipher _box;
+    private readonly DataKeyCipher _cipher;
     private readonly WebApplication _control;
     private readonly WebApplication _telemetry;
     private bool _hasOwnPort;
 
     public ServerListeners(
-        ServerSettings settings, ManagerComponents manager, WorkerComponents worker, DataKeyCipher box, EncryptionKeyStore keys, ClusterCertificateAuthority authority, AdminToken token,
+        ServerSettings settings, ManagerComponents manager, WorkerComponents worker, DataKeyCipher cipher, EncryptionKeyStore keys, ClusterCertificateAuthority authority, AdminToken token,
         TimeProvider time, ILoggerFactory logs)
     {
         _settings = settings;
-        _box = box;
+        _cipher = cipher;
         var now = time.GetUtcNow();
         var streams = new WorkerStreamOpener(manager.Sessions.OpenAsync, manager.Ids);
         IReadOnlyList<string> managers = [settings.ManagerAddress];
-        var facts = new ServerRuntimeStatus(
-            ProductVersion.Text, "sqlite", now, () => worker.Identity.Id, _ => Task.FromResult(ServerSelfChecks.Run(manager.Store.Current, worker, box, settings.DataDirectory)))
+        var runtimeStatus = new ServerRuntimeStatus(
+            ProductVersion.Text, "sqlite", now, () => worker.Identity.Id, _ => Task.FromResult(ServerSelfChecks.Run(manager.Store.Current, worker, cipher, settings.DataDirectory)))
         {
             PageAddress = () => _hasOwnPort ? new UriBuilder(settings.ManagerAddress) { Port = settings.UiListen?.Port ?? 0 }.Uri.ToString() : $"{settings.ManagerAddress}/",
         };
-        var api = new ControlApiDependencies(manager.Store, streams, facts, authority, manager.Sessions, manager.Usages, () => managers, time);
-        _control = BuildApplication(logs, kestrel => ListenControl(kestrel, authority, time), services => services.AddControlApi(api, manager.Ids, keys, box, GetReservedPorts()).AddSingleton(manager.Events));
-        var callers = new RequestAuthenticator(token, _control.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(authority, manager.Store, time));
+        var api = new ControlApiDependencies(manager.Store, streams, runtimeStatus, authority, manager.Sessions, manager.Usages, () => managers, time);
+        _control = BuildApplication(logs, kestrel => ListenControl(kestrel, authority, time), services => services.AddControlApi(api, manager.Ids, keys, cipher, GetReservedPorts()).AddSingleton(manager.Events));
+        var authenticator = new RequestAuthenticator(token, _control.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(authority, manager.Store, time));
         var hosts = new HostHeaderCheck([.. GetOwnNames()]);
         _control.Use(next => http => http.Request.IsHttps ? hosts.InvokeAsync(http, next) : next(http));
         _control.Use(next => http => WebUiFileServer.InvokeAsync(http, next));
-        _control.MapControlApi(callers.Authenticate);
+        _control.MapControlApi(authenticator.Authenticate);
 
         _telemetry = BuildApplication(logs, kestrel => kestrel.Listen(settings.TelemetryListen), _ => { });
 
         // On another address it is open to all who reach it, and Prometheus may know the machine by any name.
         if (IPAddress.IsLoopback(settings.TelemetryListen.Address))
             _telemetry.Use(next => http => hosts.InvokeAsync(http, next));
-        _telemetry.MapTelemetry(manager.Store, manager.Usages, facts, time, ct => OpenApiDocumentBuilder.WriteAsync(_control.Services, ct));
+        _telemetry.MapTelemetry(manager.Store, manager.Usages, runtimeStatus, time, ct => OpenApiDocumentBuilder.WriteAsync(_control.Services, ct));
     }
 
-    public bool AreSecretsLocked => _box.IsLocked;
+    public bool AreSecretsLocked => _cipher.IsLocked;
 
     /// <exception cref="CliException">An address is already in use.</exception>
     public async Task StartAsync(CancellationToken ct)
@@ -101,9 +101,9 @@ internal sealed class ServerListeners : IAsyncDisposable
         {
             await app.StartAsync(ct);
         }
-        catch (IOException taken)
+        catch (IOException ex)
         {
-            throw new CliException(ExitCode.Error, $"Cannot listen on {address}: {taken.Message}", $"Stop the process that uses the address, or choose another one with {flag}.");
+            throw new CliException(ExitCode.Error, $"Cannot listen on {address}: {ex.Message}", $"Stop the process that uses the address, or choose another one with {flag}.");
         }
     }
 

@@ -33,22 +33,22 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
         var keys = EncryptionKeyStore.FromDataDirectory(settings.DataDirectory);
         await using var store = await OpenStoreAsync(time, logs, ct);
-        var box = OpenCipher(keys, store.Current);
-        if (!box.IsLocked)
-            await new RotateDataKeyOperation(store, box, time).FinishAsync(ct);
-        if (new DecryptionCheck(box).FindProblem(store.Current) is { } problem)
+        var cipher = OpenCipher(keys, store.Current);
+        if (!cipher.IsLocked)
+            await new RotateDataKeyOperation(store, cipher, time).FinishAsync(ct);
+        if (new DecryptionCheck(cipher).FindProblem(store.Current) is { } problem)
             LogUndecryptable(logs.CreateLogger<ServerRunner>(), problem);
         var authority = ClusterCertificateAuthority.Open(keys, time.GetUtcNow());
         var token = AdminToken.Open(keys);
         SaveToken(token, authority);
 
-        var steady = MonotonicClock.FromSnapshot(store.Current, time);
-        var manager = new ManagerComponents(store, box, EventSealSigner.Open(keys), authority, () => [settings.ManagerAddress], IdGenerator.CreateSecure(), settings.Acme, steady, logs);
+        var clock = MonotonicClock.FromSnapshot(store.Current, time);
+        var manager = new ManagerComponents(store, cipher, EventSealSigner.Open(keys), authority, () => [settings.ManagerAddress], IdGenerator.CreateSecure(), settings.Acme, clock, logs);
         var clusterId = store.Current.Settings.ClusterId.ToString();
         var identity = new WorkerIdentity(LocalNodeIdResolver.Resolve(settings.DataDirectory, store.Current), settings.Name, settings.Advertise);
         using var worker = new WorkerComponents(settings.Worker, identity, clusterId, new InProcessManagerClient(manager.Sessions), await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct), time, logs);
         await manager.Registration.AdmitOwnAsync(identity.Id, identity.Name, identity.Address, ct);
-        await using var api = new ServerListeners(settings, manager, worker, box, keys, authority, token, steady, logs);
+        await using var api = new ServerListeners(settings, manager, worker, cipher, keys, authority, token, clock, logs);
         await RunPartsAsync(manager, worker, api, new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>()), logs.CreateLogger<ServerRunner>(), ct);
         return ExitCode.Ok;
     }
@@ -59,9 +59,9 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         {
             return await StateStore.OpenAsync(new SqliteBackend(settings.StorePath), time, logs.CreateLogger<StateStore>(), ct);
         }
-        catch (StoreOpenException refused)
+        catch (StoreOpenException ex)
         {
-            throw new CliException(ExitCode.StoreRefused, refused.Message);
+            throw new CliException(ExitCode.StoreRefused, ex.Message);
         }
     }
 
@@ -72,26 +72,26 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         {
             if (keys.HasPassphrase && settings.SecretsPassphrase is null)
                 return DataKeyCipher.CreateLocked();
-            var box = keys.HasPassphrase ? keys.FindCipher(settings.SecretsPassphrase!) ?? throw new CryptographicException("The passphrase in --secrets-passphrase-file is wrong.") : keys.FindCipher();
-            DecryptionCheck.ThrowIfWrongKeys(state, box, keys);
-            box ??= keys.CreateKeys();
+            var cipher = keys.HasPassphrase ? keys.FindCipher(settings.SecretsPassphrase!) ?? throw new CryptographicException("The passphrase in --secrets-passphrase-file is wrong.") : keys.FindCipher();
+            DecryptionCheck.ThrowIfWrongKeys(state, cipher, keys);
+            cipher ??= keys.CreateKeys();
             if (settings.SecretsPassphrase is { } passphrase && !keys.HasPassphrase)
-                keys.SetPassphrase(box, passphrase);
-            return box;
+                keys.SetPassphrase(cipher, passphrase);
+            return cipher;
         }
-        catch (CryptographicException wrong)
+        catch (CryptographicException ex)
         {
-            throw new CliException(ExitCode.StoreRefused, $"{wrong.Message} Nothing was changed.", hint: null, wrong);
+            throw new CliException(ExitCode.StoreRefused, $"{ex.Message} Nothing was changed.", hint: null, ex);
         }
     }
 
-    private async Task RunPartsAsync(ManagerComponents manager, WorkerComponents worker, ServerListeners api, ServerComponentSupervisor keeper, ILogger log, CancellationToken ct)
+    private async Task RunPartsAsync(ManagerComponents manager, WorkerComponents worker, ServerListeners api, ServerComponentSupervisor supervisor, ILogger log, CancellationToken ct)
     {
         using var leadership = new CancellationTokenSource();
         await api.StartAsync(ct);
-        IReadOnlyList<BackgroundService> parts = [manager.Inbox, .. worker.Parts];
-        var duties = manager.Duties.Select(d => d.RunAsync(leadership.Token)).ToList();
-        var kept = parts.Select(part => keeper.SuperviseAsync(part, leadership.Token)).ToList();
+        IReadOnlyList<BackgroundService> components = [manager.Inbox, .. worker.Parts];
+        var loops = manager.Duties.Select(d => d.RunAsync(leadership.Token)).ToList();
+        var retained = components.Select(component => supervisor.SuperviseAsync(component, leadership.Token)).ToList();
         LogReady(log, settings.Name, settings.SocketPath, settings.ApiListen);
         if (api.AreSecretsLocked)
             LogLocked(log);
@@ -102,18 +102,18 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
             await stopped.Task;
         await SystemdNotifier.NotifyAsync("STOPPING=1", environment.Variable);
 
-        using var patience = new CancellationTokenSource(ShutdownTimeout);
+        using var timeoutCts = new CancellationTokenSource(ShutdownTimeout);
         await leadership.CancelAsync();
-        List<Task> ends = [api.StopAsync(patience.Token), .. duties, .. parts.Select(p => p.StopAsync(patience.Token)), .. kept];
+        List<Task> ends = [api.StopAsync(timeoutCts.Token), .. loops, .. components.Select(p => p.StopAsync(timeoutCts.Token)), .. retained];
         await Task.WhenAll(ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     private void SaveToken(AdminToken token, ClusterCertificateAuthority authority)
     {
-        if (token.JustMade is not { } made)
+        if (token.JustMade is not { } created)
             return;
         var file = CliContextFile.FromEnvironment(environment.Variable);
-        file.Save(file.Load().WithCluster(new CliContextFileEntry(settings.Name, [settings.ManagerAddress], made, authority.CertificatePem)));
+        file.Save(file.Load().WithCluster(new CliContextFileEntry(settings.Name, [settings.ManagerAddress], created, authority.CertificatePem)));
         token.Save();
     }
 

@@ -30,26 +30,26 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
         NodeProcess.Prepare(logs);
         var log = logs.CreateLogger<StandaloneWorkerRunner>();
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
-        using var held = await WorkerSingleInstanceLock.AcquireAsync(settings.DataDirectory, ExitTimeout, time, ct);
+        using var lease = await WorkerSingleInstanceLock.AcquireAsync(settings.DataDirectory, ExitTimeout, time, ct);
         var folder = new NodeCredentialsStore(settings.DataDirectory);
         if (await new NodeCredentialsProvider(settings, manager, token, time, logs.CreateLogger<NodeCredentialsProvider>()).GetCredentialsAsync(folder, ct) is not { } credentials)
             return ExitCode.Ok;
 
-        using var link = new HttpsManagerClient(folder, credentials, time);
+        using var managerClient = new HttpsManagerClient(folder, credentials, time);
         var identity = new WorkerIdentity(credentials.Id, credentials.Name, settings.Advertise) { DetectAddress = settings.IsAdvertiseDetected ? AdvertiseAddressDetector.Detect : null };
-        using var worker = new WorkerComponents(settings, identity, credentials.ClusterId, link, await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct), time, logs);
-        using var renewal = new NodeCertificateRenewalLoop(link, time, logs.CreateLogger<NodeCertificateRenewalLoop>());
+        using var worker = new WorkerComponents(settings, identity, credentials.ClusterId, managerClient, await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct), time, logs);
+        using var renewal = new NodeCertificateRenewalLoop(managerClient, time, logs.CreateLogger<NodeCertificateRenewalLoop>());
         await RunPartsAsync([.. worker.Parts, renewal], new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>()), credentials, log, ct);
-        await AnnounceStopAsync(link, credentials.Id, log);
+        await AnnounceStopAsync(managerClient, credentials.Id, log);
         return ExitCode.Ok;
     }
 
-    private static async Task AnnounceStopAsync(HttpsManagerClient link, NodeId node, ILogger log)
+    private static async Task AnnounceStopAsync(HttpsManagerClient managerClient, NodeId node, ILogger log)
     {
         using var timeout = new CancellationTokenSource(AnnounceTimeout);
         try
         {
-            await link.AnnounceStopAsync(node, timeout.Token);
+            await managerClient.AnnounceStopAsync(node, timeout.Token);
         }
         catch (Exception ex) when (ex is WorkerConnectionException or OperationCanceledException)
         {
@@ -57,18 +57,18 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
         }
     }
 
-    private async Task RunPartsAsync(IReadOnlyList<BackgroundService> parts, ServerComponentSupervisor keeper, NodeCredentials credentials, ILogger log, CancellationToken ct)
+    private async Task RunPartsAsync(IReadOnlyList<BackgroundService> components, ServerComponentSupervisor supervisor, NodeCredentials credentials, ILogger log, CancellationToken ct)
     {
         using var running = new CancellationTokenSource();
-        var kept = parts.Select(part => keeper.SuperviseAsync(part, running.Token)).ToList();
+        var retained = components.Select(component => supervisor.SuperviseAsync(component, running.Token)).ToList();
         LogReady(log, credentials.Name, credentials.Id, string.Join(", ", credentials.Managers));
         await SystemdNotifier.NotifyAsync("READY=1", environment.Variable);
 
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await SystemdNotifier.NotifyAsync("STOPPING=1", environment.Variable);
-        using var patience = new CancellationTokenSource(ShutdownTimeout);
+        using var timeoutCts = new CancellationTokenSource(ShutdownTimeout);
         await running.CancelAsync();
-        await Task.WhenAll([.. parts.Select(p => p.StopAsync(patience.Token)), .. kept])
+        await Task.WhenAll([.. components.Select(p => p.StopAsync(timeoutCts.Token)), .. retained])
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 

@@ -6,9 +6,9 @@ namespace Gantry.Roles;
 /// <summary>Reports the startup state to systemd (sd_notify: one datagram to the socket that it named).</summary>
 internal static class SystemdNotifier
 {
-    public static async Task NotifyAsync(string state, Func<string, string?> variable)
+    public static async Task NotifyAsync(string state, Func<string, string?> getVariable)
     {
-        if (variable("NOTIFY_SOCKET") is not { Length: > 0 } path)
+        if (getVariable("NOTIFY_SOCKET") is not { Length: > 0 } path)
             return;
 
         // A leading @ means the abstract namespace, whose names start with a zero byte.

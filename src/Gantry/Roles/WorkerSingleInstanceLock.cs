@@ -7,9 +7,9 @@ internal static class WorkerSingleInstanceLock
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <param name="within">How long to wait for one that is just ending.</param>
+    /// <param name="timeout">How long to wait for one that is just ending.</param>
     /// <exception cref="CliException">Another process holds it.</exception>
-    public static async Task<IDisposable> AcquireAsync(string folder, TimeSpan within, TimeProvider time, CancellationToken ct)
+    public static async Task<IDisposable> AcquireAsync(string folder, TimeSpan timeout, TimeProvider time, CancellationToken ct)
     {
         var since = time.GetTimestamp();
         while (true)
@@ -18,13 +18,13 @@ internal static class WorkerSingleInstanceLock
             {
                 return new FileStream(Path.Combine(folder, "worker.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             }
-            catch (IOException) when (time.GetElapsedTime(since) < within)
+            catch (IOException) when (time.GetElapsedTime(since) < timeout)
             {
                 await Task.Delay(RetryDelay, time, ct);
             }
-            catch (IOException held)
+            catch (IOException ex)
             {
-                throw new CliException(ExitCode.Conflict, $"A worker that uses {folder} is already running.", "Stop the worker first, for example with 'systemctl stop gantry-worker'.", held);
+                throw new CliException(ExitCode.Conflict, $"A worker that uses {folder} is already running.", "Stop the worker first, for example with 'systemctl stop gantry-worker'.", ex);
             }
         }
     }

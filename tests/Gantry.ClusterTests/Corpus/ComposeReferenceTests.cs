@@ -32,16 +32,16 @@ public sealed class ComposeReferenceTests : IDisposable
         foreach (var repository in Directory.GetDirectories(Path.Combine(_copy.FullName, "files")).SelectMany(Directory.GetDirectories))
             Directory.CreateDirectory(Path.Combine(repository, ".git"));
 
-        var refused = new ConcurrentBag<string>();
+        var rejected = new ConcurrentBag<string>();
         var index = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(corpus, "index.json"), Ct))!.AsArray();
         await Parallel.ForEachAsync(index, Ct, async (entry, _) =>
         {
             if (!await AcceptsAsync(GantryBinary.Path, entry!) && await AcceptsAsync(Reference, entry!))
-                refused.Add($"{entry!["path"]}"["files/".Length..]);
+                rejected.Add($"{entry!["path"]}"["files/".Length..]);
         });
 
-        ReasonedList.AssertIs("refused-but-accepted-by-compose.txt", [.. refused.Order(StringComparer.Ordinal)]);
-        Assert.InRange(refused.Count, 0, MaxRefused);
+        ReasonedList.AssertIs("refused-but-accepted-by-compose.txt", [.. rejected.Order(StringComparer.Ordinal)]);
+        Assert.InRange(rejected.Count, 0, MaxRefused);
     }
 
     // Without a network: a file may include one from a registry.

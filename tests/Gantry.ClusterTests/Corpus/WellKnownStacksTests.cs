@@ -120,8 +120,8 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         };
     }
 
-    private static string DescribeChanges(Dictionary<string, string> before, Dictionary<string, string> now) =>
-        string.Join('\n', before.Where(b => now[b.Key] != b.Value).Select(b => $"--- {b.Key} were\n{b.Value}\n--- and are\n{now[b.Key]}"));
+    private static string DescribeChanges(Dictionary<string, string> before, Dictionary<string, string> current) =>
+        string.Join('\n', before.Where(b => current[b.Key] != b.Value).Select(b => $"--- {b.Key} were\n{b.Value}\n--- and are\n{current[b.Key]}"));
 
     private async Task<string> ListsAsync()
     {

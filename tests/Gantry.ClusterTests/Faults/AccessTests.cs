@@ -82,10 +82,10 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
 
         foreach (var format in (string[][])[[], ["-o", "json"]])
         {
-            var shown = (await admin.RunAsync(ct, ["events", "--since", "1h", "--until", "0s", .. format])).Expect(0).Output;
-            Assert.All(["forged-name", "forged-message"], text => Assert.Contains(text, shown, StringComparison.Ordinal));
-            Assert.DoesNotContain(shown, c => c is '\r' or '\u001b');
-            Assert.All(shown.Split('\n').Where(l => l.Contains("forged", StringComparison.Ordinal)), line => Assert.Contains("first", line, StringComparison.Ordinal));
+            var displayText = (await admin.RunAsync(ct, ["events", "--since", "1h", "--until", "0s", .. format])).Expect(0).Output;
+            Assert.All(["forged-name", "forged-message"], text => Assert.Contains(text, displayText, StringComparison.Ordinal));
+            Assert.DoesNotContain(displayText, c => c is '\r' or '\u001b');
+            Assert.All(displayText.Split('\n').Where(l => l.Contains("forged", StringComparison.Ordinal)), line => Assert.Contains("first", line, StringComparison.Ordinal));
         }
     }
 

@@ -32,10 +32,10 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
     {
         var data = Path.Combine(_server.Folder, "other");
 
-        var refused = (await SecondAsync(data, _server.SocketPath)).Expect(Error);
+        var rejected = (await SecondAsync(data, _server.SocketPath)).Expect(Error);
 
-        Assert.Contains($"listens on {_server.SocketPath}", refused.Errors, StringComparison.Ordinal);
-        Assert.Contains("--socket", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains($"listens on {_server.SocketPath}", rejected.Errors, StringComparison.Ordinal);
+        Assert.Contains("--socket", rejected.Errors, StringComparison.Ordinal);
         Assert.False(Directory.Exists(data));
         Assert.NotNull(await _server.TrySystemAsync(Ct));
     }
@@ -43,10 +43,10 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
     [Fact]
     public async Task A_second_server_on_the_same_data_is_refused_and_the_first_goes_on()
     {
-        var refused = (await SecondAsync(_server.DataDirectory, Path.Combine(_server.Folder, "another"))).Expect(StoreRefused);
+        var rejected = (await SecondAsync(_server.DataDirectory, Path.Combine(_server.Folder, "another"))).Expect(StoreRefused);
 
-        Assert.Contains("is in use by another process", refused.Errors, StringComparison.Ordinal);
-        Assert.Contains("--data-dir", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("is in use by another process", rejected.Errors, StringComparison.Ordinal);
+        Assert.Contains("--data-dir", rejected.Errors, StringComparison.Ordinal);
         Assert.NotNull(await _server.TrySystemAsync(Ct));
     }
 
@@ -56,9 +56,9 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
         var file = Path.Combine(_server.Folder, "notes.txt");
         await File.WriteAllTextAsync(file, "mine", Ct);
 
-        var refused = (await SecondAsync(Path.Combine(_server.Folder, "third"), file)).Expect(Error);
+        var rejected = (await SecondAsync(Path.Combine(_server.Folder, "third"), file)).Expect(Error);
 
-        Assert.Contains($"{file} exists and is not a socket", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains($"{file} exists and is not a socket", rejected.Errors, StringComparison.Ordinal);
         Assert.Equal("mine", await File.ReadAllTextAsync(file, Ct));
     }
 

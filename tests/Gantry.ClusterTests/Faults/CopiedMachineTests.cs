@@ -22,8 +22,8 @@ public sealed class CopiedMachineTests
         await HostTool.RunAsync(ct, "cp", "-a", $"{first.DataDirectory}/.", copy.DataDirectory);
 
         copy.StartAgain();
-        var refusal = $"{first.Machine.Address} is connected, so {copy.Machine.Address} was rejected";
-        await Eventually.HoldsAsync(_ => Task.FromResult(copy.Log.Contains(refusal, StringComparison.Ordinal)), Within, () => cluster.StoryAsync("the copy is refused"), ct);
+        var rejection = $"{first.Machine.Address} is connected, so {copy.Machine.Address} was rejected";
+        await Eventually.HoldsAsync(_ => Task.FromResult(copy.Log.Contains(rejection, StringComparison.Ordinal)), Within, () => cluster.StoryAsync("the copy is refused"), ct);
 
         Assert.DoesNotContain("Connection to the manager lost", first.Log, StringComparison.Ordinal);
         await copy.KillAsync(ct);

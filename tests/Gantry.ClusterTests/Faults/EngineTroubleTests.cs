@@ -35,11 +35,11 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         _proxy.GoDown();
         await UntilNodeIsAsync(NodeState.EngineDown, ct);
 
-        var answer = await _server.Api.DeployAsync(duringStack, Composes.Sleeper(), ct);
-        Assert.Equal(DeploymentState.Running, (await _server.Api.DeploymentAsync(answer.DeploymentId!.Value, ct)).State);
+        var response = await _server.Api.DeployAsync(duringStack, Composes.Sleeper(), ct);
+        Assert.Equal(DeploymentState.Running, (await _server.Api.DeploymentAsync(response.DeploymentId!.Value, ct)).State);
         _proxy.ComeUp();
 
-        var ended = await _server.WaitForDeploymentAsync(answer.DeploymentId.Value, Eventually.WaitTimeout, ct);
+        var ended = await _server.WaitForDeploymentAsync(response.DeploymentId.Value, Eventually.WaitTimeout, ct);
         Assert.Equal(DeploymentState.Succeeded, ended.State);
         Assert.Equal(before, await _server.Cluster.StartsAsync(beforeStack, ct));
     }
@@ -71,11 +71,11 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
 
         _proxy.Hang();
         await UntilNodeIsAsync(NodeState.EngineDown, ct);
-        var answer = await _server.Api.DeployAsync(waitingStack, Composes.Sleeper(), ct);
+        var response = await _server.Api.DeployAsync(waitingStack, Composes.Sleeper(), ct);
         _proxy.Resume();
 
         await UntilNodeIsAsync(NodeState.Ready, ct);
-        Assert.Equal(DeploymentState.Succeeded, (await _server.WaitForDeploymentAsync(answer.DeploymentId!.Value, Eventually.WaitTimeout, ct)).State);
+        Assert.Equal(DeploymentState.Succeeded, (await _server.WaitForDeploymentAsync(response.DeploymentId!.Value, Eventually.WaitTimeout, ct)).State);
         Assert.Equal(before, await _server.Cluster.StartsAsync(hungStack, ct));
     }
 

@@ -21,11 +21,11 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
         var before = await server.Cluster.RunningAsync(stack, ct);
 
         disk.Fill();
-        var refused = await FirstRefusalAsync(server, ct);
-        Assert.Equal((HttpStatusCode)507, refused.Status);
-        Assert.Equal("application/problem+json", refused.ContentType);
-        Assert.Equal("store_full", refused.Problem?.Code);
-        Assert.Contains("Free some disk space", refused.Problem?.Detail, StringComparison.Ordinal);
+        var rejected = await FirstRefusalAsync(server, ct);
+        Assert.Equal((HttpStatusCode)507, rejected.Status);
+        Assert.Equal("application/problem+json", rejected.ContentType);
+        Assert.Equal("store_full", rejected.Problem?.Code);
+        Assert.Contains("Free some disk space", rejected.Problem?.Detail, StringComparison.Ordinal);
 
         Assert.Contains((await server.Api.SystemAsync(ct)).Checks, c => c.Problem?.Contains("changes are rejected", StringComparison.Ordinal) == true);
 
@@ -51,9 +51,9 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
         for (var attempt = 0; attempt < 50; attempt++)
         {
             var compose = $"# {RandomNumberGenerator.GetHexString(PaddingBytes)}\n{Composes.Sleeper(replicas: 0)}";
-            var answer = await server.Api.TryDeployAsync(RandomStack.Named("fill"), compose, ct);
-            if (!answer.IsAccepted)
-                return answer;
+            var result = await server.Api.TryDeployAsync(RandomStack.Named("fill"), compose, ct);
+            if (!result.IsAccepted)
+                return result;
         }
 
         throw new InvalidOperationException("The disk is full and takes whatever it is given.");

@@ -110,14 +110,14 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
             "stop_signal: SIGKILL",
             $"ports: [{{mode: host, target: 80, published: {port}, host_ip: 127.0.0.1}}]");
 
-        var answer = await _server.Api.DeployAsync(stack, compose, ct);
-        var refused = await _server.TaskAsync(stack, t => t.State == "failed", ct);
+        var response = await _server.Api.DeployAsync(stack, compose, ct);
+        var rejected = await _server.TaskAsync(stack, t => t.State == "failed", ct);
         foreign.Stop();
         await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "the port is taken once it is free", ct);
         await using var caller = new PortCaller(port);
         await caller.UntilAnsweredAsync(1, ct);
 
-        Assert.Contains($"{port}", refused.Observed.Message, StringComparison.Ordinal);
-        Assert.NotNull(answer.DeploymentId);
+        Assert.Contains($"{port}", rejected.Observed.Message, StringComparison.Ordinal);
+        Assert.NotNull(response.DeploymentId);
     }
 }

@@ -25,7 +25,7 @@ public sealed class ImagePressureTests
         var images = new NodeImagePuller(
             engine.Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login),
             new ImageTransferClient(engine.Engine, _ => throw new WorkerConnectionException("There is no manager."), Path.GetTempPath(), TimeProvider.System), pulled, TimeProvider.System, NullLogger<NodeImagePuller>.Instance);
-        using var collection = new ImageGarbageCollector(
+        using var imageCollector = new ImageGarbageCollector(
             engine.Engine, pulled, HostDiskUsageReader.GetUsedShare, TimeProvider.System, NullLogger<ImageGarbageCollector>.Instance);
         foreach (var name in (string[])["running", "named", "unused"])
         {
@@ -34,13 +34,13 @@ public sealed class ImagePressureTests
         }
 
         await engine.Engine.Containers.CreateAsync("uses-it", new CreateContainerRequest { Image = Image(registry, "running"), HostConfig = new() { NetworkMode = "none" } }, platform: null, ct);
-        collection.SetRetainedImages([Image(registry, "named")]);
+        imageCollector.SetRetainedImages([Image(registry, "named")]);
 
-        await collection.CollectAsync(ct);
+        await imageCollector.CollectAsync(ct);
         Assert.Equal(["named", "running", "unused"], await PresentAsync(engine, registry, ct));
 
         disk.Fill(leaving: 0.1);
-        await collection.CollectAsync(ct);
+        await imageCollector.CollectAsync(ct);
         Assert.Equal(["named", "running"], await PresentAsync(engine, registry, ct));
         Assert.NotNull(await engine.Engine.Images.FindAsync(LocalEngine.Busybox, ct));
     }

@@ -43,7 +43,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         await AssertNothingStaysAsync(ct);
         await _server.Api.DeployAsync(Steady, Composes.Sleeper(replicas: 2), ct);
         await _server.UntilAsync(token => _server.IsInServiceAsync(Steady, token), Eventually.WaitTimeout, "steady is in service", ct);
-        var steady = await _server.Cluster.StartsAsync(Steady, ct);
+        var clock = await _server.Cluster.StartsAsync(Steady, ct);
         await using var foreign = await ForeignThings.MakeAsync(engine, ct);
         await using var sampler = new InvariantSampler(
             _server.Cluster, async token => [.. await _server.Cluster.StartsAsync(Steady, token), .. await foreign.ListAsync(token)]);
@@ -55,7 +55,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         await _server.StartAgainAsync(ct);
 
         await _server.UntilAsync(token => stream.IsKeptAsync(_server, token), Eventually.WaitTimeout, $"after {failpoint} all is as acknowledged: {stream.Words}", ct);
-        Assert.Equal(steady, await _server.Cluster.StartsAsync(Steady, ct));
+        Assert.Equal(clock, await _server.Cluster.StartsAsync(Steady, ct));
         await AssertNothingStaysAsync(ct);
         await sampler.AssertHeldAsync();
     }

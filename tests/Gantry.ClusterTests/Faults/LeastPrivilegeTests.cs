@@ -43,8 +43,8 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         (await admin.RunAsync(Ct, "cluster", "update", "--run-as-non-root")).Expect(0);
 
         Assert.Equal("1000\n", (await deployer.RunAsync(Ct, "exec", $"{stack}_web", "id", "-u")).Expect(0).Output);
-        var refused = await deployer.RunAsync(Ct, asRoot);
-        Assert.True(refused is { ExitCode: not 0, Output: "" } && refused.Errors.Contains("--allow-add 'user=root'", StringComparison.Ordinal), refused.Output + refused.Errors);
+        var denied = await deployer.RunAsync(Ct, asRoot);
+        Assert.True(denied is { ExitCode: not 0, Output: "" } && denied.Errors.Contains("--allow-add 'user=root'", StringComparison.Ordinal), denied.Output + denied.Errors);
         await server.UntilAsync(async ct => (await server.Api.GetTextAsync("/v1/events?type=request.refused", ct)).Contains("/exec", StringComparison.Ordinal), Eventually.WaitTimeout, "the attempt is on record", Ct);
         Assert.Contains("--allow-add 'user=root'", (await deployer.RunAsync(Ct, "exec", $"{stack}_old", "id", "-u")).Errors, StringComparison.Ordinal);
         Assert.Equal("0\n", (await admin.RunAsync(Ct, asRoot)).Expect(0).Output);
@@ -76,8 +76,8 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
             select (path.Key, new HttpMethod(operation.Key.ToUpperInvariant()), string.Join('&', flags.Select(f => $"{f}=true")), name))
         {
             using var request = new HttpRequestMessage(method, $"{Parameter().Replace(path, name)}?{query}") { Content = method == HttpMethod.Get ? null : new StringContent("{}", Encoding.UTF8, "application/json") };
-            using var answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Ct);
-            Assert.True((int)answer.StatusCode < 500, $"{method} {request.RequestUri}: {answer.StatusCode}");
+            using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Ct);
+            Assert.True((int)response.StatusCode < 500, $"{method} {request.RequestUri}: {response.StatusCode}");
         }
 
         Assert.Equal(before, await foreign.ListAsync(Ct));

@@ -18,11 +18,11 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
         var stack = RandomStack.Named("tidy");
         await _server.DeployAndWaitAsync(stack, Composes.Shell("trap 'sleep 2; exit 0' TERM; while true; do sleep 0.1; done", "stop_grace_period: 8s"), ct);
 
-        var (took, task) = await StopAsync(stack, ct);
+        var (elapsed, task) = await StopAsync(stack, ct);
 
         Assert.Equal(0, task.Observed.ExitCode);
         Assert.Equal("shutdown", task.State);
-        Assert.InRange(took, TimeSpan.FromSeconds(2) - Tolerance, TimeSpan.MaxValue);
+        Assert.InRange(elapsed, TimeSpan.FromSeconds(2) - Tolerance, TimeSpan.MaxValue);
     }
 
     [Fact]
@@ -34,10 +34,10 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
         // Longer than the default of 10 s, so that a lower bound shows that the setting applies, however slow the machine is.
         await _server.DeployAndWaitAsync(stack, Composes.Shell("trap '' TERM; while true; do sleep 0.1; done", "stop_grace_period: 12s"), ct);
 
-        var (took, task) = await StopAsync(stack, ct);
+        var (elapsed, task) = await StopAsync(stack, ct);
 
         Assert.Equal(137, task.Observed.ExitCode);
-        Assert.InRange(took, TimeSpan.FromSeconds(12) - Tolerance, TimeSpan.MaxValue);
+        Assert.InRange(elapsed, TimeSpan.FromSeconds(12) - Tolerance, TimeSpan.MaxValue);
     }
 
     [Fact]
@@ -92,11 +92,11 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
               two: {image: "busybox:1.36", depends_on: [one]}
             """;
 
-        var answer = await _server.Api.TryDeployAsync(stack, Compose, ct);
+        var result = await _server.Api.TryDeployAsync(stack, Compose, ct);
 
-        Assert.Equal(422, (int)answer.Status);
-        Assert.Contains("one", ServerApi.Describe(answer.Problem), StringComparison.Ordinal);
-        Assert.Contains("two", ServerApi.Describe(answer.Problem), StringComparison.Ordinal);
+        Assert.Equal(422, (int)result.Status);
+        Assert.Contains("one", ServerApi.Describe(result.Problem), StringComparison.Ordinal);
+        Assert.Contains("two", ServerApi.Describe(result.Problem), StringComparison.Ordinal);
     }
 
     private const string Ordered = """
@@ -131,9 +131,9 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
     /// <summary>Scales to none and measures on the engine's own clock how long the container took to end.</summary>
     private async Task<(TimeSpan Took, TaskItem Task)> StopAsync(string stack, CancellationToken ct)
     {
-        var asked = TimeProvider.System.GetUtcNow();
+        var requested = TimeProvider.System.GetUtcNow();
         await _server.Api.ScaleAsync($"{stack}_main", 0, ct);
         var task = await _server.TaskAsync(stack, t => t.Observed.FinishedAt is not null, ct);
-        return (task.Observed.FinishedAt!.Value - asked, task);
+        return (task.Observed.FinishedAt!.Value - requested, task);
     }
 }

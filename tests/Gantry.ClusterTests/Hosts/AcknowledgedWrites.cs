@@ -34,14 +34,14 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
         Assert.True(Count > 0, "The server acknowledged nothing.");
 
         // What is acknowledged is the stack's revision; its service follows from that a moment later.
-        string? kept = null;
+        string? retained = null;
         await Eventually.HoldsAsync(
             async token =>
             {
-                kept = (await _api.ServicesAsync(_stack, token)).Select(s => s.Spec.Container.Environment.GetValueOrDefault("TAG")).SingleOrDefault();
-                return kept is not null && _possible.Contains(kept);
+                retained = (await _api.ServicesAsync(_stack, token)).Select(s => s.Spec.Container.Environment.GetValueOrDefault("TAG")).SingleOrDefault();
+                return retained is not null && _possible.Contains(retained);
             },
-            Eventually.WaitTimeout, () => Task.FromResult($"after {Count} acknowledged changes it is {string.Join(" or ", _possible)} that must be kept, not {kept ?? "nothing"}"), ct);
+            Eventually.WaitTimeout, () => Task.FromResult($"after {Count} acknowledged changes it is {string.Join(" or ", _possible)} that must be kept, not {retained ?? "nothing"}"), ct);
         await _api.TryRemoveAsync(_stack, ct);
     }
 
@@ -65,7 +65,7 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
                 _possible.RemoveRange(0, _possible.Count - 1);
                 Count++;
             }
-            catch (Exception lost) when (lost is HttpRequestException or TaskCanceledException)
+            catch (Exception ex) when (ex is HttpRequestException or TaskCanceledException)
             {
                 // Nobody is there, or died before it answered: whether the change was made nobody can tell.
             }

@@ -44,10 +44,10 @@ public sealed class FaultCluster : IAsyncLifetime
             await run.AssertNothingIsLeftAsync(ct);
             await run.ClearAsync(ct);
         }
-        catch (Exception failure) when (!ct.IsCancellationRequested)
+        catch (Exception ex) when (!ct.IsCancellationRequested)
         {
             await DisposeAsync();
-            Assert.Fail($"{under}: {failure}");
+            Assert.Fail($"{under}: {ex}");
         }
     }
 

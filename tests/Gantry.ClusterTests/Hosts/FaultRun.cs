@@ -83,7 +83,7 @@ internal sealed class FaultRun : IAsyncDisposable
     }
 
     /// <summary>Chosen by the seed.</summary>
-    public TimeSpan Between(double seconds, double most) => TimeSpan.FromSeconds(seconds + (_random.NextDouble() * (most - seconds)));
+    public TimeSpan Between(double seconds, double max) => TimeSpan.FromSeconds(seconds + (_random.NextDouble() * (max - seconds)));
 
     public static Task PassAsync(TimeSpan time, CancellationToken ct) => Task.Delay(time, TimeProvider.System, ct);
 
@@ -143,8 +143,8 @@ internal sealed class FaultRun : IAsyncDisposable
     /// <summary>Nothing may move any more, for a while after the healing.</summary>
     public async Task AssertStaysRightAsync(CancellationToken ct)
     {
-        if (Steady - TimeProvider.System.GetElapsedTime(_healedAt) is var left && left > TimeSpan.Zero)
-            await PassAsync(left, ct);
+        if (Steady - TimeProvider.System.GetElapsedTime(_healedAt) is var remaining && remaining > TimeSpan.Zero)
+            await PassAsync(remaining, ct);
         Assert.Equal(_slots, Running());
         await Sampler.AssertHeldAsync();
     }
@@ -162,8 +162,8 @@ internal sealed class FaultRun : IAsyncDisposable
     public async Task AssertNewRunsOfASlotAsync(int atMost, CancellationToken ct)
     {
         var begun = (await Cluster.Server.Api.TasksAsync(_stack, all: true, ct)).Where(t => t.Observed.StartedAt > _begunAt);
-        var most = begun.GroupBy(t => t.Slot).Select(g => g.Count()).DefaultIfEmpty().Max();
-        Assert.True(most <= atMost, await Cluster.StoryAsync($"A slot of {_stack} was begun anew {most} times."));
+        var max = begun.GroupBy(t => t.Slot).Select(g => g.Count()).DefaultIfEmpty().Max();
+        Assert.True(max <= atMost, await Cluster.StoryAsync($"A slot of {_stack} was begun anew {max} times."));
     }
 
     /// <summary>Takes the stacks away, so that the next test finds a cluster without work.</summary>

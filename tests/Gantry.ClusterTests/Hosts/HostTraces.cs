@@ -21,8 +21,8 @@ internal static class HostTraces
         foreach (var process in Directory.GetDirectories("/proc").Where(d => char.IsAsciiDigit(Path.GetFileName(d)[0])).Order(StringComparer.Ordinal))
         {
             // One without words has ended, and waits for whoever inherited it.
-            if (Read(Path.Combine(process, "cmdline")) is { Length: > 0 } words && (IsOurs(words) || IsOurs(Read(Path.Combine(process, "cgroup")))))
-                yield return $"{process} {words.Replace('\0', ' ')}";
+            if (Read(Path.Combine(process, "cmdline")) is { Length: > 0 } message && (IsOurs(message) || IsOurs(Read(Path.Combine(process, "cgroup")))))
+                yield return $"{process} {message.Replace('\0', ' ')}";
         }
     }
 

@@ -52,9 +52,9 @@ internal sealed class LabCluster : IAsyncDisposable
 
     /// <summary>Waits until every node is ready, the server's own too.</summary>
     /// <returns>How long that took.</returns>
-    public Task<TimeSpan> UntilReadyAsync(TimeSpan within, CancellationToken ct) => Eventually.HoldsAsync(
+    public Task<TimeSpan> UntilReadyAsync(TimeSpan timeout, CancellationToken ct) => Eventually.HoldsAsync(
         async token => await NodesAsync(token) is { } nodes && nodes.Count == _nodes && nodes.All(n => n.Value == NodeState.Ready),
-        within, () => StoryAsync($"all {_nodes} nodes are ready"), ct);
+        timeout, () => StoryAsync($"all {_nodes} nodes are ready"), ct);
 
     /// <returns>By name; null while the server does not answer.</returns>
     public async Task<IReadOnlyDictionary<string, NodeState>?> NodesAsync(CancellationToken ct)
@@ -75,22 +75,22 @@ internal sealed class LabCluster : IAsyncDisposable
     /// <summary>For failure messages: what everybody says.</summary>
     public async Task<string> StoryAsync(string claim)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(10));
         List<string> story = [claim, $"(told at {TimeProvider.System.GetUtcNow():HH:mm:ss.fff})", "--- nodes"];
-        story.AddRange((await NodesAsync(deadline.Token))?.Select(n => $"{n.Key} {n.Value}") ?? ["(no answer)"]);
+        story.AddRange((await NodesAsync(timeoutCts.Token))?.Select(n => $"{n.Key} {n.Value}") ?? ["(no answer)"]);
         foreach (var machine in Lab.Machines)
             story.AddRange([$"--- running on {machine.Name}", .. machine.Engine.Running().Select(c => c.Name)]);
         try
         {
             story.Add("--- events of nodes");
-            story.AddRange((await Server.Api.NodeEventsAsync(deadline.Token)).Select(e => $"{e.Event.At:HH:mm:ss} {e.Event.Message}"));
+            story.AddRange((await Server.Api.NodeEventsAsync(timeoutCts.Token)).Select(e => $"{e.Event.At:HH:mm:ss} {e.Event.Message}"));
             story.Add("--- tasks");
-            story.AddRange((await Server.Api.TasksAsync(null, all: true, deadline.Token))
+            story.AddRange((await Server.Api.TasksAsync(null, all: true, timeoutCts.Token))
                 .Select(t => $"{t.Name} {t.Id} on {t.Node} desired {t.Desired} {t.State} at {t.Observed.At:HH:mm:ss} {t.Observed.Message}"));
         }
-        catch (Exception unreachable) when (unreachable is HttpRequestException or OperationCanceledException)
+        catch (Exception ex) when (ex is HttpRequestException or OperationCanceledException)
         {
-            story.Add($"(no answer: {unreachable.Message})");
+            story.Add($"(no answer: {ex.Message})");
         }
 
         story.AddRange(["--- log of the server", Server.Log]);

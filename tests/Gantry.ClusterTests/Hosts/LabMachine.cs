@@ -96,10 +96,10 @@ internal sealed class LabMachine : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var deadline = new CancellationTokenSource(MaxEnd);
+        using var timeoutCts = new CancellationTokenSource(MaxEnd);
         try
         {
-            await HostProcesses.EndAsync(() => [.. Network.Processes.Union(Engine.Processes)], deadline.Token);
+            await HostProcesses.EndAsync(() => [.. Network.Processes.Union(Engine.Processes)], timeoutCts.Token);
             await Engine.DisposeAsync();
         }
         finally
@@ -109,6 +109,6 @@ internal sealed class LabMachine : IAsyncDisposable
     }
 
     // Before anything else is decided of a packet: what goes on to a container never passes INPUT.
-    private async Task RuleAsync(string what, LabMachine other, CancellationToken ct) =>
-        await Network.RunAsync(ct, ["iptables", "-w", "-t", "raw", what, "PREROUTING", "-s", other.Address, "-j", "DROP"]);
+    private async Task RuleAsync(string description, LabMachine other, CancellationToken ct) =>
+        await Network.RunAsync(ct, ["iptables", "-w", "-t", "raw", description, "PREROUTING", "-s", other.Address, "-j", "DROP"]);
 }

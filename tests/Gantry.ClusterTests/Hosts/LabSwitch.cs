@@ -89,8 +89,8 @@ internal sealed partial class LabSwitch : IAsyncDisposable
 
     private static string Port(int number) => $"port{number}";
 
-    private static async Task IpAsync(HostNamespace where, CancellationToken ct, params string[] args) =>
-        await HostTool.RunAsync(ct, ["ip", "-n", where.Name, .. args]);
+    private static async Task IpAsync(HostNamespace target, CancellationToken ct, params string[] args) =>
+        await HostTool.RunAsync(ct, ["ip", "-n", target.Name, .. args]);
 }
 
 /// <param name="Protocol">The number that IP has for it.</param>

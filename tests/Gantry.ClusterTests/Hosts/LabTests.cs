@@ -226,13 +226,13 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         listener.Bind(new IPEndPoint(IPAddress.Any, 0));
         listener.Listen();
         using var caller = NetworkNamespace.Open($"/run/netns/{from.Network.Name}", SocketType.Stream, ProtocolType.Tcp);
-        using var deadline = new CancellationTokenSource(ConnectTimeout, TimeProvider.System);
+        using var timeoutCts = new CancellationTokenSource(ConnectTimeout, TimeProvider.System);
         try
         {
-            await caller.ConnectAsync(IPAddress.Parse(to.Address), ((IPEndPoint)listener.LocalEndPoint!).Port, deadline.Token);
+            await caller.ConnectAsync(IPAddress.Parse(to.Address), ((IPEndPoint)listener.LocalEndPoint!).Port, timeoutCts.Token);
             return true;
         }
-        catch (Exception unreachable) when (unreachable is SocketException or OperationCanceledException)
+        catch (Exception ex) when (ex is SocketException or OperationCanceledException)
         {
             return false;
         }

@@ -226,7 +226,7 @@ public sealed class MeshTests
     // Debian's busybox has no UDP server: the test answers from inside the container's network.
     private static async Task AssertUdpPortIsOnEveryMachineAsync(LabCluster cluster, string stack)
     {
-        var (engine, container) = cluster.Lab.Machines.SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c)).Single(of => of.c.Name.StartsWith($"{stack}-fixed", StringComparison.Ordinal));
+        var (engine, container) = cluster.Lab.Machines.SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c)).Single(entry => entry.c.Name.StartsWith($"{stack}-fixed", StringComparison.Ordinal));
         using var server = NetworkNamespace.Open($"/proc/{await engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", container.Id)}/ns/net", SocketType.Dgram, ProtocolType.Udp);
         server.Bind(new IPEndPoint(IPAddress.Any, 5353));
         var buffer = new byte[100];
@@ -236,8 +236,8 @@ public sealed class MeshTests
             using var client = NetworkNamespace.Open($"/run/netns/{cluster.Lab.Switch.Neighbour.Name}", SocketType.Dgram, ProtocolType.Udp);
             await client.ConnectAsync(IPAddress.Parse(machine.Address), 8053, Ct);
             await client.SendAsync("question"u8.ToArray(), Ct);
-            var asked = await server.ReceiveFromAsync(buffer, new IPEndPoint(IPAddress.Any, 0), Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct);
-            await server.SendToAsync("answer"u8.ToArray(), asked.RemoteEndPoint, Ct);
+            var requested = await server.ReceiveFromAsync(buffer, new IPEndPoint(IPAddress.Any, 0), Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct);
+            await server.SendToAsync("answer"u8.ToArray(), requested.RemoteEndPoint, Ct);
             Assert.Equal("answer", Encoding.ASCII.GetString(buffer, 0, await client.ReceiveAsync(buffer, Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct)));
         }
     }

@@ -71,7 +71,7 @@ public sealed class MovingTasksTests
             await AssertPartitionIsOverSoonAsync(cluster, stack);
 
         // The engine is slow to say that a container has ended; here it says nothing at all.
-        var (host, killed) = machines.Take(2).SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c)).First(of => of.c.Slot.StartsWith($"{stack}_web", StringComparison.Ordinal));
+        var (host, killed) = machines.Take(2).SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c)).First(entry => entry.c.Slot.StartsWith($"{stack}_web", StringComparison.Ordinal));
         var process = int.Parse(await host.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", killed.Id), CultureInfo.InvariantCulture);
         var throughIngress = Load(machines[2], [], machines[2].Address, moved, connections: 3 * Connections);
         await FaultRun.PassAsync(TimeSpan.FromSeconds(1), Ct);

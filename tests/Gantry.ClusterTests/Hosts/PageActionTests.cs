@@ -140,7 +140,7 @@ public sealed class PageActionTests
 
         await Button("Remove motd").ClickAsync();
         Assert.True(await Dialog.GetByRole(AriaRole.Button, new() { Name = "Remove" }).IsDisabledAsync());
-        await ConfirmAsync("Remove", typed: "motd");
+        await ConfirmAsync("Remove", input: "motd");
         await Page.GetByText("No config yet").WaitForAsync();
         await GoneAsync(Heading("Versions of motd"));
 
@@ -372,9 +372,9 @@ public sealed class PageActionTests
         await Server.Api.DeployAsync("crashing", Working.Replace("100000", "no-number", StringComparison.Ordinal), Ct);
 
         await _browser.OpenAsync("");
-        var trouble = Page.Locator(".problems li").Filter(new() { HasText = "crashing / app" });
-        await trouble.GetByText("The task was restarted").WaitForAsync();
-        Assert.Equal(["crashing / app", "Explain", "Logs"], await trouble.GetByRole(AriaRole.Link).AllTextContentsAsync());
+        var reason = Page.Locator(".problems li").Filter(new() { HasText = "crashing / app" });
+        await reason.GetByText("The task was restarted").WaitForAsync();
+        Assert.Equal(["crashing / app", "Explain", "Logs"], await reason.GetByRole(AriaRole.Link).AllTextContentsAsync());
         await _browser.OpenAsync("services/crashing_app");
         await Page.Locator("td[data-label=Restarts]").Filter(new() { HasTextRegex = new("^[1-9]") }).First.WaitForAsync();
         await _browser.OpenAsync("");
@@ -393,8 +393,8 @@ public sealed class PageActionTests
         await Cell("2.86MiB").WaitForAsync();
 
         await _browser.OpenAsync("stacks/shop");
-        var asked = await Page.RunAndWaitForResponseAsync(() => Button("Get newest images").ClickAsync(), "**/v1/stacks/shop/redeploy");
-        Assert.True(asked.Ok);
+        var requested = await Page.RunAndWaitForResponseAsync(() => Button("Get newest images").ClickAsync(), "**/v1/stacks/shop/redeploy");
+        Assert.True(requested.Ok);
         await Button("One replica of web less").ClickAsync();
         await Dialog.GetByText("Stop the last replica of shop_web?").WaitForAsync();
         await ConfirmAsync("Cancel");
@@ -415,7 +415,7 @@ public sealed class PageActionTests
         Assert.Equal("shop_data.tar", download.SuggestedFilename);
         Assert.True(new FileInfo(await download.PathAsync()).Length > 3_000_000);
         await Button("Remove shop_data").ClickAsync();
-        await ConfirmAsync("Remove volume and data", typed: "shop_data");
+        await ConfirmAsync("Remove volume and data", input: "shop_data");
         await Page.GetByText("No volume yet").WaitForAsync();
         Assert.Empty(await Server.Cluster.ContainersAsync(Ct));
     }
@@ -440,11 +440,11 @@ public sealed class PageActionTests
 
     private static Task GoneAsync(ILocator part) => part.WaitForAsync(new() { State = WaitForSelectorState.Hidden });
 
-    /// <param name="typed">What is asked for before data is lost.</param>
-    private async Task ConfirmAsync(string verb, string? typed = null)
+    /// <param name="input">What is asked for before data is lost.</param>
+    private async Task ConfirmAsync(string verb, string? input = null)
     {
-        if (typed is not null)
-            await Dialog.GetByRole(AriaRole.Textbox).FillAsync(typed);
+        if (input is not null)
+            await Dialog.GetByRole(AriaRole.Textbox).FillAsync(input);
         await Dialog.GetByRole(AriaRole.Button, new() { Name = verb, Exact = true }).ClickAsync();
     }
 }

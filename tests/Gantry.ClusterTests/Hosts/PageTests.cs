@@ -93,9 +93,9 @@ public sealed class PageTests
         await page.GetByText("DB_URL is not set").First.WaitForAsync();
         problems.AddRange(await browser.InspectAsync("rolled-back"));
         await browser.OpenAsync("");
-        var trouble = page.Locator(".problems li").Filter(new() { HasText = "deployment of shop" });
-        await trouble.GetByText("Exited with code 3").WaitForAsync();
-        await trouble.GetByRole(AriaRole.Link, new() { Name = "Show" }).WaitForAsync();
+        var reason = page.Locator(".problems li").Filter(new() { HasText = "deployment of shop" });
+        await reason.GetByText("Exited with code 3").WaitForAsync();
+        await reason.GetByRole(AriaRole.Link, new() { Name = "Show" }).WaitForAsync();
         await page.Locator("section").Filter(new() { HasText = "Latest" }).GetByText("shop").First.WaitForAsync();
         foreach (var chart in (string[])["CPU", "Memory", "Network traffic", "Disk reads and writes"])
             await page.GetByRole(AriaRole.Img, new() { Name = $"{chart} over the last hour" }).WaitForAsync();
@@ -218,10 +218,10 @@ public sealed class PageTests
 
     private static async Task ReadEmptyPagesAsync(PageBrowser browser)
     {
-        foreach (var (path, thing) in new[] { ("stacks", "stack"), ("services", "service"), ("deployments", "deployment"), ("jobs", "job"), ("logs", "logs"), ("ingress", "route"), ("networks", "network"), ("volumes", "volume"), ("secrets", "secret") })
+        foreach (var (path, subject) in new[] { ("stacks", "stack"), ("services", "service"), ("deployments", "deployment"), ("jobs", "job"), ("logs", "logs"), ("ingress", "route"), ("networks", "network"), ("volumes", "volume"), ("secrets", "secret") })
         {
             await browser.OpenAsync(path);
-            await browser.Page.Locator(".empty").Filter(new() { HasText = $"No {thing} yet" }).Locator(".hint code").WaitForAsync();
+            await browser.Page.Locator(".empty").Filter(new() { HasText = $"No {subject} yet" }).Locator(".hint code").WaitForAsync();
         }
     }
 
@@ -266,7 +266,7 @@ public sealed class PageTests
         }
 
         await browser.FactAsync("Engine", @"Docker [0-9]+\.");
-        await page.RunAndWaitForResponseAsync(() => page.GetByRole(AriaRole.Button, new() { Name = "24h" }).ClickAsync(), answer => answer.Ok && answer.Url.EndsWith("/m1/usage?last=24h", StringComparison.Ordinal));
+        await page.RunAndWaitForResponseAsync(() => page.GetByRole(AriaRole.Button, new() { Name = "24h" }).ClickAsync(), response => response.Ok && response.Url.EndsWith("/m1/usage?last=24h", StringComparison.Ordinal));
         foreach (var (by, amount) in new[] { ("Memory", "[kM]B"), ("CPU", "cores") })
         {
             await browser.OpenAsync("map");

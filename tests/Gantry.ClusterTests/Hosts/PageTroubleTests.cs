@@ -64,8 +64,8 @@ public sealed class PageTroubleTests
         Assert.Equal(0, await page.Locator("a[href^=javascript], main svg[onload]").CountAsync());
 
         // What a registry answers.
-        var refused = await cluster.Server.Api.DeployAsync("pulled", "services: {app: {image: '127.0.0.1:5000/app:1'}}", Ct);
-        await browser.OpenAsync($"deployments/{refused.DeploymentId}");
+        var rejected = await cluster.Server.Api.DeployAsync("pulled", "services: {app: {image: '127.0.0.1:5000/app:1'}}", Ct);
+        await browser.OpenAsync($"deployments/{rejected.DeploymentId}");
         await page.GetByText(Markup).First.WaitForAsync();
         (await cluster.GantryAsync(Ct, "stack", "rm", "pulled", "registry", "--yes")).Expect(0);
 

@@ -63,18 +63,18 @@ public sealed class ThreeNodesTourTests
 
         async Task NextAsync(string expected, bool isSoon = false)
         {
-            var (words, said) = (commands.Dequeue().Split(' ')[1..], "");
+            var (words, message) = (commands.Dequeue().Split(' ')[1..], "");
             await Eventually.HoldsAsync(
                 async ct =>
                 {
                     var outcome = await _cluster.GantryAsync(ct, words);
-                    said = outcome.Output + outcome.Errors;
-                    var holds = outcome.ExitCode == 0 && Regex.IsMatch(said, expected);
-                    Assert.True(holds || isSoon, $"gantry {string.Join(' ', words)}: {said}");
+                    message = outcome.Output + outcome.Errors;
+                    var holds = outcome.ExitCode == 0 && Regex.IsMatch(message, expected);
+                    Assert.True(holds || isSoon, $"gantry {string.Join(' ', words)}: {message}");
                     return holds;
                 },
                 TimeSpan.FromMinutes(2),
-                () => _cluster.StoryAsync($"gantry {string.Join(' ', words)} says {expected}, not {said}"),
+                () => _cluster.StoryAsync($"gantry {string.Join(' ', words)} says {expected}, not {message}"),
                 Ct);
         }
     }

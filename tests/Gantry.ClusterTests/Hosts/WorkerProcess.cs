@@ -71,8 +71,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        await KillAsync(deadline.Token);
+        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        await KillAsync(timeoutCts.Token);
         _process.Dispose();
         _folder.Delete(recursive: true);
     }

@@ -47,11 +47,11 @@ public sealed class ImageTransferTests : IAsyncLifetime
         await engine.DockerAsync(Ct, "commit", "large", Image);
         await engine.DockerAsync(Ct, "rm", "large");
         Assert.Contains($"at most {Mbits} Mbit/s", (await Cluster.GantryAsync(Ct, "cluster", "update", "--image-rate", $"{Mbits}")).Expect(0).Output, StringComparison.Ordinal);
-        var begun = TimeProvider.System.GetTimestamp();
+        var startedAt = TimeProvider.System.GetTimestamp();
 
         await Cluster.Server.DeployAndWaitAsync(RandomStack.Named("local"), OnePerNode, Ct);
 
-        Assert.InRange(TimeProvider.System.GetElapsedTime(begun).TotalSeconds, 2 * Megabytes * 8 / Mbits, double.MaxValue);
+        Assert.InRange(TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds, 2 * Megabytes * 8 / Mbits, double.MaxValue);
     }
 
     [Fact]

@@ -29,7 +29,7 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
             differences.AddRange(await CompareAsync(exchange, proxy => proxies.SendRawAsync(proxy, exchange, text)));
 
         var unknown = differences.Where(difference => !KnownDifferences.All.Values.Any(explains => explains(difference))).ToList();
-        var examples = unknown.GroupBy(difference => difference.Aspect).SelectMany(same => same.Take(4)).Take(60);
+        var examples = unknown.GroupBy(difference => difference.Aspect).SelectMany(group => group.Take(4)).Take(60);
         Assert.True(unknown.Count == 0, $"{unknown.Count} differences, for example:\n{string.Join('\n', examples)}");
         Assert.Empty(KnownDifferences.All.Where(known => !differences.Any(known.Value)).Select(known => known.Key));
     }

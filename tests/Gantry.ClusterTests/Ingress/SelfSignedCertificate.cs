@@ -8,13 +8,13 @@ internal sealed record SelfSignedCertificate(string Chain, string Key)
 {
     public static SelfSignedCertificate Create(params string[] hosts)
     {
-        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var names = new SubjectAlternativeNameBuilder();
         foreach (var host in hosts)
             names.AddDnsName(host);
-        var request = new CertificateRequest($"CN={hosts[0]}", pair, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest($"CN={hosts[0]}", keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(names.Build());
-        using var made = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(1));
-        return new SelfSignedCertificate($"{made.ExportCertificatePem()}\n", $"{pair.ExportPkcs8PrivateKeyPem()}\n");
+        using var created = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(1));
+        return new SelfSignedCertificate($"{created.ExportCertificatePem()}\n", $"{keyPair.ExportPkcs8PrivateKeyPem()}\n");
     }
 }

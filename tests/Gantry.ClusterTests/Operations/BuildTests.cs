@@ -33,8 +33,8 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     public async Task What_is_built_runs_and_only_what_changed_is_replaced()
     {
         await WriteComposeAsync(image: null);
-        var refused = (await DeployAsync()).Expect(1);
-        Assert.Contains("--build", refused.Errors, StringComparison.Ordinal);
+        var rejected = (await DeployAsync()).Expect(1);
+        Assert.Contains("--build", rejected.Errors, StringComparison.Ordinal);
 
         (await DeployAsync("--build")).Expect(0);
         var first = Assert.Single(await Server.Cluster.RunningAsync(_stack, Ct));

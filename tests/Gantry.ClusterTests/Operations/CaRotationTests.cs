@@ -43,13 +43,13 @@ public sealed class CaRotationTests
         // The token of the first start stays in unit files, and names a CA that was removed.
         await cluster.Workers[1].KillAsync(ct);
         cluster.Workers[1].StartAgainAsAtFirst();
-        var told = Losses(cluster.Workers[1]);
+        var reported = Losses(cluster.Workers[1]);
         await Eventually.HoldsAsync(
             _ => Task.FromResult(cluster.Workers[1].Log.Split(" connected to ").Length == 3), FollowsTimeout, () => cluster.StoryAsync("the worker is back"), ct);
         await cluster.UntilReadyAsync(FollowsTimeout, ct);
         Assert.Equal(containers, Ids(cluster));
         Assert.False(cluster.Workers[1].HasExited, cluster.Workers[1].Log);
-        Assert.Equal(told, Losses(cluster.Workers[1]));
+        Assert.Equal(reported, Losses(cluster.Workers[1]));
     }
 
     [Fact]

@@ -28,9 +28,9 @@ public sealed class DeployMessageTests(SharedServer shared) : IClassFixture<Shar
         var ct = TestContext.Current.CancellationToken;
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Composes.Sleeper(), ct);
 
-        var refused = (await RunAsync(ct, "deploy", RandomStack.Named("book"), "--yes", "-m", new string('x', 1_001))).Expect(1);
+        var rejected = (await RunAsync(ct, "deploy", RandomStack.Named("book"), "--yes", "-m", new string('x', 1_001))).Expect(1);
 
-        Assert.Contains("1001", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("1001", rejected.Errors, StringComparison.Ordinal);
     }
 
     private Task<CommandOutcome> RunAsync(CancellationToken ct, params string[] args) =>

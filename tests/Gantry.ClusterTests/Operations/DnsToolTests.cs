@@ -65,9 +65,9 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
         Assert.Equal(["REFUSED"], await QueryAsync(["kdig", $"@{gateway}", "web"]));
 
         // Each of these was answered above: all but the name that does not exist without an error.
-        var asked = Path.Combine(_server.Folder, "questions");
-        await File.WriteAllLinesAsync(asked, [.. questions.Select(q => q is ["-x", var ip] ? $"{string.Join('.', Enumerable.Reverse(ip.Split('.')))}.in-addr.arpa PTR" : $"{q[1]} {q[0]}"), "db SRV"], Ct);
-        Assert.Matches($@"Response codes: +NOERROR {questions.Length} \(.*\), NXDOMAIN 1 \([^,]*\n", await HostTool.RunAsync(Ct, [.. inside, "dnsperf", "-s", gateway, "-d", asked, "-n", "1"]));
+        var requested = Path.Combine(_server.Folder, "questions");
+        await File.WriteAllLinesAsync(requested, [.. questions.Select(q => q is ["-x", var ip] ? $"{string.Join('.', Enumerable.Reverse(ip.Split('.')))}.in-addr.arpa PTR" : $"{q[1]} {q[0]}"), "db SRV"], Ct);
+        Assert.Matches($@"Response codes: +NOERROR {questions.Length} \(.*\), NXDOMAIN 1 \([^,]*\n", await HostTool.RunAsync(Ct, [.. inside, "dnsperf", "-s", gateway, "-d", requested, "-n", "1"]));
         Assert.Contains("gantry.internal", (await RunAsync("network", "export", "corefile")).Expect(0).Output, StringComparison.Ordinal);
 
         var zone = Path.Combine(_server.Folder, "zone");

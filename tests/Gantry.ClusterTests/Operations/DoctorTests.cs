@@ -84,8 +84,8 @@ public sealed class DoctorTests
         File.Copy(Path.Combine(worker.DataDirectory, "node.key"), Path.Combine(copy, "node.key"));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var authority = new CertificateRequest("CN=another", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(200));
-        var answer = JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(Path.Combine(worker.DataDirectory, "node.json")));
-        File.WriteAllBytes(Path.Combine(copy, "node.json"), JsonWithoutDefaults.WriteBytes(answer with { Authorities = authority.ExportCertificatePem() }));
+        var response = JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(Path.Combine(worker.DataDirectory, "node.json")));
+        File.WriteAllBytes(Path.Combine(copy, "node.json"), JsonWithoutDefaults.WriteBytes(response with { Authorities = authority.ExportCertificatePem() }));
         return copy;
     }
 }

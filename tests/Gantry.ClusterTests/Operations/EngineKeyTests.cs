@@ -43,9 +43,9 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
         var spoken = Version.Parse(await HostTool.RunAsync(Ct, "docker", "version", "--format", "{{.Server.APIVersion}}"));
         await stack.FileAsync("refused.yaml", stack.Format(RefusedRows.AtDeploy));
 
-        var refused = await stack.RunAsync("deploy", RandomStack.Named("refused"), "-f", "refused.yaml", "--yes");
+        var rejected = await stack.RunAsync("deploy", RandomStack.Named("refused"), "-f", "refused.yaml", "--yes");
 
-        Assert.NotEqual(0, refused.ExitCode);
-        Assert.All(RefusedRows.AtDeploy.Where(r => r.Until is null || spoken < Version.Parse(r.Until)), r => Assert.Contains(r.Said, refused.Errors, StringComparison.Ordinal));
+        Assert.NotEqual(0, rejected.ExitCode);
+        Assert.All(RefusedRows.AtDeploy.Where(r => r.Until is null || spoken < Version.Parse(r.Until)), r => Assert.Contains(r.Said, rejected.Errors, StringComparison.Ordinal));
     }
 }

@@ -20,8 +20,8 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
 
         var deployed = (await RunAsync(ct, "deploy", stack, "--yes")).Expect(0);
 
-        var told = Assert.Single(deployed.Errors.Split('\n'), line => line.Contains(Discarded, StringComparison.Ordinal));
-        Assert.StartsWith("warning: Service 'main': warning from the engine of here: ", told, StringComparison.Ordinal);
+        var reported = Assert.Single(deployed.Errors.Split('\n'), line => line.Contains(Discarded, StringComparison.Ordinal));
+        Assert.StartsWith("warning: Service 'main': warning from the engine of here: ", reported, StringComparison.Ordinal);
         Assert.Contains(Discarded, (await RunAsync(ct, "task", "inspect", $"{stack}_main.1", "-o", "json")).Expect(0).Output, StringComparison.Ordinal);
         Assert.Contains(Discarded, (await RunAsync(ct, "explain", $"{stack}_main")).Expect(0).Output, StringComparison.Ordinal);
         var events = (await RunAsync(ct, "events", "--filter", "type=task.engine_warned")).Expect(0).Output;

@@ -50,8 +50,8 @@ public sealed class ExternalNetworkTests(LocalEngine engine) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        await HostTool.TryRunAsync(deadline.Token, "docker", "network", "rm", _network);
+        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        await HostTool.TryRunAsync(timeoutCts.Token, "docker", "network", "rm", _network);
     }
 
     private static async Task<bool> ResolvesAsync(string container, CancellationToken ct)

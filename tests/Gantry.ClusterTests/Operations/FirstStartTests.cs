@@ -59,9 +59,9 @@ public sealed class FirstStartTests(LocalEngine engine)
         await using var server = await ServerProcess.StartAsync(Place, ct);
         using var browser = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false });
 
-        using var answer = await browser.GetAsync(new UriBuilder("http", server.Https.Host, server.Https.Port, "/stacks/shop", "?tab=logs").Uri, ct);
+        using var response = await browser.GetAsync(new UriBuilder("http", server.Https.Host, server.Https.Port, "/stacks/shop", "?tab=logs").Uri, ct);
 
-        Assert.Equal(new UriBuilder("https", server.Https.Host, server.Https.Port, "/stacks/shop", "?tab=logs").Uri, answer.Headers.Location);
+        Assert.Equal(new UriBuilder("https", server.Https.Host, server.Https.Port, "/stacks/shop", "?tab=logs").Uri, response.Headers.Location);
     }
 
     /// <summary>S16.</summary>
@@ -135,12 +135,12 @@ public sealed class FirstStartTests(LocalEngine engine)
         await using var first = await ServerProcess.StartAsync(Place, ct);
         var command = new GantryCommand(first.Folder);
 
-        var refused = (await command.RunAsync(
+        var rejected = (await command.RunAsync(
             ct, "server", "--data-dir", Path.Combine(first.Folder, "other"), "--socket", Path.Combine(first.Folder, "o"),
             "--api-listen", $"127.0.0.1:{first.Https.Port}", "--telemetry-listen", $"127.0.0.1:{Ports.Free()}", "--dns-listen", "off")).Expect(1);
 
-        Assert.Contains($"Cannot listen on 127.0.0.1:{first.Https.Port}", refused.Errors, StringComparison.Ordinal);
-        Assert.Contains("--api-listen", refused.Errors, StringComparison.Ordinal);
-        Assert.DoesNotContain("   at ", refused.Output + refused.Errors, StringComparison.Ordinal);
+        Assert.Contains($"Cannot listen on 127.0.0.1:{first.Https.Port}", rejected.Errors, StringComparison.Ordinal);
+        Assert.Contains("--api-listen", rejected.Errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("   at ", rejected.Output + rejected.Errors, StringComparison.Ordinal);
     }
 }

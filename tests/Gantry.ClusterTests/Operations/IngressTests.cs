@@ -264,9 +264,9 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
             var body = (await response.Content.ReadAsStringAsync(Ct)).TrimEnd();
             return response.IsSuccessStatusCode ? body : $"{(int)response.StatusCode}: {response.Headers.Location?.OriginalString ?? body}";
         }
-        catch (HttpRequestException lost)
+        catch (HttpRequestException ex)
         {
-            return $"lost: {lost.Message}";
+            return $"lost: {ex.Message}";
         }
     }
 

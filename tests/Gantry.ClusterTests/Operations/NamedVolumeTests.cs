@@ -79,7 +79,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         await HostTool.RunAsync(Ct, "docker", "volume", "create", "--label", $"theirs={stack}", volume);
         try
         {
-            var made = await IdentityAsync("volume", volume);
+            var created = await IdentityAsync("volume", volume);
 
             // The worker tells with its next heartbeat what there is.
             var used = $"volume {volume}: uses the existing volume on here, which was not created by Gantry and is never removed";
@@ -92,7 +92,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
 
             await GantryAsync("stack", "rm", stack, "--volumes", "--yes");
 
-            Assert.Equal(made, await IdentityAsync("volume", volume));
+            Assert.Equal(created, await IdentityAsync("volume", volume));
             Assert.Equal(mark, await HostTool.RunAsync(Ct, "docker", "run", "--rm", "--network", "none", "-v", $"{volume}:/data", "busybox:1.36", "cat", "/data/mark"));
         }
         finally
@@ -139,13 +139,13 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         await HostTool.RunAsync(Ct, "docker", "network", "create", network);
         try
         {
-            var made = await IdentityAsync("network", network);
+            var created = await IdentityAsync("network", network);
 
             var ended = await _server.DeployAndSeeAsync(stack, Composes.Sleeper(), Ct);
             await GantryAsync("stack", "rm", stack, "--yes");
 
             Assert.Contains($"'{network}': a network with this name already exists, but was not created by Gantry. Remove it, or declare it as external in the compose file", ended.Reason, StringComparison.Ordinal);
-            Assert.Equal(made, await IdentityAsync("network", network));
+            Assert.Equal(created, await IdentityAsync("network", network));
         }
         finally
         {
@@ -161,8 +161,8 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     }
 
     // A heartbeat that was on its way may know less than the stack's removal.
-    private Task<TimeSpan> ListsAsync(string stack, Func<string, bool> claim, string words) =>
-        _server.UntilAsync(async _ => claim(await VolumesAsync(stack)), Eventually.WaitTimeout, words, Ct);
+    private Task<TimeSpan> ListsAsync(string stack, Func<string, bool> claim, string message) =>
+        _server.UntilAsync(async _ => claim(await VolumesAsync(stack)), Eventually.WaitTimeout, message, Ct);
 
     private static string Marking() => Composes.Shell(Marks, "stop_signal: SIGKILL", "volumes: [data:/data]") + "\nvolumes:\n  data:\n";
 

@@ -32,12 +32,12 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
 
     public async ValueTask DisposeAsync()
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await RunAsync("stack", "rm", _stack, "--yes");
-        foreach (var container in (await Server.Cluster.ContainersAsync(deadline.Token)).Where(c => c.Stack == _stack))
-            await HostTool.TryRunAsync(deadline.Token, "docker", "rm", "-f", container.Id);
+        foreach (var container in (await Server.Cluster.ContainersAsync(timeoutCts.Token)).Where(c => c.Stack == _stack))
+            await HostTool.TryRunAsync(timeoutCts.Token, "docker", "rm", "-f", container.Id);
         foreach (var tag in (string[])["v1", "v2"])
-            await HostTool.TryRunAsync(deadline.Token, "docker", "image", "rm", Image(tag));
+            await HostTool.TryRunAsync(timeoutCts.Token, "docker", "image", "rm", Image(tag));
         await _registry.DisposeAsync();
     }
 
@@ -73,10 +73,10 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
     [Fact]
     public async Task A_wrong_password_is_refused_at_login_and_not_kept()
     {
-        var refused = (await LoginAsync("a-wrong-guess")).Expect(Unauthorised);
+        var rejected = (await LoginAsync("a-wrong-guess")).Expect(Unauthorised);
 
-        Assert.Contains($"rejected the login of {User}", refused.Errors, StringComparison.Ordinal);
-        Assert.DoesNotContain("a-wrong-guess", refused.Errors + Server.Log, StringComparison.Ordinal);
+        Assert.Contains($"rejected the login of {User}", rejected.Errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("a-wrong-guess", rejected.Errors + Server.Log, StringComparison.Ordinal);
         Assert.DoesNotContain(_registry.Host, (await RunAsync("registry", "ls")).Expect(0).Output, StringComparison.Ordinal);
     }
 

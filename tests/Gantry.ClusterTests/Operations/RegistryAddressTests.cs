@@ -90,10 +90,10 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         // That is what the rule is for: the engine follows a registry that an operator has named.
         await File.WriteAllTextAsync(compose, (await File.ReadAllTextAsync(compose, Ct)).Replace(Dns.GetHostName(), "127.0.0.1", StringComparison.Ordinal), Ct);
         var allowed = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" }.RunAsync(Ct, plan);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var redirecting = RedirectAsync(ending.Token);
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        var redirecting = RedirectAsync(stopCts.Token);
         (await program.AcceptSocketAsync(Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct)).Dispose();
-        await ending.CancelAsync();
+        await stopCts.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => redirecting);
         registry.Stop();
         program.Stop();

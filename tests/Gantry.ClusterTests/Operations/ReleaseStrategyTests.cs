@@ -56,10 +56,10 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
         Assert.Equal(["1 v1", "1 v2", "2 v1", "2 v2"], await _project.RunningAsync(Ct));
         Assert.Equal("v2", await GetAsync(port, Ct));
 
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var client = SendRequestsAsync(port, ended.Token);
+        using var endedCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        var client = SendRequestsAsync(port, endedCts.Token);
         (await _project.DeployAsync(Version("bad2", "1m"))).Expect(4);
-        await ended.CancelAsync();
+        await endedCts.CancelAsync();
         Assert.Equal(["v2"], (await client).Distinct());
         await UntilRunningAsync("1 v2", "2 v2");
 

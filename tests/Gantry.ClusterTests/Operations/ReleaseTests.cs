@@ -89,9 +89,9 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
             {
                 return await http.GetStringAsync(address, Ct);
             }
-            catch (HttpRequestException failure)
+            catch (HttpRequestException ex)
             {
-                return $"{address}: {failure.Message}";
+                return $"{address}: {ex.Message}";
             }
         }
     }
@@ -134,9 +134,9 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
         {
             return $"lost: no answer in {MaxAnswer.TotalSeconds} s";
         }
-        catch (Exception lost) when (lost is IOException or SocketException)
+        catch (Exception ex) when (ex is IOException or SocketException)
         {
-            return $"lost: {lost.Message}";
+            return $"lost: {ex.Message}";
         }
     }
 

@@ -91,11 +91,11 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
         var authority = Path.Combine(_server.Folder, "ca.pem");
         await File.WriteAllTextAsync(authority, Context.CertificateAuthority, ct);
         var none = new GantryCommand(_server.Folder) { ["GANTRY_CA_FILE"] = authority };
-        var wrong = new GantryCommand(_server.Folder) { ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = "gantry_" + new string('0', 64) };
+        var invalid = new GantryCommand(_server.Folder) { ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = "gantry_" + new string('0', 64) };
         var right = new GantryCommand(_server.Folder) { ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = Token };
 
         var withNone = (await none.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(Unauthorised);
-        var withWrong = (await wrong.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(Unauthorised);
+        var withWrong = (await invalid.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(Unauthorised);
         (await right.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(0);
         (await right.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password", "--host", Host)).Expect(0);
         var key = (await right.RunAsync(ct, "key", "create", "ci", "--user", "ci", "--host", Host)).Expect(0).Output.Trim();
@@ -103,7 +103,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
         (await signing.RunAsync(ct, "config", "set", "signed", "--dry-run", "--host", Host)).Expect(0);
         var away = (await right.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.1:{Ports.Free()}")).Expect(Unreachable);
 
-        Assert.All([withNone, withWrong], refused => Assert.Contains("token", refused.Errors, StringComparison.Ordinal));
+        Assert.All([withNone, withWrong], rejected => Assert.Contains("token", rejected.Errors, StringComparison.Ordinal));
         Assert.DoesNotContain("0000000000", withWrong.Errors, StringComparison.Ordinal);
         Assert.Contains("Cannot reach", away.Errors, StringComparison.Ordinal);
     }

@@ -28,12 +28,12 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
 
     public async ValueTask DisposeAsync()
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await RunAsync("stack", "rm", _stack, "--yes");
-        foreach (var container in (await Server.Cluster.ContainersAsync(deadline.Token)).Where(c => c.Stack == _stack))
-            await HostTool.TryRunAsync(deadline.Token, "docker", "rm", "-f", container.Id);
+        foreach (var container in (await Server.Cluster.ContainersAsync(timeoutCts.Token)).Where(c => c.Stack == _stack))
+            await HostTool.TryRunAsync(timeoutCts.Token, "docker", "rm", "-f", container.Id);
         foreach (var name in _digests.Select(d => $"{Repository}@{d}").Prepend(Image))
-            await HostTool.TryRunAsync(deadline.Token, "docker", "image", "rm", name);
+            await HostTool.TryRunAsync(timeoutCts.Token, "docker", "image", "rm", name);
         await _registry.DisposeAsync();
     }
 
@@ -53,8 +53,8 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
         Assert.Contains(Nothing, (await DeployAsync()).Output, StringComparison.Ordinal);
         Assert.Equal(first, await StartsAsync());
 
-        var words = $"image {Image} now resolves to {_digests[1][..19]}… in its registry";
-        Assert.Contains(words, (await RunAsync("plan", _stack, "--resolve-image", "always")).Expect(0).Output, StringComparison.Ordinal);
+        var message = $"image {Image} now resolves to {_digests[1][..19]}… in its registry";
+        Assert.Contains(message, (await RunAsync("plan", _stack, "--resolve-image", "always")).Expect(0).Output, StringComparison.Ordinal);
         await DeployAsync("--resolve-image", "always");
         var second = await StartsAsync();
         Assert.Equal(2, second.Except(first).Count());

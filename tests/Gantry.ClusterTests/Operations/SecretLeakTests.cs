@@ -44,7 +44,7 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
         await WriteAsync("other", $"other {Canary}");
         await WriteAsync("earlier.yaml", "secrets: {file: {file: ./other}}");
 
-        var said = new StringBuilder();
+        var reported = new StringBuilder();
         foreach (var args in (string[][])
         [
             ["secret", "set", "hand", "other"],
@@ -70,14 +70,14 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
         ])
         {
             var outcome = (await RunAsync(server, args)).Expect(0);
-            said.Append(outcome.Output).Append(outcome.Errors);
+            reported.Append(outcome.Output).Append(outcome.Errors);
         }
 
         var container = Assert.Single(await server.Cluster.RunningAsync(stack, Ct));
         Assert.Equal($"{Canary} {Canary} other {Canary} password = {Canary}", await HostTool.RunAsync(
             Ct, "docker", "exec", container.Id, "sh", "-c", "cd /run/secrets; echo -n \"$(cat file) $(cat variable) $(cat hand) $(cat /conf)\""));
 
-        AssertHidden("the output of gantry", said.ToString());
+        AssertHidden("the output of gantry", reported.ToString());
         AssertHidden("the server's log", server.Log);
         AssertHidden("docker inspect", await HostTool.RunAsync(Ct, "docker", "inspect", container.Id));
         await AssertHiddenInFilesAsync(server.DataDirectory);

@@ -41,7 +41,7 @@ public sealed class SetUpScriptTests : IDisposable
         StandIn("systemctl", "");
         const string emptied = "for folder in /etc/gantry /etc/systemd/system; do mkdir -p $folder; mount -t tmpfs none $folder; done";
 
-        var written = await RunAsync(
+        var rawText = await RunAsync(
             RemoteScript.StartWithSystemd, emptied, "gantry-join-1-secret\n[Unit]\nDescription=Gantry worker\n", ["https://192.0.2.1:4000", "web 1"],
             then: "cat /etc/gantry/worker.env /etc/systemd/system/gantry-worker.service; stat -c '%a %n' /etc/gantry/* /etc/systemd/system/*");
 
@@ -56,7 +56,7 @@ public sealed class SetUpScriptTests : IDisposable
             644 /etc/systemd/system/gantry-worker.service
 
             """,
-            written);
+            rawText);
         Assert.Equal("systemctl daemon-reload\nsystemctl enable gantry-worker\nsystemctl restart --no-block gantry-worker\n", await File.ReadAllTextAsync(Asked, Ct));
     }
 

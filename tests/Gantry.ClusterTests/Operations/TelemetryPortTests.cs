@@ -66,9 +66,9 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
     private async Task<string> OwnTextAsync(Uri address)
     {
         Assert.Equal(Server.Telemetry.Authority, address.Authority);
-        using var answer = await _http.GetAsync(address, Ct);
-        Assert.True(answer.StatusCode == HttpStatusCode.OK, $"{address} is answered with {(int)answer.StatusCode}.");
-        return await answer.Content.ReadAsStringAsync(Ct);
+        using var response = await _http.GetAsync(address, Ct);
+        Assert.True(response.StatusCode == HttpStatusCode.OK, $"{address} is answered with {(int)response.StatusCode}.");
+        return await response.Content.ReadAsStringAsync(Ct);
     }
 
     [GeneratedRegex("""(?:src|href)="(?<to>[^"]+)""")]

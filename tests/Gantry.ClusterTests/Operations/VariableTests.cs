@@ -62,8 +62,8 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
             {
                 if (!line.Contains($"Node flag started: control API on {socket} and {api}", StringComparison.Ordinal))
                     return false;
-                using var answer = await http.GetAsync(new Uri($"http://127.0.0.1:{ports[1]}/health"), Ct);
-                telemetry = answer.StatusCode;
+                using var response = await http.GetAsync(new Uri($"http://127.0.0.1:{ports[1]}/health"), Ct);
+                telemetry = response.StatusCode;
                 return true;
             },
             Ct);
@@ -79,10 +79,10 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
         var command = new GantryCommand(_server.Folder) { ["GANTRY_ENGINE"] = "tcp://127.0.0.1:2375", ["GANTRY_SOCKET"] = _server.SocketPath };
         string[] server = ["server", "--data-dir", Path.Combine(_server.Folder, "refused")];
 
-        var wrong = (await command.RunAsync(Ct, server)).Expect(2);
+        var invalid = (await command.RunAsync(Ct, server)).Expect(2);
         var right = (await command.RunAsync(Ct, [.. server, "--engine", $"unix://{engine.Address.SocketPath}"])).Expect(1);
 
-        Assert.Contains("tcp://127.0.0.1:2375", wrong.Errors, StringComparison.Ordinal);
+        Assert.Contains("tcp://127.0.0.1:2375", invalid.Errors, StringComparison.Ordinal);
         Assert.Contains("Another Gantry server already listens", right.Errors, StringComparison.Ordinal);
     }
 

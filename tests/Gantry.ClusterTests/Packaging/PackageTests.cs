@@ -32,9 +32,9 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
               [ -e /usr/bin/gantry ] || echo "removed"'
             """;
 
-        var said = await HostTool.RunAsync(Ct, "unshare", "--mount", "--propagation", "private", "sh", "-c", Install, "sh", _folder.FullName, Packages());
+        var message = await HostTool.RunAsync(Ct, "unshare", "--mount", "--propagation", "private", "sh", "-c", Install, "sh", _folder.FullName, Packages());
 
-        Assert.Equal("runs\ngantry\nunits are valid\nremoved", said);
+        Assert.Equal("runs\ngantry\nunits are valid\nremoved", message);
     }
 
     [Fact]

@@ -62,9 +62,9 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
         await WaitAsync(HasAllReplicasAsync, () => "all replicas are in service", ct);
 
         // The first may have been on its way before.
-        var wanted = _writers.ToDictionary(w => w, w => w.Acknowledged.Count + 3);
+        var desired = _writers.ToDictionary(w => w, w => w.Acknowledged.Count + 3);
         await WaitAsync(
-            _ => Task.FromResult(_writers.All(w => w.Acknowledged.Count >= wanted[w])),
+            _ => Task.FromResult(_writers.All(w => w.Acknowledged.Count >= desired[w])),
             () => $"orders succeed again, instead of: {string.Join("; ", _writers.Select(w => w.LastFailure))}",
             ct);
     }

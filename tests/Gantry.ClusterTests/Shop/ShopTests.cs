@@ -39,8 +39,8 @@ public sealed class ShopTests(ITestOutputHelper output)
         }
     }
 
-    private static int ChooseSeed() => Environment.GetEnvironmentVariable("GANTRY_SEED") is { Length: > 0 } given
-        ? int.Parse(given, CultureInfo.InvariantCulture)
+    private static int ChooseSeed() => Environment.GetEnvironmentVariable("GANTRY_SEED") is { Length: > 0 } specified
+        ? int.Parse(specified, CultureInfo.InvariantCulture)
         : LongRun.IsAsked ? RandomNumberGenerator.GetInt32(1_000_000) : 1;
 
     private static ShopStep[] ChooseSteps(Random random) => Environment.GetEnvironmentVariable("GANTRY_STEPS") switch

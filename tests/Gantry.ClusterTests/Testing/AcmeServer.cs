@@ -16,15 +16,15 @@ internal sealed class AcmeServer : IDisposable
 
     public AcmeServer()
     {
-        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
-        var request = new CertificateRequest("CN=pebble", pair, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest("CN=pebble", keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        using var made = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(1));
-        File.WriteAllText(CertificateFile, made.ExportCertificatePem());
-        File.WriteAllText(Path.Combine(_folder.FullName, "key.pem"), pair.ExportPkcs8PrivateKeyPem());
+        using var created = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(1));
+        File.WriteAllText(CertificateFile, created.ExportCertificatePem());
+        File.WriteAllText(Path.Combine(_folder.FullName, "key.pem"), keyPair.ExportPkcs8PrivateKeyPem());
     }
 
     public string Address => $"https://127.0.0.1:{_ports[0]}/dir";

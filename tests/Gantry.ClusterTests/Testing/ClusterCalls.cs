@@ -25,22 +25,22 @@ internal static class ClusterCalls
         /// <returns>The deployment, however it ended.</returns>
         public async Task<Deployment> DeployAndSeeAsync(string stack, string compose, CancellationToken ct)
         {
-            var answer = await server.Api.DeployAsync(stack, compose, ct);
-            Assert.NotNull(answer.DeploymentId);
-            return await server.WaitForDeploymentAsync(answer.DeploymentId.Value, Eventually.WaitTimeout, ct);
+            var response = await server.Api.DeployAsync(stack, compose, ct);
+            Assert.NotNull(response.DeploymentId);
+            return await server.WaitForDeploymentAsync(response.DeploymentId.Value, Eventually.WaitTimeout, ct);
         }
 
-        public async Task<Deployment> WaitForDeploymentAsync(DeploymentId id, TimeSpan within, CancellationToken ct)
+        public async Task<Deployment> WaitForDeploymentAsync(DeploymentId id, TimeSpan timeout, CancellationToken ct)
         {
             var (ended, _) = await Eventually.FindAsync(
                 async token => await server.Api.DeploymentAsync(id, token) is { State: not DeploymentState.Running } deployment ? deployment : null,
-                within,
+                timeout,
                 () => server.StoryAsync($"deployment {id} ends"),
                 ct);
             return ended;
         }
 
-        public Task<TimeSpan> UntilAsync(Func<CancellationToken, Task<bool>> condition, TimeSpan within, string claim, CancellationToken ct) =>
+        public Task<TimeSpan> UntilAsync(Func<CancellationToken, Task<bool>> condition, TimeSpan timeout, string claim, CancellationToken ct) =>
             Eventually.HoldsAsync(
                 async token =>
                 {
@@ -48,13 +48,13 @@ internal static class ClusterCalls
                     {
                         return await condition(token);
                     }
-                    catch (HttpRequestException unreachable)
+                    catch (HttpRequestException ex)
                     {
-                        Assert.Fail(await server.StoryAsync($"{claim}: {unreachable.Message}; {(server.HasExited ? "the server is gone" : "the server runs")}"));
+                        Assert.Fail(await server.StoryAsync($"{claim}: {ex.Message}; {(server.HasExited ? "the server is gone" : "the server runs")}"));
                         throw;
                     }
                 },
-                within, () => server.StoryAsync(claim), ct);
+                timeout, () => server.StoryAsync(claim), ct);
 
         public async Task<bool> IsInServiceAsync(string stack, CancellationToken ct) =>
             (await server.Api.ServicesAsync(stack, ct)) is { Count: > 0 } services && services.All(s => s.InService >= s.Wanted && s.Running == s.Wanted);
@@ -69,8 +69,8 @@ internal static class ClusterCalls
         /// <summary>For failure messages: what server and engine say, and the log.</summary>
         public async Task<string> StoryAsync(string claim)
         {
-            using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-            var ct = deadline.Token;
+            using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+            var ct = timeoutCts.Token;
             var story = new List<string> { claim };
             try
             {
@@ -80,9 +80,9 @@ internal static class ClusterCalls
                 story.AddRange((await server.Api.TasksAsync(null, all: true, ct))
                     .Select(t => $"{t.Name} {t.Id} r{t.Revision} desired {t.Desired} {t.State} {t.Observed.Message} restarts {t.RestartCount}"));
             }
-            catch (Exception unreachable) when (unreachable is HttpRequestException or OperationCanceledException)
+            catch (Exception ex) when (ex is HttpRequestException or OperationCanceledException)
             {
-                story.Add($"(no answer: {unreachable.Message})");
+                story.Add($"(no answer: {ex.Message})");
             }
 
             return string.Join('\n', [.. story, "--- log", server.Log]);

@@ -51,7 +51,7 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
             {
                 await IgnoreMissingAsync(engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, ct));
             }
-            catch (EngineException e) when (engineGoesToo && e.Failure == EngineFailureReason.Refused)
+            catch (EngineException ex) when (engineGoesToo && ex.Failure == EngineFailureReason.Refused)
             {
                 // A dockerd 20.10 that is stopped leaves the file system of a container mounted now and then. The next one mounts
                 // it over that, takes away one of the two when the container ends, and cannot remove it as long as it runs.
@@ -87,7 +87,7 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
         {
             await removal;
         }
-        catch (EngineException e) when (e.IsNotFound)
+        catch (EngineException ex) when (ex.IsNotFound)
         {
             // Somebody was faster.
         }

@@ -63,16 +63,16 @@ internal sealed class DeployStream(ServerApi api)
         }
 
         var services = await server.Api.ServicesAsync(stack, ct);
-        var wanted = services.Count == 1 ? services[0].Spec.Container.Environment.GetValueOrDefault("TAG") : null;
-        if (wanted is null || !IsAllowed(claim, wanted) || !await server.IsInServiceAsync(stack, ct) || running.Count != services[0].Wanted)
+        var requested = services.Count == 1 ? services[0].Spec.Container.Environment.GetValueOrDefault("TAG") : null;
+        if (requested is null || !IsAllowed(claim, requested) || !await server.IsInServiceAsync(stack, ct) || running.Count != services[0].Wanted)
             return false;
         foreach (var container in running)
         {
-            if (!((await server.Cluster.InspectAsync(container.Id, ct)).Config.Env ?? []).Contains($"TAG={wanted}"))
+            if (!((await server.Cluster.InspectAsync(container.Id, ct)).Config.Env ?? []).Contains($"TAG={requested}"))
                 return false;
         }
 
-        settle(new Claim(wanted, null));
+        settle(new Claim(requested, null));
         return true;
     }
 
@@ -103,12 +103,12 @@ internal sealed class DeployStream(ServerApi api)
             _working.Add(tag);
         try
         {
-            var answer = tag is null ? await api.TryRemoveAsync(stack, ct) : await api.TryDeployAsync(stack, BuildCompose(tag), ct);
-            _words.Add(string.Create(CultureInfo.InvariantCulture, $"{stack} {tag ?? "removed"}: {(int)answer.Status}"));
-            Assert.True(answer.IsAccepted || answer.Status == System.Net.HttpStatusCode.NotFound, $"{stack} {tag}: {ServerApi.Describe(answer.Problem)}");
-            if (answer.IsAccepted)
+            var result = tag is null ? await api.TryRemoveAsync(stack, ct) : await api.TryDeployAsync(stack, BuildCompose(tag), ct);
+            _words.Add(string.Create(CultureInfo.InvariantCulture, $"{stack} {tag ?? "removed"}: {(int)result.Status}"));
+            Assert.True(result.IsAccepted || result.Status == System.Net.HttpStatusCode.NotFound, $"{stack} {tag}: {ServerApi.Describe(result.Problem)}");
+            if (result.IsAccepted)
                 Acknowledged++;
-            return new Claim(tag, null) { Deployment = answer.Change?.DeploymentId };
+            return new Claim(tag, null) { Deployment = result.Change?.DeploymentId };
         }
         catch (HttpRequestException)
         {

@@ -11,32 +11,32 @@ internal static class Eventually
     /// </summary>
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
-    /// <param name="look">Null: not so yet.</param>
+    /// <param name="selector">Null: not so yet.</param>
     /// <param name="claim">What was waited for, and for a failure how it is instead.</param>
     /// <returns>What was found, and after how long.</returns>
     public static async Task<(T Found, TimeSpan After)> FindAsync<T>(
-        Func<CancellationToken, Task<T?>> look, TimeSpan deadline, Func<Task<string>> claim, CancellationToken ct)
+        Func<CancellationToken, Task<T?>> selector, TimeSpan timeout, Func<Task<string>> claim, CancellationToken ct)
         where T : class
     {
         var time = TimeProvider.System;
         var start = time.GetTimestamp();
         while (true)
         {
-            var found = await look(ct);
+            var found = await selector(ct);
             var elapsed = time.GetElapsedTime(start);
-            if (found is not null && elapsed <= deadline)
+            if (found is not null && elapsed <= timeout)
                 return (found, elapsed);
-            if (elapsed > deadline)
-                Assert.Fail($"After {elapsed.TotalSeconds:0.0} s (allowed: {deadline.TotalSeconds:0.0} s) it was still not so: {await claim()}");
+            if (elapsed > timeout)
+                Assert.Fail($"After {elapsed.TotalSeconds:0.0} s (allowed: {timeout.TotalSeconds:0.0} s) it was still not so: {await claim()}");
             await Task.Delay(Interval, time, ct);
         }
     }
 
     /// <returns>After how long it was so.</returns>
     public static async Task<TimeSpan> HoldsAsync(
-        Func<CancellationToken, Task<bool>> condition, TimeSpan deadline, Func<Task<string>> claim, CancellationToken ct)
+        Func<CancellationToken, Task<bool>> condition, TimeSpan timeout, Func<Task<string>> claim, CancellationToken ct)
     {
-        var (_, after) = await FindAsync<object>(async token => await condition(token) ? Interval : null, deadline, claim, ct);
+        var (_, after) = await FindAsync<object>(async token => await condition(token) ? Interval : null, timeout, claim, ct);
         return after;
     }
 }

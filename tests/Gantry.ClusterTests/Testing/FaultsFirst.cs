@@ -44,7 +44,7 @@ public sealed class FaultsFirst : XunitTestFramework
         [
             .. base.OrderTestCollections(ctxt)
                 .Where(c => _areFaults == c.TestCases.All(t => t.TestClass.Class.IsAssignableTo(typeof(IClassFixture<Hosts.FaultCluster>))))
-                .OrderBy(c => Array.IndexOf(Longest, c.TestCases[0].TestClass.Class) is >= 0 and var place ? place : Longest.Length),
+                .OrderBy(c => Array.IndexOf(Longest, c.TestCases[0].TestClass.Class) is >= 0 and var position ? position : Longest.Length),
         ];
     }
 }

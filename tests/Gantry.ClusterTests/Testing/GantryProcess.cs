@@ -95,10 +95,10 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
     public Task ThawAsync(CancellationToken ct) => SignalAsync("CONT", ct);
 
     /// <returns>The exit code.</returns>
-    public async Task<int> ExitAsync(TimeSpan within, CancellationToken ct)
+    public async Task<int> ExitAsync(TimeSpan timeout, CancellationToken ct)
     {
         var process = Started;
-        await process.WaitForExitAsync(ct).WaitAsync(within, TimeProvider.System, ct);
+        await process.WaitForExitAsync(ct).WaitAsync(timeout, TimeProvider.System, ct);
         return process.ExitCode;
     }
 

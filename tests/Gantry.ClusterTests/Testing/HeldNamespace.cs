@@ -28,7 +28,7 @@ internal sealed class HeldNamespace : IDisposable
             file.Dispose();
             return null;
         }
-        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             return null;
         }

@@ -28,7 +28,7 @@ internal static class HostProcesses
         {
             return new FileInfo($"/proc/{pid}/ns/{kind}").LinkTarget;
         }
-        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             return null;
         }

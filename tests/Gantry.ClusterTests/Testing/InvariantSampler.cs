@@ -74,9 +74,9 @@ internal sealed class InvariantSampler : IAsyncDisposable
             while (await timer.WaitForNextTickAsync(ct))
             {
                 // Before the look: what is allowed meanwhile may have been seen before it was forbidden.
-                var (most, needed) = (AtMost, Needed);
+                var (max, needed) = (AtMost, Needed);
                 var slots = (await _running(ct)).ToLookup(c => c.Slot);
-                foreach (var slot in slots.Where(s => s.Count() > Math.Max(most, AtMost)))
+                foreach (var slot in slots.Where(s => s.Count() > Math.Max(max, AtMost)))
                     Remember($"slot {slot.Key} ran {string.Join(" and ", slot.Select(c => c.Name))}");
                 foreach (var slot in needed.Where(s => !slots.Contains(s)))
                     Remember($"slot {slot} ran nowhere");
@@ -85,7 +85,7 @@ internal sealed class InvariantSampler : IAsyncDisposable
                 _samples++;
             }
         }
-        catch (Exception e) when (e is OperationCanceledException or EngineException && ct.IsCancellationRequested)
+        catch (Exception ex) when (ex is OperationCanceledException or EngineException && ct.IsCancellationRequested)
         {
             // It has seen enough.
         }
@@ -93,11 +93,11 @@ internal sealed class InvariantSampler : IAsyncDisposable
 
     private async Task CompareAsync(CancellationToken ct)
     {
-        var now = await _unchanging(ct);
-        _first ??= now;
-        if (!now.SequenceEqual(_first) && !now.SequenceEqual(_seen ?? []))
-            Remember($"gone: {string.Join(", ", _first.Except(now))}; new: {string.Join(", ", now.Except(_first))}");
-        _seen = now;
+        var current = await _unchanging(ct);
+        _first ??= current;
+        if (!current.SequenceEqual(_first) && !current.SequenceEqual(_seen ?? []))
+            Remember($"gone: {string.Join(", ", _first.Except(current))}; new: {string.Join(", ", current.Except(_first))}");
+        _seen = current;
     }
 
     private void CompareRevision(string? now)

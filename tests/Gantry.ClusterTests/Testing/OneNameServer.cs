@@ -43,11 +43,11 @@ internal sealed class OneNameServer : IAsyncDisposable
     private static byte[] Reply(ReadOnlySpan<byte> query, string name, IPAddress means)
     {
         var labels = query[HeaderBytes..];
-        var asked = labels[..(labels.IndexOf((byte)0) + 1)];
-        var question = labels[..(asked.Length + 4)];
-        var wanted = name.Split('.').SelectMany(l => Encoding.ASCII.GetBytes(l).Prepend((byte)l.Length)).Append((byte)0).ToArray();
-        var isKnown = asked.SequenceEqual(wanted);
-        var isAddress = question[asked.Length + 1] == 1;
+        var requested = labels[..(labels.IndexOf((byte)0) + 1)];
+        var question = labels[..(requested.Length + 4)];
+        var desired = name.Split('.').SelectMany(l => Encoding.ASCII.GetBytes(l).Prepend((byte)l.Length)).Append((byte)0).ToArray();
+        var isKnown = requested.SequenceEqual(desired);
+        var isAddress = question[requested.Length + 1] == 1;
 
         byte[] answer = isKnown && isAddress ? [0xC0, HeaderBytes, 0, 1, 0, 1, 0, 0, 0, 1, 0, 4, .. means.GetAddressBytes()] : [];
         return [query[0], query[1], 0x81, (byte)(isKnown ? 0x80 : 0x83), 0, 1, 0, (byte)(answer.Length == 0 ? 0 : 1), 0, 0, 0, 0, .. question, .. answer];

@@ -154,10 +154,10 @@ internal sealed class OwnEngine : IAsyncDisposable
         {
             return await HostTool.RunAsync(ct, ["docker", "-H", $"unix://{SocketPath}", .. command]);
         }
-        catch (TimeoutException silent) when (!HasExited)
+        catch (TimeoutException ex) when (!HasExited)
         {
-            _hang = (_process, $"{silent.Message} Where dockerd waits for a lock:\n{await WaitingForLocksAsync(ct)}");
-            throw new TimeoutException(_hang.Value.Message, silent);
+            _hang = (_process, $"{ex.Message} Where dockerd waits for a lock:\n{await WaitingForLocksAsync(ct)}");
+            throw new TimeoutException(_hang.Value.Message, ex);
         }
     }
 
@@ -184,17 +184,17 @@ internal sealed class OwnEngine : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         if (_host is null)
-            await StopAsync(deadline.Token);
+            await StopAsync(timeoutCts.Token);
         else
-            await KillAsync(deadline.Token);
+            await KillAsync(timeoutCts.Token);
         _process?.Dispose();
         Engine.Dispose();
-        foreach (var mount in (await File.ReadAllLinesAsync("/proc/mounts", deadline.Token)).Select(l => l.Split(' ')[1]).Where(m => m.StartsWith(_folder.FullName, StringComparison.Ordinal)).OrderDescending())
-            await HostTool.RunAsync(deadline.Token, "umount", "-l", mount);
+        foreach (var mount in (await File.ReadAllLinesAsync("/proc/mounts", timeoutCts.Token)).Select(l => l.Split(' ')[1]).Where(m => m.StartsWith(_folder.FullName, StringComparison.Ordinal)).OrderDescending())
+            await HostTool.RunAsync(timeoutCts.Token, "umount", "-l", mount);
         if (_host is null)
-            await HostTool.TryRunAsync(deadline.Token, "ip", "link", "del", _bridge);
+            await HostTool.TryRunAsync(timeoutCts.Token, "ip", "link", "del", _bridge);
         else
             RemoveCgroups(_host.Name);
         _folder.Delete(recursive: true);

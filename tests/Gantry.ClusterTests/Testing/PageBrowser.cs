@@ -140,7 +140,7 @@ internal sealed class PageBrowser : IAsyncDisposable
                 await Page.GotoAsync(address);
                 return;
             }
-            catch (PlaywrightException e) when (e.Message.Contains("ERR_NETWORK_CHANGED", StringComparison.Ordinal))
+            catch (PlaywrightException ex) when (ex.Message.Contains("ERR_NETWORK_CHANGED", StringComparison.Ordinal))
             {
             }
         }
@@ -218,9 +218,9 @@ internal sealed class PageBrowser : IAsyncDisposable
         {
             await Page.WaitForFunctionAsync(Settled);
         }
-        catch (TimeoutException never)
+        catch (TimeoutException ex)
         {
-            throw new TimeoutException($"{name} is not at rest: {await Page.EvaluateAsync<string>(Unrest)}", never);
+            throw new TimeoutException($"{name} is not at rest: {await Page.EvaluateAsync<string>(Unrest)}", ex);
         }
 
         // Without the messages of earlier steps, which would cover a part of the page.

@@ -65,9 +65,9 @@ internal sealed class PortCaller : IAsyncDisposable
             if (text.Length > 0)
                 Interlocked.Increment(ref _answers);
         }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !ct.IsCancellationRequested)
+        catch (Exception ex) when (ex is HttpRequestException or TaskCanceledException && !ct.IsCancellationRequested)
         {
-            _failures.Enqueue($"{TimeProvider.System.GetUtcNow():HH:mm:ss.fff} {e.Message}");
+            _failures.Enqueue($"{TimeProvider.System.GetUtcNow():HH:mm:ss.fff} {ex.Message}");
         }
     }
 }

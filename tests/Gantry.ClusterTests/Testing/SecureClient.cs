@@ -34,9 +34,9 @@ internal static class SecureClient
         {
             return (await http.GetStringAsync(new Uri($"https://{host}{path}"), ct)).TrimEnd();
         }
-        catch (HttpRequestException failure)
+        catch (HttpRequestException ex)
         {
-            return failure.Message;
+            return ex.Message;
         }
 
         async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken token)

@@ -78,14 +78,14 @@ internal sealed class ServerApi(string socketPath) : IDisposable
 
     public async Task<StackChangeResponse> DeployAsync(string stack, string compose, CancellationToken ct)
     {
-        var answer = await TryDeployAsync(stack, compose, ct);
-        return answer.Change ?? throw new InvalidOperationException($"Stack {stack} was refused: {Describe(answer.Problem)}");
+        var result = await TryDeployAsync(stack, compose, ct);
+        return result.Change ?? throw new InvalidOperationException($"Stack {stack} was refused: {Describe(result.Problem)}");
     }
 
     public async Task<EntityTagHeaderValue> TagAsync(string stack, CancellationToken ct)
     {
-        using var answer = await OpenAsync($"/v1/stacks/{stack}", ct);
-        return answer.EnsureSuccessStatusCode().Headers.ETag ?? throw new InvalidOperationException($"Stack {stack} has no ETag.");
+        using var response = await OpenAsync($"/v1/stacks/{stack}", ct);
+        return response.EnsureSuccessStatusCode().Headers.ETag ?? throw new InvalidOperationException($"Stack {stack} has no ETag.");
     }
 
     public Task<ChangeResult> TryRemoveAsync(string stack, CancellationToken ct) =>
@@ -93,13 +93,13 @@ internal sealed class ServerApi(string socketPath) : IDisposable
 
     public async Task ScaleAsync(string service, int replicas, CancellationToken ct)
     {
-        var answer = await ChangeAsync(
+        var result = await ChangeAsync(
             new HttpRequestMessage(HttpMethod.Post, $"/v1/services/{service}/scale")
             {
                 Content = JsonContent.Create(new ScaleRequest(replicas), ApiJsonContext.Default.ScaleRequest),
             },
             ct);
-        Assert.True(answer.IsAccepted, Describe(answer.Problem));
+        Assert.True(result.IsAccepted, Describe(result.Problem));
     }
 
     /// <returns>The answer as it came.</returns>

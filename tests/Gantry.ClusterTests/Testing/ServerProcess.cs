@@ -132,16 +132,16 @@ internal sealed class ServerProcess : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // Not the test's token: a test that was cancelled must leave nothing behind either.
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        await KillAsync(deadline.Token);
+        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        await KillAsync(timeoutCts.Token);
         _process.Dispose();
         Api.Dispose();
         try
         {
             // On a host of its own all goes with the host.
             if (_cluster is not null && _place.Host is null)
-                await _cluster.RemoveAllAsync(_place.EngineGoesToo, deadline.Token);
-            if (Path.Combine(DataDirectory, "node.id") is var id && File.Exists(id) && RandomId.TryParse((await File.ReadAllTextAsync(id, deadline.Token)).Trim(), out var node))
+                await _cluster.RemoveAllAsync(_place.EngineGoesToo, timeoutCts.Token);
+            if (Path.Combine(DataDirectory, "node.id") is var id && File.Exists(id) && RandomId.TryParse((await File.ReadAllTextAsync(id, timeoutCts.Token)).Trim(), out var node))
                 TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(new NodeId(node)));
         }
         finally

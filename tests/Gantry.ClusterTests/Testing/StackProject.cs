@@ -3,11 +3,11 @@ using Gantry.Worker.Docker;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>A folder with a compose file that is deployed with the built program, as a stack that nobody else has.</summary>
-internal sealed class StackProject(ServerProcess server, string what) : IAsyncDisposable
+internal sealed class StackProject(ServerProcess server, string description) : IAsyncDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory($"gt-{what}-");
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory($"gt-{description}-");
 
-    public string Name { get; } = RandomStack.Named(what);
+    public string Name { get; } = RandomStack.Named(description);
 
     public async Task<CommandOutcome> DeployAsync(string compose, params string[] options)
     {
@@ -34,7 +34,7 @@ internal sealed class StackProject(ServerProcess server, string what) : IAsyncDi
                 var version = details.Config.Env?.FirstOrDefault(e => e.StartsWith("VERSION=", StringComparison.Ordinal));
                 found.Add(new VersionContainer(container.Id, container.Slot[(container.Slot.LastIndexOf('.') + 1)..], version?["VERSION=".Length..] ?? "", details.State.StartedAt, details.State.FinishedAt, details.State.Running));
             }
-            catch (EngineException e) when (e.IsNotFound)
+            catch (EngineException ex) when (ex.IsNotFound)
             {
                 // Removed since the list was made.
             }

@@ -19,8 +19,8 @@ internal sealed partial class Screen
     public static string Render(string printed)
     {
         var screen = new Screen();
-        for (var at = 0; at < printed.Length;)
-            at = screen.Take(printed, at);
+        for (var index = 0; index < printed.Length;)
+            index = screen.Take(printed, index);
         return screen.ToString();
     }
 
@@ -30,12 +30,12 @@ internal sealed partial class Screen
 
     public override string ToString() => string.Join('\n', _lines.Select(Format)).TrimEnd('\n');
 
-    private int Take(string printed, int at)
+    private int Take(string printed, int index)
     {
-        switch (printed[at])
+        switch (printed[index])
         {
             case '\e':
-                return Obey(printed, at);
+                return Obey(printed, index);
             case '\r':
                 _column = 0;
                 break;
@@ -43,22 +43,22 @@ internal sealed partial class Screen
                 MoveTo(_row + 1);
                 break;
             default:
-                Put(printed[at]);
+                Put(printed[index]);
                 break;
         }
 
-        return at + 1;
+        return index + 1;
     }
 
-    private int Obey(string printed, int at)
+    private int Obey(string printed, int index)
     {
-        var end = at + 2;
+        var end = index + 2;
         while (end < printed.Length && !char.IsAsciiLetter(printed[end]))
             end++;
-        if (end >= printed.Length || printed[at + 1] != '[')
-            throw new NotSupportedException($"Not a sequence that Gantry writes: {printed[at..Math.Min(printed.Length, at + 8)].Replace("\e", "\\e", StringComparison.Ordinal)}");
+        if (end >= printed.Length || printed[index + 1] != '[')
+            throw new NotSupportedException($"Not a sequence that Gantry writes: {printed[index..Math.Min(printed.Length, index + 8)].Replace("\e", "\\e", StringComparison.Ordinal)}");
 
-        var number = printed[(at + 2)..end];
+        var number = printed[(index + 2)..end];
         switch (printed[end], number)
         {
             case ('m', _):

@@ -25,11 +25,11 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
         var home = Directory.CreateDirectory(Path.Combine(server.Folder, RandomStack.Named("home")));
         CopySamples(home.FullName);
         var client = new Client(server, home.FullName);
-        var steady = new SteadyText();
-        await NameWhatVariesAsync(steady, client, ct);
+        var clock = new SteadyText();
+        await NameWhatVariesAsync(clock, client, ct);
         var stacks = story.Stacks.ToDictionary(s => s, RandomStack.Named);
         foreach (var (name, real) in stacks)
-            steady.Rename(real, name);
+            clock.Rename(real, name);
 
         var answers = new List<Said>();
         try
@@ -39,7 +39,7 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
                 if (step.Kind == StoryStepKind.Write)
                     await WriteAsync(Path.Combine(home.FullName, step.Text), step.Body, ct);
                 else if (step.Kind == StoryStepKind.Command)
-                    answers.Add(await AnswerAsync(client, steady, WithNames(step.Text, stacks), ct));
+                    answers.Add(await AnswerAsync(client, clock, WithNames(step.Text, stacks), ct));
             }
         }
         finally
@@ -55,27 +55,27 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
 
     public ValueTask DisposeAsync() => server.DisposeAsync();
 
-    private async Task<Said> AnswerAsync(Client client, SteadyText steady, string line, CancellationToken ct)
+    private async Task<Said> AnswerAsync(Client client, SteadyText clock, string line, CancellationToken ct)
     {
-        var said = hasTerminal ? await client.OnTerminalAsync(line, ct) : await client.OnPipesAsync(line, ct);
+        var reported = hasTerminal ? await client.OnTerminalAsync(line, ct) : await client.OnPipesAsync(line, ct);
         foreach (var list in ListsWithIds)
-            steady.KnowIds(QuotedId().Matches(await server.Api.GetTextAsync($"/v1/{list}", ct)).Select(m => m.Groups[1].Value));
-        return said with { Out = steady.Normalize(said.Out), Error = steady.Normalize(said.Error) };
+            clock.KnowIds(QuotedId().Matches(await server.Api.GetTextAsync($"/v1/{list}", ct)).Select(m => m.Groups[1].Value));
+        return reported with { Out = clock.Normalize(reported.Out), Error = clock.Normalize(reported.Error) };
     }
 
-    private async Task NameWhatVariesAsync(SteadyText steady, Client client, CancellationToken ct)
+    private async Task NameWhatVariesAsync(SteadyText clock, Client client, CancellationToken ct)
     {
         var port = Ports.Free().ToString(CultureInfo.InvariantCulture);
         client.Variables["HELLO_PORT"] = port;
-        steady.Rename($":{port}", ":8080");
-        steady.Rename($"{port}->", "8080->");
-        steady.Rename($":{server.Https.Port}", ":4000");
-        steady.Rename(server.SocketPath, "/run/gantry/gantry.sock");
-        steady.Rename(server.ConfigPath, "~/.config/gantry/config.yaml");
-        steady.Rename(client.Home, "~");
+        clock.Rename($":{port}", ":8080");
+        clock.Rename($"{port}->", "8080->");
+        clock.Rename($":{server.Https.Port}", ":4000");
+        clock.Rename(server.SocketPath, "/run/gantry/gantry.sock");
+        clock.Rename(server.ConfigPath, "~/.config/gantry/config.yaml");
+        clock.Rename(client.Home, "~");
         var system = await server.Api.SystemAsync(ct);
-        steady.Rename(system.EngineVersion, "28.0.1");
-        steady.Rename(system.Version, "1.0.0");
+        clock.Rename(system.EngineVersion, "28.0.1");
+        clock.Rename(system.Version, "1.0.0");
     }
 
     // A copy: stories may edit them.

@@ -10,20 +10,20 @@ internal static partial class SteadyTables
 {
     private const string Gap = "   ";
 
-    public static IEnumerable<string> Normalize(IReadOnlyList<string> lines, Func<string, string> steady)
+    public static IEnumerable<string> Normalize(IReadOnlyList<string> lines, Func<string, string> clock)
     {
         for (var i = 0; i < lines.Count; i++)
         {
             if (!Header().IsMatch(lines[i]))
             {
-                yield return steady(lines[i]);
+                yield return clock(lines[i]);
                 continue;
             }
 
             int[] starts = [.. HeaderName().Matches(lines[i]).Select(m => m.Index)];
             var rows = new List<string[]> { Cells(lines[i], starts) };
             while (i + 1 < lines.Count && IsRow(lines[i + 1], starts))
-                rows.Add([.. Cells(lines[++i], starts).Select(steady)]);
+                rows.Add([.. Cells(lines[++i], starts).Select(clock)]);
             foreach (var row in PadColumns(rows))
                 yield return row;
         }

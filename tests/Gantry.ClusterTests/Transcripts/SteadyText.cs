@@ -16,7 +16,7 @@ internal sealed partial class SteadyText
     private readonly Dictionary<string, string> _steadyIds = [];
 
     /// <summary>This text is that one in the transcript.</summary>
-    public void Rename(string text, string steady) => _names[text] = steady;
+    public void Rename(string text, string clock) => _names[text] = clock;
 
     public void KnowIds(IEnumerable<string> ids)
     {
@@ -28,8 +28,8 @@ internal sealed partial class SteadyText
 
     private string Line(string line)
     {
-        foreach (var (text, steady) in _names.OrderByDescending(n => n.Key.Length))
-            line = line.Replace(text, steady, StringComparison.Ordinal);
+        foreach (var (text, clock) in _names.OrderByDescending(n => n.Key.Length))
+            line = line.Replace(text, clock, StringComparison.Ordinal);
         line = LongHex().Replace(line, found => found.Value.StartsWith("sha256:", StringComparison.Ordinal) ? $"sha256:{new string('0', 64)}" : new string('c', found.Length));
         line = QuotedYamlId().Replace(line, "$1$2");
         line = IdText().Replace(line, found => SteadyId(found.Value));
@@ -58,16 +58,16 @@ internal sealed partial class SteadyText
 
     private string SteadyId(string text)
     {
-        var shown = text[..ShownIdLength];
-        if (!_ids.Contains(shown))
+        var displayText = text[..ShownIdLength];
+        if (!_ids.Contains(displayText))
             return text;
-        if (!_steadyIds.TryGetValue(shown, out var steady))
+        if (!_steadyIds.TryGetValue(displayText, out var clock))
         {
-            steady = GetId(_steadyIds.Count + 1);
-            _steadyIds.Add(shown, steady);
+            clock = GetId(_steadyIds.Count + 1);
+            _steadyIds.Add(displayText, clock);
         }
 
-        return steady[..text.Length];
+        return clock[..text.Length];
     }
 
     /// <summary>The n-th id of a story, as any other looks.</summary>

@@ -46,23 +46,23 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
     /// <param name="terminals">The same on a terminal.</param>
     public string Render(IReadOnlyList<Said> pipes, IReadOnlyList<Said> terminals)
     {
-        var told = new StringBuilder();
+        var reported = new StringBuilder();
         var command = 0;
         StoryStepKind? before = null;
         foreach (var step in Steps)
         {
             // What is said before a command belongs to it.
             if (before is not (null or StoryStepKind.Remark) || (before is StoryStepKind.Remark && step.Kind is StoryStepKind.Stack))
-                told.Append('\n');
-            told.Append(step.Line).Append('\n');
+                reported.Append('\n');
+            reported.Append(step.Line).Append('\n');
             if (step.Kind == StoryStepKind.Write)
-                Append(told, step.Body.TrimEnd('\n'));
+                Append(reported, step.Body.TrimEnd('\n'));
             else if (step.Kind == StoryStepKind.Command)
-                Append(told, pipes[command], terminals[command++]);
+                Append(reported, pipes[command], terminals[command++]);
             before = step.Kind;
         }
 
-        return told.ToString();
+        return reported.ToString();
     }
 
     /// <summary>For a reader who has never seen Gantry: remarks as text, and what a terminal showed.</summary>
@@ -81,32 +81,32 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
         return text.ToString().TrimEnd('\n') + "\n";
     }
 
-    private static void Append(StringBuilder told, Said pipe, Said terminal)
+    private static void Append(StringBuilder reported, Said pipe, Said terminal)
     {
         if (pipe.Out.Length > 0)
-            Append(told, pipe.Out);
+            Append(reported, pipe.Out);
         if (pipe.Error.Length > 0)
-            AppendPart(told, "stderr:", pipe.Error);
+            AppendPart(reported, "stderr:", pipe.Error);
         if (Screen.WithoutColours(terminal.Out) != pipe.Both)
-            AppendPart(told, "terminal:", terminal.Out);
+            AppendPart(reported, "terminal:", terminal.Out);
         else if (terminal.Out != pipe.Both)
-            AppendPart(told, "terminal, the same in colours:", string.Join('\n', terminal.Out.Split('\n').Where(Screen.HasColours)));
+            AppendPart(reported, "terminal, the same in colours:", string.Join('\n', terminal.Out.Split('\n').Where(Screen.HasColours)));
         if (pipe.ExitCode != 0)
-            told.Append("exit code ").Append(pipe.ExitCode).Append('\n');
+            reported.Append("exit code ").Append(pipe.ExitCode).Append('\n');
         if (terminal.ExitCode != pipe.ExitCode)
-            told.Append("terminal: exit code ").Append(terminal.ExitCode).Append('\n');
+            reported.Append("terminal: exit code ").Append(terminal.ExitCode).Append('\n');
     }
 
-    private static void AppendPart(StringBuilder told, string label, string text)
+    private static void AppendPart(StringBuilder reported, string label, string text)
     {
-        told.Append(label).Append('\n');
-        Append(told, text);
+        reported.Append(label).Append('\n');
+        Append(reported, text);
     }
 
-    private static void Append(StringBuilder told, string text)
+    private static void Append(StringBuilder reported, string text)
     {
         foreach (var line in text.Split('\n'))
-            told.Append(line.Length == 0 ? "" : Indent + line).Append('\n');
+            reported.Append(line.Length == 0 ? "" : Indent + line).Append('\n');
     }
 
     private static StoryStep? ParseStep(string line) => line.Split(' ', 2) switch

@@ -140,13 +140,13 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
         await Server.DeployAndWaitAsync(stack, Composes.Sleeper(), Ct);
         var file = Path.Combine(Server.Folder, "asked.yaml");
         await File.WriteAllTextAsync(file, Composes.Sleeper(tag: "2"), Ct);
-        using var refused = await Client.AtTerminalAsync(Ct, "deploy", "-f", file, stack);
-        await refused.UntilPrintedAsync("[y/N]", Ct);
+        using var rejected = await Client.AtTerminalAsync(Ct, "deploy", "-f", file, stack);
+        await rejected.UntilPrintedAsync("[y/N]", Ct);
 
-        await refused.TypeAsync("n\n", Ct);
+        await rejected.TypeAsync("n\n", Ct);
 
-        Assert.Equal(ExitCode.Error, await refused.ExitAsync(Ct));
-        Assert.Contains("-/+", Screen.Render(refused.Printed), StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Error, await rejected.ExitAsync(Ct));
+        Assert.Contains("-/+", Screen.Render(rejected.Printed), StringComparison.Ordinal);
 
         using var agreed = await Client.AtTerminalAsync(Ct, "deploy", "-f", file, stack);
         await agreed.UntilPrintedAsync("[y/N]", Ct);

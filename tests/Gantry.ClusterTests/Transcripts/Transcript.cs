@@ -35,9 +35,9 @@ internal static class Transcript
     // Up to the next command: the first line that differs may be a mere heading, and the run may not be repeatable.
     private static string FirstDifference(string expected, string seen)
     {
-        var (told, shown) = (expected.Split('\n'), seen.Split('\n'));
-        var line = told.Zip(shown).TakeWhile(pair => pair.First == pair.Second).Count();
-        return $"{shown.Take(line + 1).LastOrDefault(IsCommand)}\nFrom line {line + 1}, told:\n{Rest(told)}\nSeen:\n{Rest(shown)}";
+        var (reported, shown) = (expected.Split('\n'), seen.Split('\n'));
+        var line = reported.Zip(shown).TakeWhile(pair => pair.First == pair.Second).Count();
+        return $"{shown.Take(line + 1).LastOrDefault(IsCommand)}\nFrom line {line + 1}, told:\n{Rest(reported)}\nSeen:\n{Rest(shown)}";
 
         string Rest(string[] lines) => string.Join('\n', lines.Skip(line).TakeWhile((text, i) => i == 0 || !IsCommand(text)));
 

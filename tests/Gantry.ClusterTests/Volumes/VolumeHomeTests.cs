@@ -131,10 +131,10 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
         var volume = $"{stack}_data";
         var (_, before) = await lab.WaitForTaskAsync(stack);
 
-        var (dryRun, refused) = (await lab.RunAsync(1, "node", "drain", "m3", "--dry-run"), await lab.RunAsync(1, "node", "drain", "m3"));
+        var (dryRun, rejected) = (await lab.RunAsync(1, "node", "drain", "m3", "--dry-run"), await lab.RunAsync(1, "node", "drain", "m3"));
 
-        Assert.Contains(volume, refused.Errors, StringComparison.Ordinal);
-        Assert.Equal(refused.Errors.Split("It can be")[0], dryRun.Errors.Split("It can be")[0]);
+        Assert.Contains(volume, rejected.Errors, StringComparison.Ordinal);
+        Assert.Equal(rejected.Errors.Split("It can be")[0], dryRun.Errors.Split("It can be")[0]);
         Assert.Equal(before, (await lab.WaitForTaskAsync(stack)).Container);
 
         await lab.RunAsync(0, "node", "drain", "m3", "--move-volumes");

@@ -22,8 +22,8 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
         await lab.RunAsync(0, "volume", "restore", volume, backup, "--node", "m2", "-y");
         await lab.RunAsync(0, "volume", "prune", "-y");
 
-        var kept = await lab.GetMachine("m2").Engine.DockerAsync(Ct, "volume", "ls", "-q", "--filter", $"name={volume}.stale");
-        var name = Assert.Single(kept.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        var retained = await lab.GetMachine("m2").Engine.DockerAsync(Ct, "volume", "ls", "-q", "--filter", $"name={volume}.stale");
+        var name = Assert.Single(retained.Split('\n', StringSplitOptions.RemoveEmptyEntries));
         Assert.Equal("newer", await lab.RunOnEngineAsync("m2", name, "cat /d/order"));
         await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
     }
@@ -71,9 +71,9 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
         await lab.ExecAsync($"{stack}_db", "echo precious >/d/order");
 
         await DeployAsync(1, "renamed", "/d");
-        var refusal = await DeployAsync(1, "db", "data:/d");
+        var rejection = await DeployAsync(1, "db", "data:/d");
 
-        await DeployAsync(0, "renamed", "data:/d", Regex.Match(refusal, "`(name: .*?)`").Groups[1].Value);
+        await DeployAsync(0, "renamed", "data:/d", Regex.Match(rejection, "`(name: .*?)`").Groups[1].Value);
         Assert.Equal("precious\n", await lab.ExecAsync($"{stack}_renamed", "cat /d/order"));
 
         // The file has named this volume, so a warning is enough.
@@ -100,13 +100,13 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
         var (node, _) = await lab.WaitForTaskAsync(stack);
         await lab.RunAsync(0, "stack", "rm", stack, "-y");
 
-        var kept = Regex.Match((await ApplyAsync(1, "deploy", "data:/d")).Errors, @"in volume (\S+)\. ").Groups[1].Value;
+        var retained = Regex.Match((await ApplyAsync(1, "deploy", "data:/d")).Errors, @"in volume (\S+)\. ").Groups[1].Value;
         await lab.RunAsync(0, "deploy", "-f", lab.GetPath($"{stack}.yaml"), stack, "--allow-empty-volumes");
         await lab.RunAsync(0, "volume", "backup", $"{stack}_data", lab.GetPath("next.tar"));
         await lab.RunAsync(0, "volume", "restore", $"{stack}_next", lab.GetPath("next.tar"), "--node", node, "-y");
 
         Assert.DoesNotContain(stack, (await lab.RunAsync(0, "volume", "prune", "-y")).Output, StringComparison.Ordinal);
-        Assert.Equal("start\nstop", await lab.RunOnEngineAsync(node, kept, "cat /d/log"));
+        Assert.Equal("start\nstop", await lab.RunOnEngineAsync(node, retained, "cat /d/log"));
         Assert.Contains("at /typo instead of /d", $"{await ApplyAsync(0, "plan", "data:/typo")}", StringComparison.Ordinal);
         await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
 

@@ -36,13 +36,13 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
             var id = await _scope.CreateAsync($"body{Array.IndexOf(bodies, body)}", body, Ct);
             var sent = ToNode(body);
             var details = await local.Engine.Containers.InspectAsync(id, Ct);
-            var kept = ToNode(new CreateContainerRequest()).AsObject();
+            var retained = ToNode(new CreateContainerRequest()).AsObject();
             foreach (var (name, value) in ToNode(details)["Config"]!.AsObject())
-                kept[name] = value?.DeepClone();
-            kept["HostConfig"] = ToNode(details)["HostConfig"]!.DeepClone();
+                retained[name] = value?.DeepClone();
+            retained["HostConfig"] = ToNode(details)["HostConfig"]!.DeepClone();
             sent.AsObject().Remove("NetworkingConfig");
 
-            Assert.Equal([], Missing("", sent, kept));
+            Assert.Equal([], Missing("", sent, retained));
         }
     }
 
@@ -149,14 +149,14 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
         return value is not null;
     }
 
-    private static IEnumerable<string> Missing(string path, JsonNode? sent, JsonNode? kept)
+    private static IEnumerable<string> Missing(string path, JsonNode? sent, JsonNode? retained)
     {
         if (sent is JsonObject fields)
-            return fields.SelectMany(f => Missing($"{path}.{f.Key}", f.Value, (kept as JsonObject)?[f.Key]));
+            return fields.SelectMany(f => Missing($"{path}.{f.Key}", f.Value, (retained as JsonObject)?[f.Key]));
         // The engine adds the PATH.
         if (path == ".Env")
-            kept = new JsonArray([.. (kept as JsonArray ?? []).Where(v => !v!.ToString().StartsWith("PATH=")).Select(v => v!.DeepClone())]);
-        return JsonNode.DeepEquals(sent, kept) ? [] : [$"{path}: sent {sent?.ToJsonString()}, kept {kept?.ToJsonString() ?? "nothing"}"];
+            retained = new JsonArray([.. (retained as JsonArray ?? []).Where(v => !v!.ToString().StartsWith("PATH=")).Select(v => v!.DeepClone())]);
+        return JsonNode.DeepEquals(sent, retained) ? [] : [$"{path}: sent {sent?.ToJsonString()}, kept {retained?.ToJsonString() ?? "nothing"}"];
     }
 
     private CreateContainerRequest First() => _scope.Shell("true") with

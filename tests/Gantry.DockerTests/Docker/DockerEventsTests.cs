@@ -79,10 +79,10 @@ public sealed class DockerEventsTests(LocalEngine local) : IAsyncDisposable
     private async Task<List<EngineEvent>> ReadUntilAsync(EngineTimestamp since, Predicate<EngineEvent> last)
     {
         var seen = new List<EngineEvent>();
-        await foreach (var happened in local.Engine.WatchEventsAsync(_scope.Ours.With("type", "container"), since, Ct))
+        await foreach (var engineEvent in local.Engine.WatchEventsAsync(_scope.Ours.With("type", "container"), since, Ct))
         {
-            seen.Add(happened);
-            if (last(happened))
+            seen.Add(engineEvent);
+            if (last(engineEvent))
                 return seen;
         }
 

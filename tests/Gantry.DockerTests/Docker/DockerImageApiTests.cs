@@ -100,9 +100,9 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     public async Task A_link_local_address_is_no_registry(string image)
     {
         var pulled = await Assert.ThrowsAsync<EngineException>(async () => await Images.PullAsync(image, platform: null, login: null, Ct).ToListAsync(Ct));
-        var asked = await Assert.ThrowsAsync<EngineException>(() => Images.InspectInRegistryAsync(image, login: null, Ct));
+        var exception = await Assert.ThrowsAsync<EngineException>(() => Images.InspectInRegistryAsync(image, login: null, Ct));
 
-        Assert.All([pulled, asked], refused => Assert.Contains("link-local", refused.Message, StringComparison.Ordinal));
+        Assert.All([pulled, exception], rejected => Assert.Contains("link-local", rejected.Message, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -172,9 +172,9 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     {
         using var text = new MemoryStream([.. Enumerable.Repeat((byte)'x', 2000)]);
 
-        var refused = await Assert.ThrowsAsync<EngineException>(() => Images.LoadAsync(text, Ct));
+        var rejected = await Assert.ThrowsAsync<EngineException>(() => Images.LoadAsync(text, Ct));
 
-        Assert.Equal(EngineFailureReason.Refused, refused.Failure);
+        Assert.Equal(EngineFailureReason.Refused, rejected.Failure);
     }
 
     public ValueTask DisposeAsync() => _scope.DisposeAsync();

@@ -52,19 +52,19 @@ public sealed class DockerRegistryTests(LocalEngine local)
     {
         await using var registry = await LocalRegistry.StartAsync(Ct);
         await registry.PushAsync("team/app", "v1", Ct);
-        var wrong = registry.Login with { Password = "guess" };
+        var invalid = registry.Login with { Password = "guess" };
 
-        var pull = await Assert.ThrowsAsync<EngineException>(() => PullAsync($"{registry.Host}/team/app:v1", wrong));
+        var pull = await Assert.ThrowsAsync<EngineException>(() => PullAsync($"{registry.Host}/team/app:v1", invalid));
         var nobody = await Assert.ThrowsAsync<EngineException>(() => PullAsync($"{registry.Host}/team/app:v1", login: null));
-        var asked = await Assert.ThrowsAsync<EngineException>(() => Images.InspectInRegistryAsync($"{registry.Host}/team/app:v1", wrong, Ct));
-        var login = await Assert.ThrowsAsync<EngineException>(() => local.Engine.CheckLoginAsync(wrong, Ct));
+        var exception = await Assert.ThrowsAsync<EngineException>(() => Images.InspectInRegistryAsync($"{registry.Host}/team/app:v1", invalid, Ct));
+        var login = await Assert.ThrowsAsync<EngineException>(() => local.Engine.CheckLoginAsync(invalid, Ct));
         await local.Engine.CheckLoginAsync(registry.Login, Ct);
 
         Assert.Contains(local.HasContainerdStore ? "401 Unauthorized" : "unauthorized", pull.Message);
         Assert.Contains("no basic auth credentials", nobody.Message);
-        Assert.Contains("unauthorized", asked.Message);
+        Assert.Contains("unauthorized", exception.Message);
         Assert.Contains("401 Unauthorized", login.Message);
-        Assert.DoesNotContain("guess", pull.ToString() + asked + login);
+        Assert.DoesNotContain("guess", pull.ToString() + exception + login);
     }
 
     private async Task<List<PullProgress>> PullAsync(string image, EngineRegistryAuth? login)

@@ -78,7 +78,7 @@ public abstract class EngineRegistryContract : IAsyncLifetime
             {
                 await Engine.Images.RemoveAsync(image, force: true, CancellationToken.None);
             }
-            catch (EngineException gone) when (gone.IsNotFound)
+            catch (EngineException ex) when (ex.IsNotFound)
             {
                 // It went with another of its names.
             }

@@ -22,19 +22,19 @@ public abstract class EngineResourcesContract : IAsyncDisposable
     public async Task A_network_has_the_subnet_it_was_given_and_gives_out_addresses()
     {
         var network = await MakeNetworkAsync("net");
-        var wanted = await Scope.RunAsync("wanted", On(Scope.Name("net"), Scope.Address(9)), Ct);
-        var given = await Scope.RunAsync("given", On(Scope.Name("net")), Ct);
+        var requested = await Scope.RunAsync("wanted", On(Scope.Name("net"), Scope.Address(9)), Ct);
+        var specified = await Scope.RunAsync("given", On(Scope.Name("net")), Ct);
 
         var details = await Engine.Networks.InspectAsync(network, Ct);
-        var address = (await Engine.Containers.InspectAsync(wanted, Ct)).NetworkSettings.Networks[Scope.Name("net")];
-        var other = (await Engine.Containers.InspectAsync(given, Ct)).NetworkSettings.Networks[Scope.Name("net")];
-        await Engine.Containers.KillAsync(wanted, "SIGKILL", Ct);
-        await Engine.Containers.WaitAsync(wanted, Ct);
-        var after = (await Engine.Containers.InspectAsync(wanted, Ct)).NetworkSettings.Networks[Scope.Name("net")];
+        var address = (await Engine.Containers.InspectAsync(requested, Ct)).NetworkSettings.Networks[Scope.Name("net")];
+        var other = (await Engine.Containers.InspectAsync(specified, Ct)).NetworkSettings.Networks[Scope.Name("net")];
+        await Engine.Containers.KillAsync(requested, "SIGKILL", Ct);
+        await Engine.Containers.WaitAsync(requested, Ct);
+        var after = (await Engine.Containers.InspectAsync(requested, Ct)).NetworkSettings.Networks[Scope.Name("net")];
 
         Assert.Equal(Scope.Subnet, Assert.Single(details.Addressing?.Config ?? []).Subnet);
         Assert.Equal(Scope.Labels, details.Labels);
-        Assert.Equal(Scope.Address(9) + "/28", details.Containers[wanted].Ipv4Address);
+        Assert.Equal(Scope.Address(9) + "/28", details.Containers[requested].Ipv4Address);
         Assert.Equal((Scope.Address(9), Scope.Address(14), 28), (address.IpAddress, address.Gateway, address.IpPrefixLength));
         Assert.True(IPNetwork.Parse(Scope.Subnet).Contains(IPAddress.Parse(other.IpAddress ?? "")));
         Assert.Equal("", after.IpAddress);
@@ -150,14 +150,14 @@ public abstract class EngineResourcesContract : IAsyncDisposable
         var used = await FailsAsync(Engine.Volumes.RemoveAsync(name, force: false, Ct));
         var mount = Assert.Single((await Engine.Containers.InspectAsync(id, Ct)).Mounts);
         await Engine.Containers.RemoveAsync(id, force: true, volumes: true, Ct);
-        var kept = await Engine.Volumes.ListAsync(Scope.Ours, Ct);
+        var retained = await Engine.Volumes.ListAsync(Scope.Ours, Ct);
         await Engine.Volumes.RemoveAsync(name, force: false, Ct);
 
         Assert.Equal((first.Name, "local"), (again.Name, again.Driver));
         Assert.Equal(Scope.Labels, again.Labels);
         Assert.True(used.IsConflict, used.Message);
         Assert.Equal((name, "/data", true), (mount.Name, mount.Destination, mount.Writable));
-        Assert.Equal([name], kept.Select(v => v.Name));
+        Assert.Equal([name], retained.Select(v => v.Name));
         Assert.True((await FailsAsync(Engine.Volumes.InspectAsync(name, Ct))).IsNotFound);
         Assert.True((await FailsAsync(Engine.Volumes.RemoveAsync(name, force: false, Ct))).IsNotFound);
         await Engine.Volumes.RemoveAsync(name, force: true, Ct);

@@ -9,10 +9,10 @@ internal static class Events
         IAsyncEnumerable<EngineEvent> events, string action, CancellationToken ct)
     {
         var seen = new List<EngineEvent>();
-        await foreach (var happened in events.WithCancellation(ct))
+        await foreach (var engineEvent in events.WithCancellation(ct))
         {
-            seen.Add(happened);
-            if (happened.Action == action)
+            seen.Add(engineEvent);
+            if (engineEvent.Action == action)
                 return seen;
         }
 

@@ -16,23 +16,23 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         await registry.PushAsync("team/app", "v1", Ct);
         var image = $"{registry.Host}/team/app:v1";
         await using var worker = new RealWorker(local.Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login));
-        using var collection = new ImageGarbageCollector(
+        using var imageCollector = new ImageGarbageCollector(
             local.Engine, worker.Pulled, _ => 0.99, TimeProvider.System, NullLogger<ImageGarbageCollector>.Instance);
         var task = worker.NewTask(RealWorker.Shell("sleep 1000") with { Image = image });
         await worker.RunAsync(task, Ct);
         Assert.NotEmpty(worker.Pulled.All);
 
-        collection.SetRetainedImages([]);
-        await collection.CollectAsync(Ct);
+        imageCollector.SetRetainedImages([]);
+        await imageCollector.CollectAsync(Ct);
         Assert.NotNull(await worker.Node.Engine.Images.FindAsync(image, Ct));
 
         await local.Engine.Containers.RemoveAsync(task.ContainerName, force: true, volumes: true, Ct);
-        collection.SetRetainedImages([image]);
-        await collection.CollectAsync(Ct);
+        imageCollector.SetRetainedImages([image]);
+        await imageCollector.CollectAsync(Ct);
         Assert.NotNull(await worker.Node.Engine.Images.FindAsync(image, Ct));
 
-        collection.SetRetainedImages([]);
-        await collection.CollectAsync(Ct);
+        imageCollector.SetRetainedImages([]);
+        await imageCollector.CollectAsync(Ct);
         Assert.Null(await worker.Node.Engine.Images.FindAsync(image, Ct));
         Assert.NotNull(await worker.Node.Engine.Images.FindAsync(LocalEngine.Busybox, Ct));
     }
@@ -44,15 +44,15 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         await registry.PushAsync("team/app", "v2", Ct);
         var image = $"{registry.Host}/team/app:v2";
         await using var worker = new RealWorker(local.Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login));
-        using var collection = new ImageGarbageCollector(
+        using var imageCollector = new ImageGarbageCollector(
             local.Engine, worker.Pulled, _ => 0.99, TimeProvider.System, NullLogger<ImageGarbageCollector>.Instance);
         await worker.Node.Images.EnsureAsync(image, new ContainerSpec(image), _ => { }, Ct);
         var theirs = $"gt-{registry.Host.Split(':')[1]}";
         await local.Engine.Images.TagAsync(image, theirs, "mine", Ct);
         try
         {
-            collection.SetRetainedImages([]);
-            await collection.CollectAsync(Ct);
+            imageCollector.SetRetainedImages([]);
+            await imageCollector.CollectAsync(Ct);
 
             Assert.NotNull(await worker.Node.Engine.Images.FindAsync($"{theirs}:mine", Ct));
         }

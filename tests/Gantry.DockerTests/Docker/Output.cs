@@ -15,16 +15,16 @@ internal static class Output
     }
 
     /// <summary>Reads until the text is there, and leaves the rest alone.</summary>
-    public static async Task<string> UntilAsync(this IAsyncEnumerable<OutputFrame> frames, string wanted, CancellationToken ct)
+    public static async Task<string> UntilAsync(this IAsyncEnumerable<OutputFrame> frames, string requested, CancellationToken ct)
     {
         var text = new StringBuilder();
         await foreach (var frame in frames.WithCancellation(ct))
         {
             text.Append(Encoding.UTF8.GetString(frame.Bytes.Span));
-            if (text.ToString().Contains(wanted, StringComparison.Ordinal))
+            if (text.ToString().Contains(requested, StringComparison.Ordinal))
                 return text.ToString();
         }
 
-        throw new EndOfStreamException($"'{wanted}' never came; this did: {text}");
+        throw new EndOfStreamException($"'{requested}' never came; this did: {text}");
     }
 }

@@ -66,14 +66,14 @@ public sealed class SickEngineTests
         using var deaf = new DockerEngine(new EngineAddress(path), TimeProvider.System);
 
         var absent = await FailsAsync(missing.PingAsync(Ct));
-        var refused = await FailsAsync(deaf.Containers.InspectAsync("web", Ct));
+        var rejected = await FailsAsync(deaf.Containers.InspectAsync("web", Ct));
         File.Delete(path);
 
         Assert.Equal(EngineFailureReason.Unreachable, absent.Failure);
         Assert.Contains("Cannot connect to Docker at unix:///nonexistent/docker.sock", absent.Message);
         Assert.Contains("the socket does not exist", absent.Message);
-        Assert.Equal(EngineFailureReason.Unreachable, refused.Failure);
-        Assert.Null(refused.Status);
+        Assert.Equal(EngineFailureReason.Unreachable, rejected.Failure);
+        Assert.Null(rejected.Status);
     }
 
     [Fact]
@@ -107,17 +107,17 @@ public sealed class SickEngineTests
     [InlineData("1.48", "1.99", "/v1.48/info")]
     public async Task Calls_speak_the_newest_version_that_both_know(string oldest, string offered, string path)
     {
-        var asked = "";
+        var requested = "";
         await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(line =>
         {
-            asked = line;
+            requested = line;
             return FakeEngineSocket.Answer("200 OK", "{}");
         }, offered, oldest));
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
         await engine.GetInfoAsync(Ct);
 
-        Assert.Equal($"GET {path} HTTP/1.1", asked);
+        Assert.Equal($"GET {path} HTTP/1.1", requested);
     }
 
     [Fact]
@@ -176,8 +176,8 @@ public sealed class SickEngineTests
 
         async Task ReadAsync()
         {
-            await foreach (var happened in engine.WatchEventsAsync(EngineObjectFilter.None, since: null, Ct))
-                seen.Add(happened.Actor.Id);
+            await foreach (var engineEvent in engine.WatchEventsAsync(EngineObjectFilter.None, since: null, Ct))
+                seen.Add(engineEvent.Actor.Id);
         }
     }
 
@@ -248,17 +248,17 @@ public sealed class SickEngineTests
     [Fact]
     public async Task A_name_cannot_become_another_path()
     {
-        var asked = "";
+        var requested = "";
         await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(line =>
         {
-            asked = line;
+            requested = line;
             return FakeEngineSocket.Answer("404 Not Found", """{"message":"no such container"}""");
         }));
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
         await FailsAsync(engine.Containers.RemoveAsync("../volumes/db?force=1", force: false, volumes: false, Ct));
 
-        Assert.Equal("DELETE /v1.41/containers/..%2Fvolumes%2Fdb%3Fforce%3D1 HTTP/1.1", asked);
+        Assert.Equal("DELETE /v1.41/containers/..%2Fvolumes%2Fdb%3Fforce%3D1 HTTP/1.1", requested);
     }
 
     private static async Task<EngineException> FailsAsync(Task call) => await Assert.ThrowsAsync<EngineException>(() => call);

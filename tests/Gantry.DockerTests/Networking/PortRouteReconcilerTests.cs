@@ -267,17 +267,17 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     {
         var bridge = $"gt-{Path.GetRandomFileName()[..8]}";
         var range = IPNetwork.Parse("10.197.77.0/24");
-        var wanted = CreateRuleset(_backends) with { ContainerSubnets = [.. _subnets, range] };
+        var desired = CreateRuleset(_backends) with { ContainerSubnets = [.. _subnets, range] };
         await ApplyAsync(_backends);
 
-        Assert.Equal(PortRouteApplyResult.Unchanged, await _routes.ApplyAsync(wanted, Ct));
+        Assert.Equal(PortRouteApplyResult.Unchanged, await _routes.ApplyAsync(desired, Ct));
         await HostTool.RunAsync(Ct, "ip", "link", "add", bridge, "type", "bridge");
         try
         {
             await HostTool.RunAsync(Ct, "ip", "addr", "add", "10.197.77.1/24", "dev", bridge);
             await HostTool.RunAsync(Ct, "ip", "link", "set", bridge, "up");
 
-            await _routes.FollowAsync(wanted, Ct);
+            await _routes.FollowAsync(desired, Ct);
 
             var rules = await HostTool.RunAsync(Ct, "nft", "list", "table", "ip", $"gantry_{Lab.Suffix}");
             Assert.Contains($"{range}", rules, StringComparison.Ordinal);
@@ -312,9 +312,9 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
             var length = await client.ReceiveAsync(buffer, SocketFlags.None, timeout.Token);
             return System.Text.Encoding.ASCII.GetString(buffer, 0, length).Trim();
         }
-        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        catch (Exception ex) when (ex is SocketException or OperationCanceledException)
         {
-            return e.Message;
+            return ex.Message;
         }
     }
 

@@ -49,9 +49,9 @@ public sealed class RealProbesTests(LocalEngine local) : IAsyncDisposable
         var container = ObservedTaskContainer.From(await local.Engine.Containers.InspectAsync(task.ContainerName, Ct));
         var hangs = new HealthProbe(HealthProbeType.Command, Command: ["sleep", "987"]) { Timeout = TimeSpan.FromMilliseconds(timeoutMilliseconds) };
 
-        var answer = await _worker.Node.Probes.RunAsync(hangs, container, address: null, Ct);
+        var result = await _worker.Node.Probes.RunAsync(hangs, container, address: null, Ct);
 
-        Assert.Equal((false, $"No response within {hangs.Timeout.Value.TotalSeconds} s."), (answer.HasPassed, answer.Output));
+        Assert.Equal((false, $"No response within {hangs.Timeout.Value.TotalSeconds} s."), (result.HasPassed, result.Output));
         await Eventually.HoldsAsync(async () => !(await ProcessesAsync(container.Id)).Contains("sleep 987", StringComparison.Ordinal), "it is gone", Ct);
     }
 

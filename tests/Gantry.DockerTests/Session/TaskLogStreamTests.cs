@@ -114,10 +114,10 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     private Task WroteAsync(AssignedTask task, int lines) => Eventually.HoldsAsync(
         async () => (await ReadAsync(task, new TaskLogOptions())).Count >= lines, $"{lines} lines were written", Ct);
 
-    private async Task<List<LogLine>> ReadAsync(AssignedTask task, TaskLogOptions range)
+    private async Task<List<LogLine>> ReadAsync(AssignedTask task, TaskLogOptions options)
     {
         using var stream = new MemoryStream();
-        await new TaskLogStream(_worker.Node, _worker.Tasks, TimeProvider.System).RunAsync(new WorkerStreamRequest("s1", WorkerStreamType.Logs, task.Id) { Logs = range }, stream, Ct);
+        await new TaskLogStream(_worker.Node, _worker.Tasks, TimeProvider.System).RunAsync(new WorkerStreamRequest("s1", WorkerStreamType.Logs, task.Id) { Logs = options }, stream, Ct);
         return
         [
             .. Encoding.UTF8.GetString(stream.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries)

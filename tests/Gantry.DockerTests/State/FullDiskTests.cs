@@ -33,10 +33,10 @@ public sealed class FullDiskTests : IAsyncLifetime
             var before = store.Current;
 
             // What fits into pages that the log has already may still go through; a megabyte does not.
-            var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => WriteAsync(store, "large", new string('x', 1 << 20)));
+            var rejected = await Assert.ThrowsAsync<StoreUnavailableException>(() => WriteAsync(store, "large", new string('x', 1 << 20)));
 
-            Assert.Equal(StoreFailureReason.Full, refused.Trouble);
-            Assert.Contains("full", refused.Message);
+            Assert.Equal(StoreFailureReason.Full, rejected.Trouble);
+            Assert.Contains("full", rejected.Message);
             Assert.Same(before, store.Current);
 
             File.Delete(ballast);

@@ -59,8 +59,8 @@ internal sealed class EngineScope(IEngine engine, string prefix) : IAsyncDisposa
     public async ValueTask DisposeAsync()
     {
         // Not the test's token: a test that was cancelled must leave nothing behind either.
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        var ct = deadline.Token;
+        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        var ct = timeoutCts.Token;
         foreach (var container in await engine.Containers.ListAsync(Ours, all: true, ct))
             await IgnoreMissingAsync(engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, ct));
         foreach (var network in await engine.Networks.ListAsync(Ours, ct))
@@ -75,7 +75,7 @@ internal sealed class EngineScope(IEngine engine, string prefix) : IAsyncDisposa
         {
             await removal;
         }
-        catch (EngineException e) when (e.IsNotFound)
+        catch (EngineException ex) when (ex.IsNotFound)
         {
             // The test removed it itself.
         }

@@ -35,11 +35,11 @@ public sealed class LocalEngine : IAsyncLifetime
             HasContainerdStore = (await Engine.GetInfoAsync(ct)).Driver == "overlayfs";
             NamesLayersByDigest = Version.Parse((await Engine.GetVersionAsync(ct)).ApiVersion) >= new Version(1, 44) && !HasContainerdStore;
         }
-        catch (EngineException e)
+        catch (EngineException ex)
         {
             throw new InvalidOperationException(
                 "These tests need a Docker Engine. Start one (apt-get install docker.io, then dockerd or systemctl start "
-                + $"docker) or set DOCKER_HOST to its unix socket. {e.Message}", e);
+                + $"docker) or set DOCKER_HOST to its unix socket. {ex.Message}", ex);
         }
 
         await MakeBusyboxAsync(ct);
@@ -60,7 +60,7 @@ public sealed class LocalEngine : IAsyncLifetime
         {
             await Engine.Images.InspectAsync(Busybox, ct);
         }
-        catch (EngineException e) when (e.IsNotFound)
+        catch (EngineException ex) when (ex.IsNotFound)
         {
             await using var tar = await BusyboxTar.CreateAsync(ct);
             await Engine.Images.ImportAsync(tar, "busybox", "1.36", ["CMD [\"sh\"]"], ct);

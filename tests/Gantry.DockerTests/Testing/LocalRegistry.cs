@@ -64,10 +64,10 @@ internal sealed class LocalRegistry : IAsyncDisposable
             throw new InvalidOperationException("docker-registry is not in PATH: apt-get install docker-registry.");
 
         var registry = new LocalRegistry(FreePort());
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        deadline.CancelAfter(TimeSpan.FromSeconds(60));
-        while (!await registry.AnswersAsync(deadline.Token))
-            await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System, deadline.Token);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeoutCts.CancelAfter(TimeSpan.FromSeconds(60));
+        while (!await registry.AnswersAsync(timeoutCts.Token))
+            await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System, timeoutCts.Token);
         return registry;
     }
 
@@ -97,8 +97,8 @@ internal sealed class LocalRegistry : IAsyncDisposable
              "layers":[{{string.Join(",", layers.Select(l => l.Json))}}]}
             """);
         using var content = new ByteArrayContent(manifest) { Headers = { ContentType = new MediaTypeHeaderValue(Type) } };
-        using var answer = await _http.PutAsync($"v2/{repository}/manifests/{tag}", content, ct);
-        answer.EnsureSuccessStatusCode();
+        using var response = await _http.PutAsync($"v2/{repository}/manifests/{tag}", content, ct);
+        response.EnsureSuccessStatusCode();
         return Digest(manifest);
     }
 
@@ -154,8 +154,8 @@ internal sealed class LocalRegistry : IAsyncDisposable
     {
         try
         {
-            using var answer = await _http.GetAsync("v2/", ct);
-            return answer.IsSuccessStatusCode;
+            using var response = await _http.GetAsync("v2/", ct);
+            return response.IsSuccessStatusCode;
         }
         catch (HttpRequestException) when (!_process.HasExited)
         {

@@ -145,9 +145,9 @@ internal sealed class NetworkLab : IAsyncDisposable
         {
             return (await http.GetStringAsync(url, ct)).Trim();
         }
-        catch (HttpRequestException e)
+        catch (HttpRequestException ex)
         {
-            return e.InnerException is SocketException inner ? inner.SocketErrorCode.ToString() : e.Message;
+            return ex.InnerException is SocketException inner ? inner.SocketErrorCode.ToString() : ex.Message;
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

@@ -23,9 +23,9 @@ internal static class NetworkNamespace
                     throw new InvalidOperationException($"setns({path}) failed with {Marshal.GetLastPInvokeError()}.");
                 socket = new Socket(AddressFamily.InterNetwork, type, protocol);
             }
-            catch (Exception e)
+            catch (Exception ex)
             {
-                failure = e;
+                failure = ex;
             }
         });
         thread.Start();

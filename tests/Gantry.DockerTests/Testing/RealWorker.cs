@@ -73,10 +73,10 @@ internal sealed class RealWorker : IAsyncDisposable
     {
         await Tasks.StopAsync(CancellationToken.None);
         Tasks.Dispose();
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        foreach (var container in await _engine.Containers.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={_cluster}"), all: true, deadline.Token))
-            await _engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, deadline.Token);
-        await Node.Networks.RemoveUnusedAsync(new HashSet<string>(), deadline.Token);
+        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        foreach (var container in await _engine.Containers.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={_cluster}"), all: true, timeoutCts.Token))
+            await _engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, timeoutCts.Token);
+        await Node.Networks.RemoveUnusedAsync(new HashSet<string>(), timeoutCts.Token);
         Node.Networks.Dispose();
         Node.Probes.Dispose();
         Node.Turns.Dispose();

@@ -140,7 +140,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
         var fromDotenv = await GatherAsync(new CliRun(home: _project.Path), new([], [], [], null, null, false));
         var fromVariable = await GatherAsync(
             new CliRun(home: _project.Path) { ["COMPOSE_FILE"] = "two.yaml;a/one.yaml", ["COMPOSE_PATH_SEPARATOR"] = ";", ["COMPOSE_PROJECT_NAME"] = "" }, new([], [], ["p"], null, null, false));
-        var given = await GatherAsync(new CliRun(home: _project.Path) { ["COMPOSE_FILE"] = "none.yaml" }, new(["two.yaml"], [], [], "s", null, false));
+        var specified = await GatherAsync(new CliRun(home: _project.Path) { ["COMPOSE_FILE"] = "none.yaml" }, new(["two.yaml"], [], [], "s", null, false));
 
         Assert.Equal(["a/one.yaml", "two.yaml"], fromDotenv.Bundle.ComposeFiles.Select(f => f.Path));
         Assert.Equal(("a", $"{_project.Path}/a"), (fromDotenv.StackName, fromDotenv.Bundle.ProjectDirectory));
@@ -148,7 +148,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
         Assert.Equal(["dev", "test"], fromDotenv.Bundle.Profiles);
         Assert.Equal(["two.yaml", "a/one.yaml"], fromVariable.Bundle.ComposeFiles.Select(f => f.Path));
         Assert.Equal(["p"], fromVariable.Bundle.Profiles);
-        Assert.Equal(["two.yaml"], given.Bundle.ComposeFiles.Select(f => f.Path));
+        Assert.Equal(["two.yaml"], specified.Bundle.ComposeFiles.Select(f => f.Path));
     }
 
     [Fact]

@@ -25,8 +25,8 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
         using var interrupt = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         _project.Write("compose.yaml", "name: shop\nservices: {web: {image: x, env_file: pipe}}\n");
         var pipe = Path.Combine(_project.Path, "pipe");
-        using (var made = Process.Start("mkfifo", pipe))
-            await made.WaitForExitAsync(interrupt.Token);
+        using (var created = Process.Start("mkfifo", pipe))
+            await created.WaitForExitAsync(interrupt.Token);
 
         var running = Task.Run(() => new CliRun(home: _project.Path).RunAsync(interrupt.Token, "stack", "config"), TestContext.Current.CancellationToken);
         await interrupt.CancelAsync();
@@ -42,8 +42,8 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
     {
         _project.Write("compose.yaml", "name: shop\nservices: {web: {image: x, env_file: pipe}}\n");
         var pipe = Path.Combine(_project.Path, "pipe");
-        using (var made = Process.Start("mkfifo", pipe))
-            await made.WaitForExitAsync(TestContext.Current.CancellationToken);
+        using (var created = Process.Start("mkfifo", pipe))
+            await created.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         var running = Task.Run(() => new CliRun(home: _project.Path).RunAsync("stack", "config"), TestContext.Current.CancellationToken);
         await File.WriteAllTextAsync(pipe, "A=from the pipe\n", TestContext.Current.CancellationToken);

@@ -38,15 +38,15 @@ public sealed class ConfigTests : IDisposable
     [Fact]
     public async Task Prints_as_the_golden_file_shows()
     {
-        var told = new StringBuilder();
+        var reported = new StringBuilder();
         foreach (var line in new[] { "", "-o json", "--no-interpolate", "--services", "--profile dev --services", "--images", "--volumes", "--networks", "--profiles", "--environment", "--hash *", "--hash web,db", "--hash web,nobody", "-q" })
         {
             var result = await RunAsync(line);
-            told.Append($"$ gantry stack config {line}".TrimEnd()).Append('\n').Append(result.Out).Append(result.Error).Append(result.ExitCode == 0 ? "" : $"[{result.ExitCode}]\n").Append('\n');
+            reported.Append($"$ gantry stack config {line}".TrimEnd()).Append('\n').Append(result.Out).Append(result.Error).Append(result.ExitCode == 0 ? "" : $"[{result.ExitCode}]\n").Append('\n');
         }
 
         // The paths of bind mounts are in the hashes.
-        var text = Regex.Replace(told.ToString().Replace(_project.Path, "/project", StringComparison.Ordinal), "\\b[0-9a-f]{64}\\b", "HASH");
+        var text = Regex.Replace(reported.ToString().Replace(_project.Path, "/project", StringComparison.Ordinal), "\\b[0-9a-f]{64}\\b", "HASH");
         await ExpectAsync("config.txt", text);
     }
 
@@ -114,11 +114,11 @@ public sealed class ConfigTests : IDisposable
     private Task<CliResult> RunAsync(string line) =>
         new CliRun(home: _project.Path).RunAsync(["stack", "config", .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
 
-    private static async Task ExpectAsync(string file, string told, [CallerFilePath] string here = "")
+    private static async Task ExpectAsync(string file, string reported, [CallerFilePath] string here = "")
     {
         var path = Path.Combine(Path.GetDirectoryName(here)!, "Golden", file);
         if (Environment.GetEnvironmentVariable("UPDATE") == "1")
-            await File.WriteAllTextAsync(path, told, TestContext.Current.CancellationToken);
-        Assert.Equal(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken), told);
+            await File.WriteAllTextAsync(path, reported, TestContext.Current.CancellationToken);
+        Assert.Equal(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken), reported);
     }
 }

@@ -43,10 +43,10 @@ public sealed class ConfirmationTests
             .Json("DELETE /v1/stacks/shop?volumes=true", Canned.Answer(Canned.Change(PlannedChangeType.Remove)), ApiJsonContext.Default.StackChangeResponse);
         var run = new CliRun(server);
 
-        var refused = await run.RunAsync("stack", "rm", "shop");
+        var rejected = await run.RunAsync("stack", "rm", "shop");
         var done = await run.RunAsync("stack", "rm", "shop", "--yes", "--volumes", "-d", "-q");
 
-        Assert.Equal((2, "error: Remove stack shop? Cannot ask for confirmation without a terminal.\nhint: Confirm with --yes.\n"), (refused.ExitCode, refused.Error));
+        Assert.Equal((2, "error: Remove stack shop? Cannot ask for confirmation without a terminal.\nhint: Confirm with --yes.\n"), (rejected.ExitCode, rejected.Error));
         Assert.Equal((0, "dddddddddddddddd\n"), (done.ExitCode, done.Out));
     }
 
@@ -59,10 +59,10 @@ public sealed class ConfirmationTests
         var seen = Canned.Answer(Canned.Change(PlannedChangeType.Replace)) with { Warnings = ["a.yaml:1:3: not so\n  1 | a: b\n    |    ^\e[2J"] };
         server.Json($"{Put}?dryRun=true", seen, ApiJsonContext.Default.StackChangeResponse).Json(Put, seen, ApiJsonContext.Default.StackChangeResponse);
 
-        var asked = await new CliRun(server) { IsTerminal = true, Input = "n\n", ["NO_COLOR"] = "1" }.RunAsync("deploy", "shop");
-        var told = await new CliRun(server).RunAsync("deploy", "shop", "--yes", "--detach");
+        var requested = await new CliRun(server) { IsTerminal = true, Input = "n\n", ["NO_COLOR"] = "1" }.RunAsync("deploy", "shop");
+        var reported = await new CliRun(server).RunAsync("deploy", "shop", "--yes", "--detach");
 
-        Assert.Contains("  ! a.yaml:1:3: not so\n      1 | a: b\n        |    ^\nPlan: ", asked.Out);
-        Assert.Equal("warning: a.yaml:1:3: not so\n    1 | a: b\n      |    ^\n", told.Error);
+        Assert.Contains("  ! a.yaml:1:3: not so\n      1 | a: b\n        |    ^\nPlan: ", requested.Out);
+        Assert.Equal("warning: a.yaml:1:3: not so\n    1 | a: b\n      |    ^\n", reported.Error);
     }
 }

@@ -64,10 +64,10 @@ public sealed class DockerBuildCommandBuilderTests
     [Fact]
     public void Every_key_has_a_row()
     {
-        var said = Rows.Select(r => ((BuildSpec)((ITheoryDataRow)r).GetData()[0]!)).ToList();
+        var reported = Rows.Select(r => ((BuildSpec)((ITheoryDataRow)r).GetData()[0]!)).ToList();
         var unsaid = typeof(BuildSpec).GetProperties()
             .Where(p => p.Name is not nameof(BuildSpec.IsOnlySource) and not "EqualityContract")
-            .Where(p => said.TrueForAll(b => p.GetValue(b) is null or false or 0L or System.Collections.ICollection { Count: 0 }));
+            .Where(p => reported.TrueForAll(b => p.GetValue(b) is null or false or 0L or System.Collections.ICollection { Count: 0 }));
 
         Assert.Equal([], unsaid.Select(p => p.Name));
     }

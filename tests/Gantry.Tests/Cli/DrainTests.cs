@@ -86,10 +86,10 @@ public sealed class DrainTests
 
     private static ScriptedServer CreateServer() => new ScriptedServer().Json(Plan, new DrainPlan([], []), ApiJsonContext.Default.DrainPlan);
 
-    private static ScriptedServer Server(DrainBlockingTask[] left, params string[] events) => CreateServer()
+    private static ScriptedServer Server(DrainBlockingTask[] remaining, params string[] events) => CreateServer()
         .Json(Update, Canned.Node("n1"), ApiJsonContext.Default.NodeItem)
         .Events(Leaving, events)
-        .Json(Leaving, Canned.List(left), ApiJsonContext.Default.ListResponseDrainBlockingTask);
+        .Json(Leaving, Canned.List(remaining), ApiJsonContext.Default.ListResponseDrainBlockingTask);
 
     private static string List(int number, params DrainBlockingTask[] tasks) =>
         $"event: list\nid: 1.{number}\ndata: {JsonSerializer.Serialize(new ListResponse<DrainBlockingTask>(tasks, $"1.{number}"), ApiJsonContext.Default.ListResponseDrainBlockingTask)}\n\n";

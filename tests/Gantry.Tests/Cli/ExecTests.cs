@@ -14,10 +14,10 @@ public sealed class ExecTests
     public async Task Streams_and_exit_code_are_passed_on()
     {
         await using var server = new ScriptedServer();
-        ExecRequest? start = null;
+        ExecRequest? execRequest = null;
         server.On(Call, (request, stream, ct) => ExecPeer.ServeAsync(request, stream, async socket =>
         {
-            start = (await ControlAsync(socket, ct)).Start;
+            execRequest = (await ControlAsync(socket, ct)).Start;
             await SendAsync(socket, 1, "out\n", ct);
             await SendAsync(socket, 2, "err\n", ct);
             await ExecPeer.SendAsync(socket, new ExecControlMessage(ExitCode: 137), ct);
@@ -26,8 +26,8 @@ public sealed class ExecTests
         var result = await new CliRun(server) { IsTerminal = true }.RunAsync("exec", "-u", "root", "-e", "A=1", "shop_web.1", "ls", "-la", "--help");
 
         Assert.Equal((137, "out\n", "err\n"), (result.ExitCode, result.Out, result.Error));
-        Assert.Equal(["ls", "-la", "--help"], start!.Command);
-        Assert.Equal(("root", false, false), (start.User, start.Tty, start.Stdin));
+        Assert.Equal(["ls", "-la", "--help"], execRequest!.Command);
+        Assert.Equal(("root", false, false), (execRequest.User, execRequest.Tty, execRequest.Stdin));
     }
 
     [Theory]
@@ -41,16 +41,16 @@ public sealed class ExecTests
         server.On(Call, (request, stream, ct) => ExecPeer.ServeAsync(request, stream, async socket =>
         {
             var hasInput = (await ControlAsync(socket, ct)).Start!.Stdin;
-            var typed = "";
+            var input = "";
             while (hasInput)
             {
                 var (type, bytes) = await ReceiveAsync(socket, ct);
                 if (type == WebSocketMessageType.Text && JsonSerializer.Deserialize<ExecControlMessage>(bytes, ApiJsonContext.Default.ExecControlMessage)!.StdinEnded)
                     break;
-                typed += Encoding.UTF8.GetString(bytes[1..]);
+                input += Encoding.UTF8.GetString(bytes[1..]);
             }
 
-            await SendAsync(socket, 1, typed.ToUpperInvariant(), ct);
+            await SendAsync(socket, 1, input.ToUpperInvariant(), ct);
             await ExecPeer.SendAsync(socket, new ExecControlMessage(ExitCode: 0), ct);
         }, ct));
 

@@ -67,9 +67,9 @@ public sealed class MessageTests
         await rig.DeployShopAsync();
         foreach (var (method, path, body) in Requests)
         {
-            using var answer = await rig.SendAsync(new HttpMethod(method), path, body);
-            Assert.False(answer.IsSuccessStatusCode, path);
-            var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+            using var response = await rig.SendAsync(new HttpMethod(method), path, body);
+            Assert.False(response.IsSuccessStatusCode, path);
+            var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
             text.Add($"{method} {path}{(body is null ? "" : $" {body}")}\n  {problem.Status} {problem.Code}: {problem.Detail}\n");
         }
 

@@ -19,9 +19,9 @@ public sealed class ReferenceDocumentTests
     public void Every_example_is_a_valid_command_line() =>
         Assert.All(Flatten(_root).SelectMany(CommandExamples.Find), example =>
         {
-            var parsed = _root.Parse(ExecArgumentSplitter.InsertSeparator(example.Split(' ')[1..]));
-            Assert.Empty(parsed.Errors);
-            Assert.Null(CommandLineErrorReporter.DetectUnknownOption(parsed));
+            var parseResult = _root.Parse(ExecArgumentSplitter.InsertSeparator(example.Split(' ')[1..]));
+            Assert.Empty(parseResult.Errors);
+            Assert.Null(CommandLineErrorReporter.DetectUnknownOption(parseResult));
         });
 
     [Fact]

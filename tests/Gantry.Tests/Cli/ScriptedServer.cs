@@ -77,7 +77,7 @@ internal sealed class ScriptedServer : IAsyncDisposable
             while (true)
                 open.Add(ServeAsync(await _listener.AcceptAsync(_stopping.Token)));
         }
-        catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
+        catch (Exception ex) when (ex is OperationCanceledException or SocketException or ObjectDisposedException)
         {
             await Task.WhenAll(open);
         }
@@ -93,7 +93,7 @@ internal sealed class ScriptedServer : IAsyncDisposable
             await AnswerTo(request.Call)(request, stream, _stopping.Token);
             await stream.FlushAsync(_stopping.Token);
         }
-        catch (Exception e) when (e is OperationCanceledException or IOException or WebSocketException)
+        catch (Exception ex) when (ex is OperationCanceledException or IOException or WebSocketException)
         {
             // The client has gone, or the test is over.
         }

@@ -49,17 +49,17 @@ public sealed class StatsTests
     public async Task It_goes_on_until_it_is_interrupted()
     {
         using var interrupt = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        var asked = 0;
+        var requested = 0;
         await using var server = new ScriptedServer();
         server.On("GET /v1/usage/services", async (_, stream, ct) =>
         {
-            if (++asked == 3)
+            if (++requested == 3)
             {
                 await interrupt.CancelAsync();
                 await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct);
             }
 
-            var json = JsonSerializer.SerializeToUtf8Bytes(Canned.List(Web with { Tasks = asked }), ApiJsonContext.Default.ListResponseServiceResourceUsage);
+            var json = JsonSerializer.SerializeToUtf8Bytes(Canned.List(Web with { Tasks = requested }), ApiJsonContext.Default.ListResponseServiceResourceUsage);
             await stream.WriteAsync(System.Text.Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: {json.Length}\r\n\r\n"), ct);
             await stream.WriteAsync(json, ct);
         });

@@ -92,9 +92,9 @@ public sealed class ValidateTests : IDisposable
         var result = await RunAsync(["validate", "-o", "json", .. option.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
 
         var report = JsonDocument.Parse(result.Out).RootElement;
-        var told = report.GetProperty("problems").EnumerateArray().Select(p =>
+        var reported = report.GetProperty("problems").EnumerateArray().Select(p =>
             $"{p.GetProperty("severity")} {p.GetProperty("code")} {p.GetProperty("line")}:{p.GetProperty("column")} '{p.GetProperty("quote")}' {(p.GetProperty("code").GetString() == "version_obsolete" ? "" : p.GetProperty("hint"))}".Trim());
-        Assert.Equal((code, valid, services, problems, ""), (result.ExitCode, report.GetProperty("valid").GetBoolean(), string.Join(' ', report.GetProperty("services").EnumerateArray()), string.Join('\n', told), result.Error));
+        Assert.Equal((code, valid, services, problems, ""), (result.ExitCode, report.GetProperty("valid").GetBoolean(), string.Join(' ', report.GetProperty("services").EnumerateArray()), string.Join('\n', reported), result.Error));
     }
 
     [Theory]

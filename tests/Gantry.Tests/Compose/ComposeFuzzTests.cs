@@ -37,9 +37,9 @@ public sealed class ComposeFuzzTests
             {
                 Check(bundle);
             }
-            catch (Exception e)
+            catch (Exception ex)
             {
-                failures.Add($"Text {i} gave {e}\n{text}\n{string.Join('\n', bundle.Files)}");
+                failures.Add($"Text {i} gave {ex}\n{text}\n{string.Join('\n', bundle.Files)}");
             }
         }
 
@@ -59,8 +59,8 @@ public sealed class ComposeFuzzTests
         if (result is not ComposeReadResult.ValidStack accepted)
             return;
         var written = ComposeText.Bundle(ComposeFileWriter.Write(accepted.Stack, ComposeOutputFormat.Yaml));
-        if (ComposeReader.Read(null, written) is ComposeReadResult.ValidationFailure refused)
-            Assert.Fail($"What config writes is refused:\n{ComposeProblemFormatter.Write(refused.Problems, written)}");
+        if (ComposeReader.Read(null, written) is ComposeReadResult.ValidationFailure failure)
+            Assert.Fail($"What config writes is refused:\n{ComposeProblemFormatter.Write(failure.Problems, written)}");
     }
 
     // Other files of the project are damaged, too, and the text names them.
@@ -88,16 +88,16 @@ public sealed class ComposeFuzzTests
     {
         for (var i = random.Next(1, 6); i > 0; i--)
         {
-            var at = random.Next(text.Length + 1);
-            var length = Math.Min(random.Next(1, 12), text.Length - at);
+            var index = random.Next(text.Length + 1);
+            var length = Math.Min(random.Next(1, 12), text.Length - index);
             var other = seeds[random.Next(seeds.Count)];
             text = random.Next(5) switch
             {
-                0 => text.Insert(at, Pieces[random.Next(Pieces.Length)]),
-                1 => text.Remove(at, length),
-                2 => text[..at] + Pieces[random.Next(Pieces.Length)] + text[(at + length)..],
-                3 => text.Insert(at, text.Substring(at, length)),
-                _ => text[..at] + other[random.Next(other.Length)..],
+                0 => text.Insert(index, Pieces[random.Next(Pieces.Length)]),
+                1 => text.Remove(index, length),
+                2 => text[..index] + Pieces[random.Next(Pieces.Length)] + text[(index + length)..],
+                3 => text.Insert(index, text.Substring(index, length)),
+                _ => text[..index] + other[random.Next(other.Length)..],
             };
         }
 

@@ -59,14 +59,14 @@ public sealed class ComposeKeyTests
 
     public static IEnumerable<string> Texts() => ComposeKeyRows.All.Select(r => BuildCompose(r.Written));
 
-    private static ComposeReadResult Read(string written) => ComposeReader.Read("s", ComposeText.Bundle(BuildCompose(written)) with
+    private static ComposeReadResult Read(string rawText) => ComposeReader.Read("s", ComposeText.Bundle(BuildCompose(rawText)) with
     {
         Files = [new BundleFile("web.env", "FROM_FILE=1\n"), new BundleFile("raw.env", "RAW=\"$X\"\n"), new BundleFile("base/base.yaml", "services: {b: {image: b, user: from-base}}"), new BundleFile("base/env.yaml", "services: {b: {image: b, user: '${FROM_FILE-}', volumes: ['./data:/d']}}")],
     });
 
-    private static string BuildCompose(string written)
+    private static string BuildCompose(string rawText)
     {
-        var lines = written.Split('\n');
+        var lines = rawText.Split('\n');
         var service = lines.Where(l => !l.StartsWith("FILE ", StringComparison.Ordinal)).Select(l => "    " + l);
         var file = lines.Where(l => l.StartsWith("FILE ", StringComparison.Ordinal)).Select(l => l["FILE ".Length..]).ToList();
         var hasServices = file.Exists(l => l.StartsWith("services: ", StringComparison.Ordinal));

@@ -20,11 +20,11 @@ public sealed class ComposeProblemFormatterTests
         var input = end < 0 ? golden : golden[..end];
 
         var bundle = ComposeText.Bundle(input);
-        var told = ComposeProblemFormatter.Write(ComposeReader.Read("s", bundle).Problems(), bundle);
+        var reported = ComposeProblemFormatter.Write(ComposeReader.Read("s", bundle).Problems(), bundle);
 
         if (Environment.GetEnvironmentVariable("UPDATE") == "1")
-            File.WriteAllText(path, input + Separator + told);
-        Assert.Equal(input + Separator + told, File.ReadAllText(path));
+            File.WriteAllText(path, input + Separator + reported);
+        Assert.Equal(input + Separator + reported, File.ReadAllText(path));
     }
 
     private static string Folder([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "Golden");

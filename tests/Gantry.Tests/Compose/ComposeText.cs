@@ -19,14 +19,14 @@ internal static class ComposeText
     public static StackSpec AssertAccepted(this ComposeReadResult result) => result switch
     {
         ComposeReadResult.ValidStack accepted => accepted.Stack,
-        ComposeReadResult.ValidationFailure refused => throw new Xunit.Sdk.XunitException(string.Join("\n", refused.Problems)),
+        ComposeReadResult.ValidationFailure failure => throw new Xunit.Sdk.XunitException(string.Join("\n", failure.Problems)),
         _ => throw new InvalidOperationException(),
     };
 
     public static IReadOnlyList<ComposeProblem> Problems(this ComposeReadResult result) => result switch
     {
         ComposeReadResult.ValidStack accepted => accepted.Warnings,
-        ComposeReadResult.ValidationFailure refused => refused.Problems,
+        ComposeReadResult.ValidationFailure failure => failure.Problems,
         _ => throw new InvalidOperationException(),
     };
 

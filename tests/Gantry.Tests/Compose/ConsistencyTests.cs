@@ -115,9 +115,9 @@ public sealed class ConsistencyTests
     [InlineData("hostname: ${A", "interpolation_syntax")]
     public void Refuses_what_cannot_be_meant(string lines, string code)
     {
-        var refused = Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read("services:\n  web:\n    image: a\n    " + lines + "\n"));
+        var failure = Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read("services:\n  web:\n    image: a\n    " + lines + "\n"));
 
-        Assert.Contains(refused.Problems, p => p.Code == code && p.Severity is ProblemSeverity.Error);
+        Assert.Contains(failure.Problems, p => p.Code == code && p.Severity is ProblemSeverity.Error);
     }
 
     [Theory]
@@ -129,9 +129,9 @@ public sealed class ConsistencyTests
     [InlineData("volumes: [{type: volume, source: v, target: /b, bind: {create_host_path: true}}]", "compose.yaml:4:78: error: services.web.volumes[0].bind.create_host_path has no effect")]
     public void A_mount_option_that_the_engine_cannot_have_there_is_refused_at_its_place(string lines, string problem)
     {
-        var refused = Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read("services:\n  web:\n    image: a\n    " + lines + "\nvolumes: {v: }\n"));
+        var failure = Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read("services:\n  web:\n    image: a\n    " + lines + "\nvolumes: {v: }\n"));
 
-        Assert.StartsWith(problem, $"{Assert.Single(refused.Problems, p => p.Severity is ProblemSeverity.Error)}", StringComparison.Ordinal);
+        Assert.StartsWith(problem, $"{Assert.Single(failure.Problems, p => p.Severity is ProblemSeverity.Error)}", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -265,10 +265,10 @@ public sealed class ConsistencyTests
     {
         const string text = "services: {web: {image: '${I:-a}', env_file: ['$ENV.env', {path: b.env, required: false}], environment: [PASS, SET=1], volumes: ['~/x:/y']}}";
 
-        var needs = ComposeFileReferences.Collect([new("f", text)], new Dictionary<string, string> { ["ENV"] = "prod" });
+        var references = ComposeFileReferences.Collect([new("f", text)], new Dictionary<string, string> { ["ENV"] = "prod" });
 
-        Assert.Equal(["ENV", "HOME", "I", "PASS"], needs.Variables);
-        Assert.Equal([new ReferencedFile("prod.env", true, ReferencedFileKind.EnvFile), new ReferencedFile("b.env", false, ReferencedFileKind.EnvFile)], needs.Files);
+        Assert.Equal(["ENV", "HOME", "I", "PASS"], references.Variables);
+        Assert.Equal([new ReferencedFile("prod.env", true, ReferencedFileKind.EnvFile), new ReferencedFile("b.env", false, ReferencedFileKind.EnvFile)], references.Files);
     }
 
     [Theory]

@@ -65,9 +65,9 @@ public sealed class ContainerKeyTests
     [InlineData("cpu_percent: 5", "unsupported_key")]
     public void Refuses_what_cannot_be_had(string lines, string code)
     {
-        var refused = Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Web(lines));
+        var failure = Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Web(lines));
 
-        Assert.Contains(refused.Problems, p => p.Code == code && p.Severity is ProblemSeverity.Error);
+        Assert.Contains(failure.Problems, p => p.Code == code && p.Severity is ProblemSeverity.Error);
     }
 
     [Theory]

@@ -19,13 +19,13 @@ public sealed class HandMadeFileTests
         var input = File.ReadAllText(path).Split(Separator)[0].TrimEnd('\n');
         var bundle = ComposeText.Bundle(input);
 
-        var told = ComposeReader.Read(null, bundle) is ComposeReadResult.ValidStack accepted
+        var reported = ComposeReader.Read(null, bundle) is ComposeReadResult.ValidStack accepted
             ? ComposeProblemFormatter.Write(accepted.Warnings, bundle) + ComposeFileWriter.Write(accepted.Stack, ComposeOutputFormat.Yaml)
             : ComposeProblemFormatter.Write(ComposeReader.Read(null, bundle).Problems(), bundle);
 
         if (Environment.GetEnvironmentVariable("UPDATE") == "1")
-            File.WriteAllText(path, input + Separator + told);
-        Assert.Equal(input + Separator + told, File.ReadAllText(path));
+            File.WriteAllText(path, input + Separator + reported);
+        Assert.Equal(input + Separator + reported, File.ReadAllText(path));
     }
 
     private static string Folder([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "HandMade");

@@ -60,8 +60,8 @@ internal sealed class KeyDocument(IReadOnlyDictionary<string, string> texts)
 
     private static string Example(string key)
     {
-        var written = ComposeKeyRows.All.FirstOrDefault(r => r.Key == key).Written;
-        return written is null ? "" : string.Join(" · ", written.Split('\n').Select(l => Short(l, "FILE ")).Select(l => $"`{Cell(l)}`"));
+        var rawText = ComposeKeyRows.All.FirstOrDefault(r => r.Key == key).Written;
+        return rawText is null ? "" : string.Join(" · ", rawText.Split('\n').Select(l => Short(l, "FILE ")).Select(l => $"`{Cell(l)}`"));
     }
 
     private static string DescribeCoverage(string key)

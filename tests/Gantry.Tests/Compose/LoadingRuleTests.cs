@@ -112,9 +112,9 @@ public sealed class LoadingRuleTests
     [Fact]
     public void A_file_that_is_read_once_for_all_tells_its_mistake_to_each()
     {
-        var (texts, files) = (new ParsedYamlCache(), ComposeText.Bundle("services: [").ComposeFiles);
+        var (yamlCache, files) = (new ParsedYamlCache(), ComposeText.Bundle("services: [").ComposeFiles);
 
-        Assert.Empty(ComposeFileReferences.Collect(files, new Dictionary<string, string>(), texts).Files);
-        Assert.Contains(ComposeReader.Read("s", ComposeText.Bundle("") with { ComposeFiles = files }, texts).Problems(), p => p.Code == "yaml_syntax");
+        Assert.Empty(ComposeFileReferences.Collect(files, new Dictionary<string, string>(), yamlCache).Files);
+        Assert.Contains(ComposeReader.Read("s", ComposeText.Bundle("") with { ComposeFiles = files }, yamlCache).Problems(), p => p.Code == "yaml_syntax");
     }
 }

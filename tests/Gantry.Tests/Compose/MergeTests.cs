@@ -15,7 +15,7 @@ public sealed class MergeTests
         var corpus = Corpus.Find();
         Assert.SkipWhen(corpus is null, "The corpus is not here: set GANTRY_CORPUS.");
 
-        var wrong = new StringBuilder();
+        var invalid = new StringBuilder();
         var count = 0;
         foreach (var test in corpus.Cases().EnumerateArray().Where(c => c.GetProperty("kind").GetString() == "merge3"))
         {
@@ -24,11 +24,11 @@ public sealed class MergeTests
             var merged = Format(Merge(yaml[0], yaml[1]));
             var expected = Format(Merge(yaml[2]));
             if (merged != expected)
-                wrong.Append(test.GetProperty("test").GetString()).Append(":\n--- is\n").Append(merged).Append("\n--- should be\n").Append(expected).Append('\n');
+                invalid.Append(test.GetProperty("test").GetString()).Append(":\n--- is\n").Append(merged).Append("\n--- should be\n").Append(expected).Append('\n');
         }
 
         Assert.Equal(60, count);
-        Assert.True(wrong.Length == 0, wrong.ToString());
+        Assert.True(invalid.Length == 0, invalid.ToString());
     }
 
     [Theory]
@@ -85,16 +85,16 @@ public sealed class MergeTests
 
     private static YamlNode.Mapping Merge(params string[] texts)
     {
-        var log = new ComposeProblemCollector();
-        var merge = new YamlDocumentMerger(log);
+        var problems = new ComposeProblemCollector();
+        var merge = new YamlDocumentMerger(problems);
         YamlNode.Mapping? merged = null;
-        foreach (var document in texts.SelectMany(t => YamlParser.Read("f", t, log)!))
+        foreach (var document in texts.SelectMany(t => YamlParser.Read("f", t, problems)!))
         {
-            var whole = new LongSyntaxStage(log).Apply((YamlNode.Mapping)document);
+            var whole = new LongSyntaxStage(problems).Apply((YamlNode.Mapping)document);
             merged = merged is null ? merge.NormalizeDocument(whole) : merge.Merge(merged, whole);
         }
 
-        Assert.Equal([], log.ToSortedList([]).Where(p => p.Severity is ProblemSeverity.Error));
+        Assert.Equal([], problems.ToSortedList([]).Where(p => p.Severity is ProblemSeverity.Error));
         return merged!;
     }
 

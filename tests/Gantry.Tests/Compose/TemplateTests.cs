@@ -88,11 +88,11 @@ public sealed class TemplateTests
     [InlineData("${SET:-$UNSET}${UNSET:+$OTHER}${UNSET:-x}", "")]
     public void Tells_of_missing_variables_only_where_they_are_used(string template, string missing)
     {
-        var told = new List<string>();
+        var reported = new List<string>();
 
-        new VariableInterpolator(Variables.GetValueOrDefault, told.Add).Expand(template, out _);
+        new VariableInterpolator(Variables.GetValueOrDefault, reported.Add).Expand(template, out _);
 
-        Assert.Equal(missing, string.Join(',', told));
+        Assert.Equal(missing, string.Join(',', reported));
     }
 
     [Fact]

@@ -98,9 +98,9 @@ public sealed class DnsAnswerPolicyTests
 
     private static string Decide(byte[] packet, IPAddress source, NameTable? table = null)
     {
-        var reading = DnsQuery.Read(packet, out var query);
+        var result = DnsQuery.Read(packet, out var query);
         table ??= NameTableTests.Shop();
-        return DnsAnswerPolicy.Decide(reading, query, table.FindView(source), table) switch
+        return DnsAnswerPolicy.Decide(result, query, table.FindView(source), table) switch
         {
             DnsDecision.Addresses addresses => string.Join(' ', addresses.All.Select(t => t.Address)),
             DnsDecision.EmptyReply status => status.Code.ToString(),

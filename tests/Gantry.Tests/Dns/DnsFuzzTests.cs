@@ -35,13 +35,13 @@ public sealed class DnsFuzzTests
         for (var i = 0; i < Count; i++)
         {
             var packet = Damage(Seeds[i % Seeds.Length], 2, random);
-            var reading = DnsQuery.Read(packet, out var query);
-            var decision = DnsAnswerPolicy.Decide(reading, query, view, table);
+            var result = DnsQuery.Read(packet, out var query);
+            var decision = DnsAnswerPolicy.Decide(result, query, view, table);
             if (decision is DnsDecision.Forward)
                 DnsReplyWriter.WriteUpstreamQuery(reply, packet, query, id: 1, payloadBytes: 1232);
             else if (decision is not DnsDecision.Drop)
                 CheckReply(reply.AsSpan(0, DnsReplyWriter.Write(reply, packet, query, decision, DnsReplyWriter.GetSizeLimit(query, overTcp: false), (uint)i)), query);
-            queries += reading == QueryParseResult.Query ? 1 : 0;
+            queries += result == QueryParseResult.Query ? 1 : 0;
         }
 
         Assert.InRange(queries, Count / 20, Count * 19 / 20);
@@ -55,19 +55,19 @@ public sealed class DnsFuzzTests
         var query = DnsPackets.Read(question);
         var whole = DnsPackets.Answer(question, IPAddress.Loopback, times: 3);
         var buffer = new byte[DnsReplyWriter.MaxUdpPayload];
-        var kept = 0;
+        var retained = 0;
         for (var i = 0; i < Count; i++)
         {
             var reply = Damage(whole, query.QuestionEnd, random);
             reply[2 + random.Next(10)] ^= (byte)(random.Next(4) == 0 ? random.Next(256) : 0);
             if (CachedReply.FromPacket(reply, query, 0) is not { } cached)
                 continue;
-            kept++;
+            retained++;
             if (cached.CopyWithAge(TimeSpan.FromSeconds(random.Next(100))) is { } later)
                 DnsReplyWriter.WriteForwarded(buffer, later, question, query, DnsQuery.MinPayload);
         }
 
-        Assert.InRange(kept, Count / 20, Count * 19 / 20);
+        Assert.InRange(retained, Count / 20, Count * 19 / 20);
     }
 
     [Fact]

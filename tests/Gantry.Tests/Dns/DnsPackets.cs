@@ -40,14 +40,14 @@ internal static class DnsPackets
 
     public static DnsReplyText ReadReply(ReadOnlySpan<byte> packet)
     {
-        var at = 12;
-        var name = ReadName(packet, ref at);
-        at += 4;
-        var answers = ReadRecords(packet, ref at, BinaryPrimitives.ReadUInt16BigEndian(packet[6..]));
+        var index = 12;
+        var name = ReadName(packet, ref index);
+        index += 4;
+        var answers = ReadRecords(packet, ref index, BinaryPrimitives.ReadUInt16BigEndian(packet[6..]));
         var authorities = BinaryPrimitives.ReadUInt16BigEndian(packet[8..]);
-        ReadRecords(packet, ref at, authorities);
-        var additional = ReadRecords(packet, ref at, BinaryPrimitives.ReadUInt16BigEndian(packet[10..]));
-        Assert.Equal(packet.Length, at);
+        ReadRecords(packet, ref index, authorities);
+        var additional = ReadRecords(packet, ref index, BinaryPrimitives.ReadUInt16BigEndian(packet[10..]));
+        Assert.Equal(packet.Length, index);
         return new DnsReplyText(
             BinaryPrimitives.ReadUInt16BigEndian(packet),
             name,
@@ -58,31 +58,31 @@ internal static class DnsPackets
             [.. additional.Where(a => a.Type != RecordType.Opt).Select(a => $"{a.Owner} {a.Text}")]);
     }
 
-    private static List<(string Owner, ushort Type, string Text)> ReadRecords(ReadOnlySpan<byte> packet, ref int at, int count)
+    private static List<(string Owner, ushort Type, string Text)> ReadRecords(ReadOnlySpan<byte> packet, ref int index, int count)
     {
         var records = new List<(string, ushort, string)>();
         for (; count > 0; count--)
         {
-            var owner = ReadName(packet, ref at);
-            var type = BinaryPrimitives.ReadUInt16BigEndian(packet[at..]);
-            var bytes = BinaryPrimitives.ReadUInt16BigEndian(packet[(at + 8)..]);
-            at += 10;
-            records.Add((owner, type, ReadData(packet, at, bytes, type)));
-            at += bytes;
+            var owner = ReadName(packet, ref index);
+            var type = BinaryPrimitives.ReadUInt16BigEndian(packet[index..]);
+            var bytes = BinaryPrimitives.ReadUInt16BigEndian(packet[(index + 8)..]);
+            index += 10;
+            records.Add((owner, type, ReadData(packet, index, bytes, type)));
+            index += bytes;
         }
 
         return records;
     }
 
-    private static string ReadData(ReadOnlySpan<byte> packet, int at, int bytes, ushort type)
+    private static string ReadData(ReadOnlySpan<byte> packet, int index, int bytes, ushort type)
     {
         if (type is RecordType.A or RecordType.Aaaa)
-            return new IPAddress(packet.Slice(at, bytes)).ToString();
+            return new IPAddress(packet.Slice(index, bytes)).ToString();
         if (type is not (RecordType.Ptr or RecordType.Srv))
             return $"{bytes} bytes";
-        var port = type == RecordType.Srv ? $"{BinaryPrimitives.ReadUInt16BigEndian(packet[(at + 4)..])} " : "";
-        at += type == RecordType.Srv ? 6 : 0;
-        return port + ReadName(packet, ref at);
+        var port = type == RecordType.Srv ? $"{BinaryPrimitives.ReadUInt16BigEndian(packet[(index + 4)..])} " : "";
+        index += type == RecordType.Srv ? 6 : 0;
+        return port + ReadName(packet, ref index);
     }
 
     private static void AddName(List<byte> bytes, string name)
@@ -92,24 +92,24 @@ internal static class DnsPackets
         bytes.Add(0);
     }
 
-    private static string ReadName(ReadOnlySpan<byte> packet, ref int at)
+    private static string ReadName(ReadOnlySpan<byte> packet, ref int index)
     {
         var labels = new List<string>();
-        while (packet[at] != 0)
+        while (packet[index] != 0)
         {
-            if (packet[at] >= 0xC0)
+            if (packet[index] >= 0xC0)
             {
-                int target = packet[at + 1];
-                at += 2;
+                int target = packet[index + 1];
+                index += 2;
                 labels.Add(ReadName(packet, ref target));
                 return string.Join('.', labels);
             }
 
-            labels.Add(Encoding.ASCII.GetString(packet.Slice(at + 1, packet[at])));
-            at += 1 + packet[at];
+            labels.Add(Encoding.ASCII.GetString(packet.Slice(index + 1, packet[index])));
+            index += 1 + packet[index];
         }
 
-        at++;
+        index++;
         return string.Join('.', labels);
     }
 }

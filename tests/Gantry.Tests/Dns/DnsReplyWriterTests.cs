@@ -29,9 +29,9 @@ public sealed class DnsReplyWriterTests
     {
         var question = DnsPackets.Question("example.com", edns: 4096);
         var buffer = new byte[4096];
-        var refusal = new DnsDecision.EmptyReply(ResponseCode.Refused);
+        var rejection = new DnsDecision.EmptyReply(ResponseCode.Refused);
 
-        Assert.Equal(question.Length, DnsReplyWriter.Write(buffer, question, DnsPackets.Read(question), refusal, 4096, first: 0));
+        Assert.Equal(question.Length, DnsReplyWriter.Write(buffer, question, DnsPackets.Read(question), rejection, 4096, first: 0));
     }
 
     [Theory]

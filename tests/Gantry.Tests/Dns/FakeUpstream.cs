@@ -13,7 +13,7 @@ internal sealed class FakeUpstream : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Func<byte[], bool, IReadOnlyList<byte[]>> _replies;
     private readonly Task _loops;
-    private int _asked;
+    private int _requested;
 
     /// <param name="replies">From the question and whether it came over TCP, every packet to send back.</param>
     public FakeUpstream(Func<byte[], bool, IReadOnlyList<byte[]>> replies)
@@ -24,7 +24,7 @@ internal sealed class FakeUpstream : IAsyncDisposable
 
     public IPEndPoint EndPoint => (IPEndPoint)_socket.Udp.LocalEndPoint!;
 
-    public int Asked => Volatile.Read(ref _asked);
+    public int Asked => Volatile.Read(ref _requested);
 
     public static FakeUpstream Knowing(string address) =>
         new((question, _) => [DnsPackets.Answer(question, IPAddress.Parse(address))]);
@@ -44,7 +44,7 @@ internal sealed class FakeUpstream : IAsyncDisposable
         {
             var from = await _socket.Udp.ReceiveFromAsync(
                 buffer, SocketFlags.None, new IPEndPoint(IPAddress.Any, 0), _stop.Token);
-            Interlocked.Increment(ref _asked);
+            Interlocked.Increment(ref _requested);
             foreach (var reply in _replies(buffer[..from.ReceivedBytes], false))
                 await _socket.Udp.SendToAsync(reply, SocketFlags.None, from.RemoteEndPoint, _stop.Token);
         }
@@ -56,7 +56,7 @@ internal sealed class FakeUpstream : IAsyncDisposable
         {
             using var connection = await _socket.Tcp.AcceptAsync(_stop.Token);
             await using var stream = new NetworkStream(connection);
-            Interlocked.Increment(ref _asked);
+            Interlocked.Increment(ref _requested);
             if (await TcpMessageFraming.ReadAsync(stream, _stop.Token) is not { } question)
                 continue;
             foreach (var reply in _replies(question, true))

@@ -108,10 +108,10 @@ public sealed class UpstreamQueryForwarderTests
     {
         await using var silent = new FakeUpstream((_, _) => []);
 
-        var asked = QueryAsync(new UpstreamQueryForwarder(() => [silent.EndPoint], _time));
-        await AdvanceUntilAsync(asked);
+        var requested = QueryAsync(new UpstreamQueryForwarder(() => [silent.EndPoint], _time));
+        await AdvanceUntilAsync(requested);
 
-        Assert.Null(await asked);
+        Assert.Null(await requested);
         Assert.Equal(3, silent.Asked);
         Assert.Null(await QueryAsync(new UpstreamQueryForwarder(() => [], _time)));
     }

@@ -76,9 +76,9 @@ public sealed class UpstreamReplyCacheTests
         });
         var cache = CreateCache(upstream);
 
-        var asked = Enumerable.Range(0, 20).Select(_ => QueryAsync(cache, "example.com")).ToList();
+        var requested = Enumerable.Range(0, 20).Select(_ => QueryAsync(cache, "example.com")).ToList();
         allAsked.Set();
-        foreach (var reply in await Task.WhenAll(asked))
+        foreach (var reply in await Task.WhenAll(requested))
             Assert.Equal(["192.0.2.1"], DnsPackets.ReadReply(reply).Answers);
 
         Assert.Equal(1, upstream.Asked);

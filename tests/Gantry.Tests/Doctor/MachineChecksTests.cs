@@ -97,7 +97,7 @@ public sealed class MachineChecksTests
         [
             new EngineConnectionResult.NoSocket(), new EngineConnectionResult.PermissionDenied(), new EngineConnectionResult.Unresponsive("no process is listening on the socket"),
             new EngineConnectionResult.Unsupported("it speaks API 1.40"), Engine with { Os = "windows" }, Engine with { IsRootless = true },
-        ]).Select(answer => EngineCheck.Evaluate("unix:///e", answer))));
+        ]).Select(result => EngineCheck.Evaluate("unix:///e", result))));
 
     [Fact]
     public void Limits_need_cgroups_with_their_controllers() => Assert.Equal(
@@ -173,10 +173,10 @@ public sealed class MachineChecksTests
     [Fact]
     public void Little_memory_warns()
     {
-        var said = Format([MemoryCheck.Evaluate(new MemoryProbeResult(8 * Gigabyte, Gigabyte / 2))]);
+        var message = Format([MemoryCheck.Evaluate(new MemoryProbeResult(8 * Gigabyte, Gigabyte / 2))]);
 
-        Assert.Matches("^WARN memory: 512MiB .*8GiB", said);
-        Wording.Check(said);
+        Assert.Matches("^WARN memory: 512MiB .*8GiB", message);
+        Wording.Check(message);
     }
 
     [Fact]

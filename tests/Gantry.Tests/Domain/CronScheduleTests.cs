@@ -15,13 +15,13 @@ public sealed class CronScheduleTests
     public void Runs_at_these_times_in_its_zone(string schedule, string after, string times)
     {
         var cron = CronSchedule.TryParse(schedule, "Europe/Berlin")!;
-        var at = DateTimeOffset.Parse(after, null);
+        var timestamp = DateTimeOffset.Parse(after, null);
 
         var seen = new List<string>();
         foreach (var _ in times.Split(' '))
         {
-            at = cron.GetNextOccurrence(at)!.Value;
-            seen.Add($"{at:HH:mmzzz}");
+            timestamp = cron.GetNextOccurrence(timestamp)!.Value;
+            seen.Add($"{timestamp:HH:mmzzz}");
         }
 
         Assert.Equal(times, string.Join(' ', seen));

@@ -215,10 +215,10 @@ public sealed class RouteOptionTests : IAsyncLifetime
 
         async Task UntilAsync(string only)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-            patience.CancelAfter(TimeSpan.FromSeconds(30));
+            using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+            timeoutCts.CancelAfter(TimeSpan.FromSeconds(30));
             while (!(await TasksAsync(4)).SetEquals([only]))
-                patience.Token.ThrowIfCancellationRequested();
+                timeoutCts.Token.ThrowIfCancellationRequested();
         }
     }
 
@@ -277,10 +277,10 @@ public sealed class RouteOptionTests : IAsyncLifetime
             Content = new ByteArrayContent(message) { Headers = { ContentType = new("application/grpc") } },
         };
 
-        using var answer = await _http.SendAsync(call, Ct);
+        using var response = await _http.SendAsync(call, Ct);
 
-        Assert.Equal(message, await answer.Content.ReadAsByteArrayAsync(Ct));
-        Assert.Equal(["0"], answer.TrailingHeaders.GetValues("grpc-status"));
+        Assert.Equal(message, await response.Content.ReadAsByteArrayAsync(Ct));
+        Assert.Equal(["0"], response.TrailingHeaders.GetValues("grpc-status"));
     }
 
     private static IngressConfig CreateConfig(IngressRoute route, params string[] tasks) => new([new IngressBackendService("shop", "web", [route], tasks)]);

@@ -42,13 +42,13 @@ public sealed class NetworkFlowTests
     [InlineData("10.255.0.1:53", "10.9.0.9:53", ServiceVirtualAddresses.Mark, false, "another server's service")]
     public void A_flow_to_another_node_is_stale_like_one_that_stays_here(string destination, string answering, uint mark, bool expected, string why)
     {
-        var routes = new DesiredNftablesRuleset([new PortRoute(null, 5353, PortProtocol.Udp, [IPEndPoint.Parse("10.128.64.2:53")])], [])
+        var ruleset = new DesiredNftablesRuleset([new PortRoute(null, 5353, PortProtocol.Udp, [IPEndPoint.Parse("10.128.64.2:53")])], [])
         {
             Mesh = MeshFirewallRules.Build(MeshTestData.LinkTo("10.128.64.0/18"), [], []),
         };
         var flow = new NetworkFlow(PortProtocol.Udp, IPEndPoint.Parse(destination), IPEndPoint.Parse(answering), NftablesScriptBuilder.Mark | mark, []);
 
-        Assert.True(expected == flow.IsStale(routes, _ => true), why);
+        Assert.True(expected == flow.IsStale(ruleset, _ => true), why);
     }
 
     [Fact]

@@ -45,9 +45,9 @@ public sealed class NftablesScriptBuilderTests
     {
         var address = IPAddress.Parse("10.255.0.1");
         var service = new ServiceVirtualAddress(address, [IPAddress.Parse("10.1.0.2"), IPAddress.Parse("10.1.0.3")]);
-        var wanted = new DesiredNftablesRuleset([], []) { Virtual = new ServiceVirtualAddresses([service], [("10.1.0.0/25", address)]) };
+        var desired = new DesiredNftablesRuleset([], []) { Virtual = new ServiceVirtualAddresses([service], [("10.1.0.0/25", address)]) };
 
-        var rules = NftablesScriptBuilder.Write("gantry_x", wanted, []).Split('\n').Where(rule => !rule.Contains("map ", StringComparison.Ordinal));
+        var rules = NftablesScriptBuilder.Write("gantry_x", desired, []).Split('\n').Where(rule => !rule.Contains("map ", StringComparison.Ordinal));
 
         Assert.Contains(rules, rule => rule.Contains("ip daddr 10.255.0.1 ", StringComparison.Ordinal) && rule.EndsWith("dnat to 10.1.0.2", StringComparison.Ordinal));
     }

@@ -16,10 +16,10 @@ public sealed class PortRouteMappingResultTests
     [InlineData("127.0.0.1", "127.0.0.1")]
     public void The_address_of_everywhere_is_no_address(string? hostIp, string? read)
     {
-        var reading = Read(Route(hostIp: hostIp));
+        var result = Read(Route(hostIp: hostIp));
 
-        Assert.Equal(read, Assert.Single(reading.Routes.Routes).HostIp?.ToString());
-        Assert.Empty(reading.Problems);
+        Assert.Equal(read, Assert.Single(result.Routes.Routes).HostIp?.ToString());
+        Assert.Empty(result.Problems);
     }
 
     [Theory]
@@ -29,44 +29,44 @@ public sealed class PortRouteMappingResultTests
     [InlineData(null, "tcp", 70000, "ports must be from 1 to 65535")]
     public void A_route_that_cannot_be_is_named_and_costs_the_others_nothing(string? hostIp, string protocol, int port, string problem)
     {
-        var reading = Read(Route(hostIp: hostIp, protocol: protocol, port: port), Route(service: "api", port: 81));
+        var result = Read(Route(hostIp: hostIp, protocol: protocol, port: port), Route(service: "api", port: 81));
 
-        Assert.Equal(81, Assert.Single(reading.Routes.Routes).Port);
-        Assert.Contains(problem, Assert.Single(reading.Problems));
-        NftablesScriptBuilder.Write("gantry_test", reading.Routes, []);
+        Assert.Equal(81, Assert.Single(result.Routes.Routes).Port);
+        Assert.Contains(problem, Assert.Single(result.Problems));
+        NftablesScriptBuilder.Write("gantry_test", result.Routes, []);
     }
 
     [Fact]
     public void Two_lines_of_a_service_that_mean_the_same_port_are_one_route()
     {
-        var reading = Read(Route(backend: 80), Route(hostIp: "0.0.0.0", backend: 8080), Route(backend: 80));
+        var result = Read(Route(backend: 80), Route(hostIp: "0.0.0.0", backend: 8080), Route(backend: 80));
 
-        Assert.Equal(["10.0.0.2:80", "10.0.0.2:8080"], Assert.Single(reading.Routes.Routes).Backends.Select(b => $"{b}"));
-        Assert.Empty(reading.Problems);
+        Assert.Equal(["10.0.0.2:80", "10.0.0.2:8080"], Assert.Single(result.Routes.Routes).Backends.Select(b => $"{b}"));
+        Assert.Empty(result.Problems);
     }
 
     [Fact]
     public void A_port_that_another_service_has_stays_with_the_first()
     {
-        var reading = Read(Route(), Route(service: "api"));
+        var result = Read(Route(), Route(service: "api"));
 
-        Assert.Single(reading.Routes.Routes);
-        Assert.Contains("Port 80/tcp of shop_api is not published: it is already used by shop_web", Assert.Single(reading.Problems));
+        Assert.Single(result.Routes.Routes);
+        Assert.Contains("Port 80/tcp of shop_api is not published: it is already used by shop_web", Assert.Single(result.Problems));
     }
 
     [Fact]
     public void A_port_that_a_process_holds_is_left_to_it_and_named()
     {
-        var reading = PortRouteMappingResult.Create(
+        var result = PortRouteMappingResult.Create(
             [Route(), Route(hostIp: "0.0.0.0", backend: 8080), Route(service: "api", port: 81)],
             [],
             route => route.Port == 80 ? "process nginx (pid 812) on 0.0.0.0:80" : null);
 
-        Assert.Equal(81, Assert.Single(reading.Routes.Routes).Port);
-        Assert.Equal(new ConflictingPort("shop", "web", 80, "tcp", "process nginx (pid 812) on 0.0.0.0:80"), Assert.Single(reading.Held));
+        Assert.Equal(81, Assert.Single(result.Routes.Routes).Port);
+        Assert.Equal(new ConflictingPort("shop", "web", 80, "tcp", "process nginx (pid 812) on 0.0.0.0:80"), Assert.Single(result.Held));
         Assert.StartsWith(
             "Port 80/tcp of shop_web is not published: it is in use by process nginx (pid 812) on 0.0.0.0:80. ",
-            Assert.Single(reading.Problems), StringComparison.Ordinal);
+            Assert.Single(result.Problems), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -28,10 +28,10 @@ public sealed class RemoteScriptTests
     [Fact]
     public void What_was_found_is_read_from_between_whatever_else_the_shell_says()
     {
-        const string said = "Welcome!\nos=Linux\narch=x86_64\nsystem=Debian GNU/Linux 12 (bookworm)\nroot=sudo\ninstaller=apt-get\ntools=yes\nengine=\nnode=nnnnnnnnnnnnnnnn\n";
+        const string message = "Welcome!\nos=Linux\narch=x86_64\nsystem=Debian GNU/Linux 12 (bookworm)\nroot=sudo\ninstaller=apt-get\ntools=yes\nengine=\nnode=nnnnnnnnnnnnnnnn\n";
 
         Assert.Equal(
             new RemoteMachine("Linux", "x86_64", "Debian GNU/Linux 12 (bookworm)", "sudo", "apt-get", HasSystemd: false, HasTools: true, "", "", HasServer: false, NodeId.Parse("nnnnnnnnnnnnnnnn")),
-            RemoteMachine.Parse(said));
+            RemoteMachine.Parse(message));
     }
 }

@@ -38,10 +38,10 @@ public sealed class LocalNodeIdResolverTests : IDisposable
         var earlier = new SampleObjects().Node("earlier") with { IsManager = true };
         tx.Put(earlier);
 
-        var made = LocalNodeIdResolver.Resolve(_folder.Path, tx.State);
+        var created = LocalNodeIdResolver.Resolve(_folder.Path, tx.State);
 
-        Assert.NotEqual(earlier.Id, made);
-        Assert.Equal(made, LocalNodeIdResolver.Resolve(_folder.Path, tx.State));
+        Assert.NotEqual(earlier.Id, created);
+        Assert.Equal(created, LocalNodeIdResolver.Resolve(_folder.Path, tx.State));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Path));
         Assert.Equal([Path], Directory.GetFiles(_folder.Path));
     }
@@ -51,9 +51,9 @@ public sealed class LocalNodeIdResolverTests : IDisposable
     {
         File.WriteAllText(Path, "nonsense");
 
-        var refused = Assert.Throws<CliException>(() => LocalNodeIdResolver.Resolve(_folder.Path, Snapshot.Empty));
+        var rejected = Assert.Throws<CliException>(() => LocalNodeIdResolver.Resolve(_folder.Path, Snapshot.Empty));
 
-        Assert.Contains(Path, refused.Message, StringComparison.Ordinal);
-        Assert.NotNull(refused.Hint);
+        Assert.Contains(Path, rejected.Message, StringComparison.Ordinal);
+        Assert.NotNull(rejected.Hint);
     }
 }

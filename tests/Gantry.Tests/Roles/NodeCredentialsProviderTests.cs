@@ -42,9 +42,9 @@ public sealed class NodeCredentialsProviderTests
         var node = await rig.JoinClusterAsync(folder: folder);
 
         var token = await other.TokenAsync();
-        var refused = await Assert.ThrowsAsync<CliException>(() => Entry(other, folder, token).GetCredentialsAsync(folder, Ct));
+        var rejected = await Assert.ThrowsAsync<CliException>(() => Entry(other, folder, token).GetCredentialsAsync(folder, Ct));
 
-        Assert.Contains($"belongs to cluster {node.ClusterId}", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"belongs to cluster {node.ClusterId}", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(node.Id, folder.Read()?.Id);
         Assert.Empty(other.Store.Current.Nodes);
     }

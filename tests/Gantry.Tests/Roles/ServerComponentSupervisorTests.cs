@@ -14,11 +14,11 @@ public sealed class ServerComponentSupervisorTests
         var log = new ToldErrors();
         using var part = new Frail(breaks: 2);
 
-        var kept = new ServerComponentSupervisor(new EagerTime(ServerComponentSupervisor.RestartDelay), log).SuperviseAsync(part, stopping.Token);
+        var retained = new ServerComponentSupervisor(new EagerTime(ServerComponentSupervisor.RestartDelay), log).SuperviseAsync(part, stopping.Token);
         await part.Works.WaitAsync(stopping.Token);
-        Assert.False(kept.IsCompleted);
+        Assert.False(retained.IsCompleted);
         await stopping.CancelAsync();
-        await kept;
+        await retained;
 
         Assert.Equal(["Frail: break 1", "Frail: break 2"], log.Told);
     }

@@ -74,8 +74,8 @@ public sealed class RolloutPropertyTests
             var running = state.Tasks.Where(t => t.State == TaskState.Running).ToList();
             Assert.True(running.Count <= replicas + (startsFirst ? atATime : 0), $"{story}: {running.Count} run at once\n{Describe(state)}");
             Assert.True(startsFirst || running.GroupBy(t => t.Slot).All(slot => slot.Count() == 1), $"{story}: a slot runs twice\n{Describe(state)}");
-            var least = startsFirst ? replicas : replicas - atATime;
-            Assert.True(running.Select(t => t.Slot).Distinct().Count() >= least, $"{story}: fewer than {least} slots serve\n{Describe(state)}");
+            var min = startsFirst ? replicas : replicas - atATime;
+            Assert.True(running.Select(t => t.Slot).Distinct().Count() >= min, $"{story}: fewer than {min} slots serve\n{Describe(state)}");
             var service = state.Services.Single();
             if (isCanary && service is { IsRollingBack: false, Rollout: { StepsDone: 0 } rollout })
                 Assert.True(running.Count(t => t.Revision == rollout.ToRevision) <= Math.Ceiling(0.3 * replicas), $"{story}: more than the first step allows are new\n{Describe(state)}");

@@ -46,7 +46,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     {
         _store = store;
         _manager = new ScenarioManager(store, _ids, _time);
-        _workers = new ScenarioWorkers(store, _time, () => _manager.Inbox, node => store.Current.Find(node) is { } known && !_silent.Contains(known.Name));
+        _workers = new ScenarioWorkers(store, _time, () => _manager.Inbox, node => store.Current.Find(node) is { } existing && !_silent.Contains(existing.Name));
         _volumes = new ScenarioVolumes(store, _ids, () => Now, _silent);
     }
 
@@ -184,8 +184,8 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             {
                 for (var i = 1; i <= count; i++)
                 {
-                    var facts = new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 4, 8 * Gibibyte, 100 * Gibibyte);
-                    tx.Put(new Node(_ids.CreateNodeId(), $"n{i}", NodeState.Ready, NodeAvailability.Active, $"10.0.0.{i}", facts, i, Now) { KeyHash = $"key{i}" });
+                    var properties = new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 4, 8 * Gibibyte, 100 * Gibibyte);
+                    tx.Put(new Node(_ids.CreateNodeId(), $"n{i}", NodeState.Ready, NodeAvailability.Active, $"10.0.0.{i}", properties, i, Now) { KeyHash = $"key{i}" });
                 }
 
                 return count;
@@ -416,8 +416,8 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         var reason = deployment.Reason is null ? "" : $": {deployment.Reason}";
         var notes = deployment.Services.Where(s => s.Blocked is not null && deployment.State != DeploymentState.Failed)
             .Select(s => $"  {s.Service}: {s.Blocked}\n");
-        var kept = deployment.KeptChanges.Select(k => $"  {k.Service} {k.Describe()}\n");
-        return $"{deployment.State.ToString().ToLowerInvariant()}{reason}\n{string.Concat(notes.Concat(kept))}";
+        var retained = deployment.KeptChanges.Select(k => $"  {k.Service} {k.Describe()}\n");
+        return $"{deployment.State.ToString().ToLowerInvariant()}{reason}\n{string.Concat(notes.Concat(retained))}";
     }
 
     /// <summary>The tasks whose addresses each service's name gives.</summary>
@@ -446,7 +446,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private async Task<string> RunJobStepAsync(string verb, string fullName, CancellationToken ct)
     {
         var id = _store.Current.Services.Single(s => s.FullName == fullName).Id;
-        var refusal = await _store.UpdateAsync(
+        var rejection = await _store.UpdateAsync(
             tx =>
             {
                 var context = new ChangeContext(tx, new Actor("ana"), Now, _ids);
@@ -456,7 +456,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             },
             ct);
         await SettleAsync(ct);
-        return refusal;
+        return rejection;
     }
 
     private static string DescribeRejection<T>(ObjectChangeOutcome<T> outcome) => outcome is ObjectChangeOutcome<T>.Rejected(var reason) ? $"{reason}\n" : "";
@@ -464,7 +464,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private string Runs() => string.Concat(
         from service in _store.Current.Services.OrderBy(s => s.FullName, StringComparer.Ordinal)
         from run in _store.Current.GetRuns(service.Id)
-        let due = run.ScheduledFor is { } at ? $" for {at:HH:mm}" : ""
+        let due = run.ScheduledFor is { } timestamp ? $" for {timestamp:HH:mm}" : ""
         select $"{run.Name} v{run.Revision} {run.Trigger.ToString().ToLowerInvariant()}{due} {run.State.ToString().ToLowerInvariant()} {run.Succeeded}/{run.Wanted}{(run.Reason is null ? "" : $": {run.Reason}")}\n");
 
     private string Deployments()
@@ -534,8 +534,8 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     private string Leaving(string name)
     {
         var state = _store.Current;
-        var left = DrainBlockerFinder.Find(state, state.Nodes.Single(n => n.Name == name).Id).ToList();
-        return left.Count == 0 ? "nothing\n" : string.Concat(left.Select(t => $"{t.Task} {t.State}{(t.IsGone ? " gone" : "")}{(t.HasNoPlace ? " no place" : "")}: {t.Why}\n"));
+        var remaining = DrainBlockerFinder.Find(state, state.Nodes.Single(n => n.Name == name).Id).ToList();
+        return remaining.Count == 0 ? "nothing\n" : string.Concat(remaining.Select(t => $"{t.Task} {t.State}{(t.IsGone ? " gone" : "")}{(t.HasNoPlace ? " no place" : "")}: {t.Why}\n"));
     }
 
     private static double ParseSeconds(string span) => double.Parse(span.TrimEnd('s'), CultureInfo.InvariantCulture);

@@ -9,17 +9,17 @@ namespace Gantry.Tests.Scenarios;
 internal sealed class ScenarioManager : IDisposable
 {
     private readonly StateStore _store;
-    private readonly NodeHeartbeatTracker _pulse;
-    private readonly HeartbeatMonitor _silence;
+    private readonly NodeHeartbeatTracker _heartbeats;
+    private readonly HeartbeatMonitor _monitor;
 
-    public ScenarioManager(StateStore store, IdGenerator ids, TimeProvider machine)
+    public ScenarioManager(StateStore store, IdGenerator ids, TimeProvider systemClock)
     {
         _store = store;
-        Clock = MonotonicClock.FromSnapshot(store.Current, machine);
+        Clock = MonotonicClock.FromSnapshot(store.Current, systemClock);
         Inbox = new TaskStatusInbox(store, Clock, NullLogger<TaskStatusInbox>.Instance);
         Rounds = new ScenarioRounds(store, ids, Clock);
-        _pulse = new NodeHeartbeatTracker(Clock);
-        _silence = new HeartbeatMonitor(_pulse);
+        _heartbeats = new NodeHeartbeatTracker(Clock);
+        _monitor = new HeartbeatMonitor(_heartbeats);
     }
 
     public MonotonicClock Clock { get; }
@@ -32,8 +32,8 @@ internal sealed class ScenarioManager : IDisposable
     public async Task ListenAsync(IReadOnlySet<string> silent, CancellationToken ct)
     {
         foreach (var node in _store.Current.Nodes.Where(n => !silent.Contains(n.Name)))
-            _pulse.RecordHeartbeat(node.Id);
-        await _silence.ApplyAsync(_store, Clock, ct);
+            _heartbeats.RecordHeartbeat(node.Id);
+        await _monitor.ApplyAsync(_store, Clock, ct);
     }
 
     public void Dispose() => Inbox.Dispose();

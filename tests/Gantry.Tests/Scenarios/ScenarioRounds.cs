@@ -15,31 +15,31 @@ internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, Monotoni
     private readonly TaskPlacerCache _placer = new();
     private readonly ReconcileSchedule _schedule = new();
     private ReconcileScope _rest = ReconcileScope.Everything;
-    private ClusterRevision _seen = store.Current.Revision;
+    private ClusterRevision _seenRevision = store.Current.Revision;
     private DateTimeOffset _fullPassAt = time.GetUtcNow() + FullPass;
 
     public async Task DecideAsync(CancellationToken ct)
     {
         var now = time.GetUtcNow();
-        var heard = ReconcileScope.FromChanges(store.GetChangesAfter(_seen).SelectMany(s => s.Changes));
-        var look = heard.With(_rest).With(ReconcileScope.TakeDue(_schedule, now));
+        var changedScope = ReconcileScope.FromChanges(store.GetChangesAfter(_seenRevision).SelectMany(s => s.Changes));
+        var scope = changedScope.With(_rest).With(ReconcileScope.TakeDue(_schedule, now));
         if (now >= _fullPassAt || _fullPassAt - now > FullPass)
         {
-            look = ReconcileScope.Everything;
+            scope = ReconcileScope.Everything;
             _fullPassAt = now + FullPass;
         }
 
-        _seen = store.Current.Revision;
+        _seenRevision = store.Current.Revision;
         var isFull = false;
         _schedule.Add(await store.UpdateAsync(
             tx =>
             {
-                var schedule = ReconcileRound.Advance(tx, look, now, ids, time.RunsSince, _placer);
+                var schedule = ReconcileRound.Advance(tx, scope, now, ids, time.RunsSince, _placer);
                 isFull = tx.IsFull;
                 return schedule;
             },
             ct));
-        _rest = isFull ? look : ReconcileScope.FromChanges([]);
+        _rest = isFull ? scope : ReconcileScope.FromChanges([]);
     }
 
     /// <summary>What changed says where to look: a look at everything finds nothing more but what the cluster begins by itself.</summary>

@@ -87,10 +87,10 @@ public sealed class ScenarioTests
         };
         start.Environment[TraceFile] = file;
         using var process = Process.Start(start)!;
-        var (said, complained) = (process.StandardOutput.ReadToEndAsync(ct), process.StandardError.ReadToEndAsync(ct));
+        var (output, complained) = (process.StandardOutput.ReadToEndAsync(ct), process.StandardError.ReadToEndAsync(ct));
         await process.WaitForExitAsync(ct);
 
-        Assert.True(File.Exists(file), $"The other process wrote no trace: {await said} {await complained}");
+        Assert.True(File.Exists(file), $"The other process wrote no trace: {await output} {await complained}");
         return await File.ReadAllTextAsync(file, ct);
     }
 
@@ -102,18 +102,18 @@ public sealed class ScenarioTests
 
     private static async Task<string> PlayAsync(ScenarioCluster cluster, string text, CancellationToken ct)
     {
-        var told = new StringBuilder();
+        var reported = new StringBuilder();
         foreach (var (command, body) in Commands(text))
         {
-            told.Append(command).Append('\n').Append(body);
+            reported.Append(command).Append('\n').Append(body);
             if (command.StartsWith('#') || command.Length == 0)
                 continue;
-            var shown = await cluster.RunAsync(command, body, ct);
-            if (shown.Length > 0)
-                told.Append(Answer).Append('\n').Append(shown).Append('\n');
+            var displayText = await cluster.RunAsync(command, body, ct);
+            if (displayText.Length > 0)
+                reported.Append(Answer).Append('\n').Append(displayText).Append('\n');
         }
 
-        return told.ToString().TrimEnd('\n') + "\n";
+        return reported.ToString().TrimEnd('\n') + "\n";
     }
 
     /// <summary>A command is a line that is not indented; indented lines belong to it. What an answer showed before is passed over.</summary>

@@ -58,8 +58,8 @@ internal sealed class ScenarioVolumes(StateStore store, IdGenerator ids, Func<Da
                 Tamper(words[0], volume, node);
                 return "";
             default:
-                var refusal = await store.UpdateAsync(tx => Change(new ChangeContext(tx, new Actor("ana"), getNow(), ids), words), ct);
-                return refusal is null ? "" : $"{refusal}\n";
+                var rejection = await store.UpdateAsync(tx => Change(new ChangeContext(tx, new Actor("ana"), getNow(), ids), words), ct);
+                return rejection is null ? "" : $"{rejection}\n";
         }
     }
 

@@ -50,8 +50,8 @@ internal sealed class ScenarioWorkers(StateStore store, TimeProvider time, Func<
     {
         var task = store.Current.Tasks.Where(t => Is(t, name) && t is { State: TaskState.Running, Observed.Health: not TaskHealth.None })
             .MaxBy(t => t.CreatedAt) ?? Running(name);
-        var said = output.Length > 0 ? output : task.Observed.HealthOutput;
-        await ReportAsync(task, Now(task, TaskState.Running, "Running.") with { Health = health, HealthOutput = said }, ct);
+        var message = output.Length > 0 ? output : task.Observed.HealthOutput;
+        await ReportAsync(task, Now(task, TaskState.Running, "Running.") with { Health = health, HealthOutput = message }, ct);
     }
 
     /// <param name="name">Of a global service that of the service: the last one.</param>

@@ -61,11 +61,11 @@ public sealed class ImageTransferTests : IAsyncDisposable
     {
         _other.Engine.AddLocalImage(Image, new SimulatedImage());
         var details = await _other.Engine.Images.InspectAsync(Image, Ct);
-        var (asked, sent) = (0, 0);
+        var (requested, sent) = (0, 0);
         var bothAsked = new TaskCompletionSource();
         _worker.ImageStreams = _ => Task.FromResult(Serve(async (stream, _) =>
         {
-            if (Interlocked.Increment(ref asked) == 2)
+            if (Interlocked.Increment(ref requested) == 2)
                 bothAsked.SetResult();
             await ImageArchiveSender.SendAsync(stream, new ImageOffer(details.Id, details.Size, []), SaveAsync, Ct);
         }));
@@ -74,7 +74,7 @@ public sealed class ImageTransferTests : IAsyncDisposable
             _worker.Node.Images.EnsureAsync(Image, new ContainerSpec(Image), _ => { }, Ct),
             _worker.Node.Images.EnsureAsync(details.Id, new ContainerSpec(Image), _ => { }, Ct));
 
-        Assert.Equal((2, 1), (asked, sent));
+        Assert.Equal((2, 1), (requested, sent));
 
         async Task<Stream> SaveAsync(CancellationToken ct)
         {
@@ -92,10 +92,10 @@ public sealed class ImageTransferTests : IAsyncDisposable
         var receiving = _worker.Node.Images.ReceiveAsync(Image, node, Ct);
 
         await _other.Node.Images.Transfers.SendAsync(Image, client, Ct);
-        var receipt = await client.ReadMessageAsync<ImageTransferResult>(Ct);
+        var result = await client.ReadMessageAsync<ImageTransferResult>(Ct);
         await receiving;
 
-        Assert.True(_worker.Pulled.Has(receipt.Id));
+        Assert.True(_worker.Pulled.Has(result.Id));
     }
 
     [Fact]
@@ -163,12 +163,12 @@ public sealed class ImageTransferTests : IAsyncDisposable
         _other.Engine.AddLocalImage(Image, new SimulatedImage());
         var sent = (await _other.Engine.Images.FindAsync(Image, Ct))!;
         _worker.ImageStreams = _ => Task.FromResult(Serve((stream, _) => _other.Node.Images.Transfers.SendAsync(Image, stream, Ct)));
-        const string asked = "sha256:1111111111111111111111111111111111111111111111111111111111111111";
+        const string requested = "sha256:1111111111111111111111111111111111111111111111111111111111111111";
 
-        var refused = await Assert.ThrowsAsync<EngineException>(() => _worker.Node.Images.EnsureAsync(asked, new ContainerSpec("other:1"), _ => { }, Ct, content: "other"));
-        var same = await _worker.Node.Images.EnsureAsync(asked, new ContainerSpec("other:1"), _ => { }, Ct, ImageContentHash.Compute(sent));
+        var rejected = await Assert.ThrowsAsync<EngineException>(() => _worker.Node.Images.EnsureAsync(requested, new ContainerSpec("other:1"), _ => { }, Ct, content: "other"));
+        var same = await _worker.Node.Images.EnsureAsync(requested, new ContainerSpec("other:1"), _ => { }, Ct, ImageContentHash.Compute(sent));
 
-        Assert.Contains("has different content", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("has different content", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(ImageContentHash.Compute(sent), ImageContentHash.Compute(same));
     }
 

@@ -16,7 +16,7 @@ public sealed class NodeVolumeTests : IAsyncDisposable
     {
         var (first, second, third) = (new TaskCompletionSource<int>(), new TaskCompletionSource<int>(), new TaskCompletionSource<int>());
         var (begun, all) = (new List<int>(), new TaskCompletionSource());
-        await Volumes.EnsureAsync("data", mustBePlain: false, waiting: Assert.Fail, Ct);
+        await Volumes.EnsureAsync("data", mustBePlain: false, onWaiting: Assert.Fail, Ct);
 
         var one = Mount(1, first, "data", "logs");
         var two = Mount(2, second, "data");
@@ -49,11 +49,11 @@ public sealed class NodeVolumeTests : IAsyncDisposable
     [Fact]
     public async Task After_a_failure_the_next_one_is_the_first_and_so_it_is_when_the_volume_was_created_anew()
     {
-        await Volumes.EnsureAsync("data", mustBePlain: false, waiting: Assert.Fail, Ct);
+        await Volumes.EnsureAsync("data", mustBePlain: false, onWaiting: Assert.Fail, Ct);
         await Assert.ThrowsAsync<InvalidOperationException>(() => Volumes.MountAsync<int>(["data"], () => throw new InvalidOperationException(), Ct));
         await AssertAloneAsync();
         await _worker.Engine.Volumes.RemoveAsync("data", force: false, Ct);
-        await Volumes.EnsureAsync("data", mustBePlain: false, waiting: Assert.Fail, Ct);
+        await Volumes.EnsureAsync("data", mustBePlain: false, onWaiting: Assert.Fail, Ct);
 
         await AssertAloneAsync();
     }

@@ -177,9 +177,9 @@ public sealed class VolumeContentTests : IAsyncDisposable
         var blocks = new ChunkedStreamWriter(near);
         await blocks.WriteAsync(archive, Ct);
         await blocks.EndAsync(Ct);
-        var receipt = await near.ReadMessageAsync<VolumeOperationResult>(Ct);
+        var result = await near.ReadMessageAsync<VolumeOperationResult>(Ct);
         await restoring;
-        return receipt.Problem;
+        return result.Problem;
     }
 
     /// <returns>The names in a backup.</returns>
@@ -209,8 +209,8 @@ public sealed class VolumeContentTests : IAsyncDisposable
         public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
             var isEnd = buffer.Span.SequenceEqual(new byte[sizeof(int)]);
-            if ((isEnd ? onEnd : onData) is { } act)
-                await act();
+            if ((isEnd ? onEnd : onData) is { } action)
+                await action();
         }
 
         public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>

@@ -44,7 +44,7 @@ internal sealed class WorkerNode : IAsyncDisposable
             ConnectionsOf = _ => Connections,
             ForgetConnections = _ => IsSomebodyConnecting,
             HasProcess = container => !DeadProcesses.Contains(container.Pid),
-            WhenProcessEnds = (pid, ended) => ProcessEnds[pid] = ended,
+            WhenProcessEnds = (pid, onEnded) => ProcessEnds[pid] = onEnded,
         };
         Tasks = new NodeTaskReconciler(Node, Moved.Add, Time, NullLogger<NodeTaskReconciler>.Instance);
     }
@@ -116,7 +116,7 @@ internal sealed class WorkerNode : IAsyncDisposable
 
     public async Task<ObservedTaskStatus> SaysAsync(AssignedTask task, Func<ObservedTaskStatus, bool> claim)
     {
-        await UntilAsync(() => FindStatus(task.Id) is { } said && claim(said), () => $"task said: {FindStatus(task.Id)}");
+        await UntilAsync(() => FindStatus(task.Id) is { } status && claim(status), () => $"task said: {FindStatus(task.Id)}");
         return FindStatus(task.Id) ?? throw new InvalidOperationException("It was said a moment ago.");
     }
 

@@ -38,25 +38,25 @@ public sealed class CaRotationTests
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
         var node = await rig.JoinClusterAsync(folder: folder);
-        using var link = rig.CreateClient(node, folder);
-        using var renewal = new NodeCertificateRenewalLoop(link, TimeProvider.System, NullLogger<NodeCertificateRenewalLoop>.Instance);
+        using var managerClient = rig.CreateClient(node, folder);
+        using var renewal = new NodeCertificateRenewalLoop(managerClient, TimeProvider.System, NullLogger<NodeCertificateRenewalLoop>.Instance);
         await renewal.StartAsync(Ct);
-        await link.RegisterAsync(JoinTests.Hello(node), Ct);
-        await using var assignments = link.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
+        await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
+        await using var assignments = managerClient.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         Assert.True(await assignments.MoveNextAsync());
 
         await rig.RotateAsync();
         var next = rig.Authority.Fingerprint;
-        await BeatUntilAsync(link, node, () => link.Credentials.IsOfNewest && link.Credentials.Fingerprints.StartsWith(next, StringComparison.Ordinal));
-        await BeatUntilAsync(link, node, () => rig.Store.Current.Settings.CaRotation is null);
+        await BeatUntilAsync(managerClient, node, () => managerClient.Credentials.IsOfNewest && managerClient.Credentials.Fingerprints.StartsWith(next, StringComparison.Ordinal));
+        await BeatUntilAsync(managerClient, node, () => rig.Store.Current.Settings.CaRotation is null);
 
         Assert.Equal(next, rig.Store.Current.Find(node.Id)!.Authority);
         Assert.Equal(next, rig.Authority.Fingerprints);
         Assert.Equal(1, rig.Asked.Count(path => path.EndsWith("/hello", StringComparison.Ordinal)));
         Assert.Contains("every node uses the new one", Assert.Single(await rig.EventsAsync(EventType.CaRotated)), StringComparison.Ordinal);
         await renewal.StopAsync(Ct);
-        var kept = folder.Read()!;
-        Assert.True(kept.IsOfNewest);
+        var retained = folder.Read()!;
+        Assert.True(retained.IsOfNewest);
         Assert.True(folder.HasKnown(node.Fingerprints));
     }
 
@@ -66,12 +66,12 @@ public sealed class CaRotationTests
         await using var rig = await LinkRig.StartAsync();
         var (folder, away) = (rig.NewFolder(), rig.NewFolder());
         var (here, gone) = (await rig.JoinClusterAsync("here", folder), await rig.JoinClusterAsync("gone", away));
-        using var link = rig.CreateClient(here, folder);
-        await link.RegisterAsync(JoinTests.Hello(here), Ct);
+        using var managerClient = rig.CreateClient(here, folder);
+        await managerClient.RegisterAsync(JoinTests.Hello(here), Ct);
         await rig.RotateAsync();
 
-        await link.RenewAsync(Ct);
-        await link.SendHeartbeatAsync(here.Id, new Heartbeat(1, 1), Ct);
+        await managerClient.RenewAsync(Ct);
+        await managerClient.SendHeartbeatAsync(here.Id, new Heartbeat(1, 1), Ct);
         Assert.Equal(rig.Authority.Fingerprint, rig.Store.Current.Find(here.Id)!.Authority);
         Assert.NotNull(rig.Store.Current.Settings.CaRotation);
 
@@ -96,9 +96,9 @@ public sealed class CaRotationTests
 
         await rig.RotateAsync(finish: true);
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => open.PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct));
-        Assert.True(refused.IsRefused);
-        Assert.Contains("issued by a CA that has been replaced", refused.Message, StringComparison.Ordinal);
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => open.PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct));
+        Assert.True(rejected.IsRefused);
+        Assert.Contains("issued by a CA that has been replaced", rejected.Message, StringComparison.Ordinal);
         Assert.Contains("or the CA was rotated since", (await rig.ShutOutAsync(node.Id, node.Certificate)).Message, StringComparison.Ordinal);
         Assert.Contains("web still used the old CA", Assert.Single(await rig.EventsAsync(EventType.CaRotated)), StringComparison.Ordinal);
     }
@@ -165,9 +165,9 @@ public sealed class CaRotationTests
         var node = await rig.JoinClusterAsync(folder: folder);
         await rig.JoinClusterAsync("holds-it-open");
         await rig.RotateAsync();
-        using var link = rig.CreateClient(node, folder);
-        await link.RenewAsync(Ct);
-        await link.RegisterAsync(JoinTests.Hello(node), Ct);
+        using var managerClient = rig.CreateClient(node, folder);
+        await managerClient.RenewAsync(Ct);
+        await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
 
         await rig.Connect(node.Certificate).PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct);
 
@@ -180,17 +180,17 @@ public sealed class CaRotationTests
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
         var node = await rig.JoinClusterAsync(folder: folder);
-        using var link = rig.CreateClient(node, folder);
-        await link.RegisterAsync(JoinTests.Hello(node), Ct);
-        await using var assignments = link.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
+        using var managerClient = rig.CreateClient(node, folder);
+        await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
+        await using var assignments = managerClient.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         Assert.True(await assignments.MoveNextAsync());
 
-        await link.RenewAsync(Ct);
-        var asked = rig.Sessions.OpenAsync(node.Id, new WorkerStreamRequest("aaaaaaaaaaaaaaaa", WorkerStreamType.Usage), Ct);
+        await managerClient.RenewAsync(Ct);
+        var requested = rig.Sessions.OpenAsync(node.Id, new WorkerStreamRequest("aaaaaaaaaaaaaaaa", WorkerStreamType.Usage), Ct);
         Assert.True(await assignments.MoveNextAsync());
-        await using var worker = await link.OpenStreamAsync(node.Id, assignments.Current.Stream!.Id, Ct);
-        await using var manager = await asked;
-        await link.RenewAsync(Ct);
+        await using var worker = await managerClient.OpenStreamAsync(node.Id, assignments.Current.Stream!.Id, Ct);
+        await using var manager = await requested;
+        await managerClient.RenewAsync(Ct);
 
         await worker.WriteAsync("still"u8.ToArray(), Ct);
         await worker.FlushAsync(Ct);
@@ -241,15 +241,15 @@ public sealed class CaRotationTests
         Assert.Equal(now + TimeSpan.FromMinutes(40), node.RenewAt, TimeSpan.FromMinutes(1));
     }
 
-    private static async Task BeatUntilAsync(HttpsManagerClient link, NodeCredentials node, Func<bool> holds)
+    private static async Task BeatUntilAsync(HttpsManagerClient managerClient, NodeCredentials node, Func<bool> holds)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        using var late = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        late.CancelAfter(TimeSpan.FromSeconds(30));
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        timeoutCts.CancelAfter(TimeSpan.FromSeconds(30));
         while (!holds())
         {
-            await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
-            await timer.WaitForNextTickAsync(late.Token);
+            await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+            await timer.WaitForNextTickAsync(timeoutCts.Token);
         }
     }
 }

@@ -20,11 +20,11 @@ public sealed class ContextFollowsTests
             await rig.RotateAsync(finish: true);
 
         var first = await RunAsync(home);
-        var kept = file.Load().Find("far")!;
+        var retained = file.Load().Find("far")!;
 
         Assert.Equal((0, ""), (first.ExitCode, first.Error));
-        Assert.Equal(rig.Authority.Keys.Issuing.ExportCertificatePem().Trim(), kept.CertificateAuthority!.Trim());
-        Assert.Equal(rig.Token, kept.Token);
+        Assert.Equal(rig.Authority.Keys.Issuing.ExportCertificatePem().Trim(), retained.CertificateAuthority!.Trim());
+        Assert.Equal(rig.Token, retained.Token);
 
         await rig.RotateAsync(finish: true);
         await rig.RotateAsync();

@@ -42,15 +42,15 @@ public sealed class CopiedNodeTests
 
         for (var dialled = 0; dialled < 3; dialled++)
         {
-            var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => copy.RegisterAsync(Hello(node, "two", There), Ct));
-            Assert.True(refused.IsRefused, refused.Message);
-            Assert.Contains("Delete node.key and node.json in the copy", refused.Message, StringComparison.Ordinal);
+            var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => copy.RegisterAsync(Hello(node, "two", There), Ct));
+            Assert.True(rejected.IsRefused, rejected.Message);
+            Assert.Contains("Delete node.key and node.json in the copy", rejected.Message, StringComparison.Ordinal);
         }
 
         Assert.False(listening.IsCompleted);
         Assert.Equal(Here, rig.Store.Current.Find(node.Id)?.Address);
-        var told = Assert.Single(await rig.EventsAsync(EventType.NodeRefused));
-        Assert.Contains($"{Here} is connected, so {There} was rejected", told, StringComparison.Ordinal);
+        var reported = Assert.Single(await rig.EventsAsync(EventType.NodeRefused));
+        Assert.Contains($"{Here} is connected, so {There} was rejected", reported, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -104,27 +104,27 @@ public sealed class CopiedNodeTests
     private static WorkerHello Hello(NodeCredentials node, string process, string address) => JoinTests.Hello(node) with { Process = process, Address = address };
 
     /// <returns>Goes on as long as the session of the first process does.</returns>
-    private static async Task<Task> BeginAsync(HttpsManagerClient link, NodeCredentials node, bool answers, CancellationToken ct)
+    private static async Task<Task> BeginAsync(HttpsManagerClient managerClient, NodeCredentials node, bool answers, CancellationToken ct)
     {
-        await link.RegisterAsync(Hello(node, "one", Here), ct);
+        await managerClient.RegisterAsync(Hello(node, "one", Here), ct);
         var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var listening = ListenAsync(link, node, answers, began, ct);
+        var listening = ListenAsync(managerClient, node, answers, began, ct);
         await began.Task.WaitAsync(TimeSpan.FromSeconds(30), ct);
         return listening;
     }
 
-    private static async Task ListenAsync(HttpsManagerClient link, NodeCredentials node, bool answers, TaskCompletionSource began, CancellationToken ct)
+    private static async Task ListenAsync(HttpsManagerClient managerClient, NodeCredentials node, bool answers, TaskCompletionSource began, CancellationToken ct)
     {
         try
         {
-            await foreach (var message in link.ReceiveAsync(node.Id, ct))
+            await foreach (var message in managerClient.ReceiveAsync(node.Id, ct))
             {
                 began.TrySetResult();
-                if (answers && message.Stream is { } asked)
-                    await (await link.OpenStreamAsync(node.Id, asked.Id, ct)).DisposeAsync();
+                if (answers && message.Stream is { } request)
+                    await (await managerClient.OpenStreamAsync(node.Id, request.Id, ct)).DisposeAsync();
             }
         }
-        catch (Exception over) when (over is WorkerConnectionException or OperationCanceledException)
+        catch (Exception ex) when (ex is WorkerConnectionException or OperationCanceledException)
         {
             // The session is over.
         }

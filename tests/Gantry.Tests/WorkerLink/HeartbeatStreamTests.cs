@@ -18,14 +18,14 @@ public sealed class HeartbeatStreamTests
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
-        using var pulse = await OpenAsync(rig, node, TimeProvider.System);
-        await pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
+        using var heartbeats = await OpenAsync(rig, node, TimeProvider.System);
+        await heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
 
         await rig.Store.UpdateAsync(tx => tx.Remove(node.Id), Ct);
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct));
-        Assert.True(refused.IsRefused);
-        Assert.Contains("was removed from the cluster", refused.Message, StringComparison.Ordinal);
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct));
+        Assert.True(rejected.IsRefused);
+        Assert.Contains("was removed from the cluster", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -33,15 +33,15 @@ public sealed class HeartbeatStreamTests
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
-        using var pulse = await OpenAsync(rig, node, TimeProvider.System);
+        using var heartbeats = await OpenAsync(rig, node, TimeProvider.System);
         await rig.RotateAsync();
-        await pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
+        await heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
 
         await rig.RotateAsync(finish: true);
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct));
-        Assert.True(refused.IsRefused);
-        Assert.Contains("issued by a CA that has been replaced", refused.Message, StringComparison.Ordinal);
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct));
+        Assert.True(rejected.IsRefused);
+        Assert.Contains("issued by a CA that has been replaced", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -50,16 +50,16 @@ public sealed class HeartbeatStreamTests
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
         var node = await rig.JoinClusterAsync();
-        using var pulse = await OpenAsync(rig, node, time);
+        using var heartbeats = await OpenAsync(rig, node, time);
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(async () =>
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(async () =>
         {
             for (var i = 0; i < 1_000; i++)
-                await pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
+                await heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
         });
 
-        Assert.True(refused.IsRefused);
-        Assert.Contains("wait a second", refused.Message, StringComparison.Ordinal);
+        Assert.True(rejected.IsRefused);
+        Assert.Contains("wait a second", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -86,15 +86,15 @@ public sealed class HeartbeatStreamTests
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
-        using var link = rig.CreateClient(node);
-        await link.RegisterAsync(JoinTests.Hello(node), Ct);
+        using var managerClient = rig.CreateClient(node);
+        await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        var first = await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
-        var second = await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+        var first = await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+        var second = await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
         await rig.Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ChosenLiveness = HeartbeatSettings.Default with { HeartbeatEvery = TimeSpan.FromSeconds(1.5) } }), Ct);
-        var third = await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+        var third = await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
 
-        Assert.Equal([1, 1, 1.5], new[] { first, second, third }.Select(said => said.HeartbeatEvery?.TotalSeconds ?? 0));
+        Assert.Equal([1, 1, 1.5], new[] { first, second, third }.Select(response => response.HeartbeatEvery?.TotalSeconds ?? 0));
     }
 
     [Fact]
@@ -118,16 +118,16 @@ public sealed class HeartbeatStreamTests
     public async Task A_manager_that_is_heard_otherwise_may_answer_late_and_hears_the_node_meanwhile()
     {
         var time = new ManualTime();
-        using var over = new ManagerConnection(new Uri("https://manager"), new SslClientAuthenticationOptions(), time);
+        using var connection = new ManagerConnection(new Uri("https://manager"), new SslClientAuthenticationOptions(), time);
         var (near, far) = Line();
-        using var pulse = new HeartbeatStream(over, near, time);
+        using var heartbeats = new HeartbeatStream(connection, near, time);
         using var manager = new StreamReader(far);
-        var beat = pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
+        var beat = heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
 
         for (var second = 0; second < 10; second++)
         {
             Assert.NotNull(await manager.ReadLineAsync(Ct));
-            over.Contact.RecordContact();
+            connection.Contact.RecordContact();
             await AdvanceAsync(time);
         }
 
@@ -140,11 +140,11 @@ public sealed class HeartbeatStreamTests
     public async Task A_manager_that_is_silent_for_five_seconds_is_given_up()
     {
         var time = new ManualTime();
-        using var over = new ManagerConnection(new Uri("https://manager"), new SslClientAuthenticationOptions(), time);
+        using var connection = new ManagerConnection(new Uri("https://manager"), new SslClientAuthenticationOptions(), time);
         var (near, far) = Line();
         await using var manager = far;
-        using var pulse = new HeartbeatStream(over, near, time);
-        var beat = pulse.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
+        using var heartbeats = new HeartbeatStream(connection, near, time);
+        var beat = heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct);
 
         for (var second = 0; second < 5; second++)
         {
@@ -178,9 +178,9 @@ public sealed class HeartbeatStreamTests
         return await HeartbeatStream.OpenAsync(rig.Connect(node.Certificate), node.Id, time, Ct);
     }
 
-    private static async Task<string?> ExchangeAsync(Stream line, StreamReader answers, string asked)
+    private static async Task<string?> ExchangeAsync(Stream line, StreamReader answers, string requested)
     {
-        await line.WriteAsync(Encoding.UTF8.GetBytes($"{asked}\n"), Ct);
+        await line.WriteAsync(Encoding.UTF8.GetBytes($"{requested}\n"), Ct);
         return await answers.ReadLineAsync(Ct);
     }
 }

@@ -18,11 +18,11 @@ public sealed class JoinTests
         await using var rig = await LinkRig.StartAsync();
 
         var credentials = await rig.JoinClusterAsync("web");
-        var welcome = await rig.CreateClient(credentials).RegisterAsync(Hello(credentials), Ct);
+        var helloResponse = await rig.CreateClient(credentials).RegisterAsync(Hello(credentials), Ct);
 
         var node = Assert.Single(rig.Store.Current.Nodes);
         Assert.Equal((node.Id, "web", NodeState.Ready, false), (credentials.Id, node.Name, node.State, node.IsManager));
-        Assert.Equal([rig.Manager.ToString()], welcome.Managers);
+        Assert.Equal([rig.Manager.ToString()], helloResponse.Managers);
         Assert.Single(await rig.EventsAsync(EventType.NodeJoined));
     }
 
@@ -33,9 +33,9 @@ public sealed class JoinTests
         var token = await rig.TokenAsync();
         await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(rig.Manager, token, "one", "192.0.2.1", Ct);
 
-        var refused = await rig.AssertRejectedAsync(token);
+        var rejected = await rig.AssertRejectedAsync(token);
 
-        Assert.Contains("already been used", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("already been used", rejected.Message, StringComparison.Ordinal);
         Assert.Single(rig.Store.Current.Nodes);
         Assert.Contains("already been used", Assert.Single(await rig.EventsAsync(EventType.NodeRefused)), StringComparison.Ordinal);
     }
@@ -85,9 +85,9 @@ public sealed class JoinTests
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.TokenAsync();
 
-        var refused = await rig.AssertRejectedAsync(token with { Secret = new string('0', 32) });
+        var rejected = await rig.AssertRejectedAsync(token with { Secret = new string('0', 32) });
 
-        Assert.Contains("Unknown join token", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("Unknown join token", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(1, Assert.Single(rig.Store.Current.JoinTokens).UsesLeft);
     }
 
@@ -109,9 +109,9 @@ public sealed class JoinTests
         var token = await rig.TokenAsync(TimeSpan.FromMinutes(5));
 
         time.Advance(TimeSpan.FromMinutes(6));
-        var refused = await rig.AssertRejectedAsync(token);
+        var rejected = await rig.AssertRejectedAsync(token);
 
-        Assert.Contains("the time on this manager is", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("the time on this manager is", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -132,9 +132,9 @@ public sealed class JoinTests
         var token = await rig.TokenAsync();
         var request = new JoinRequest(token.Id, token.Secret, NodeRole.Manager, rig.NewFolder().CreateSigningRequest(), "web", "192.0.2.1");
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.Connect(null).CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.Connect(null).CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct));
 
-        Assert.Contains("is for a worker", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("is for a worker", rejected.Message, StringComparison.Ordinal);
         Assert.Empty(rig.Store.Current.Nodes);
         Assert.Equal(1, Assert.Single(rig.Store.Current.JoinTokens).UsesLeft);
     }
@@ -146,9 +146,9 @@ public sealed class JoinTests
         await using var other = await LinkRig.StartAsync();
         var token = await other.TokenAsync();
 
-        var refused = await rig.AssertRejectedAsync(token);
+        var rejected = await rig.AssertRejectedAsync(token);
 
-        Assert.Contains("does not match the join token", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("does not match the join token", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(["/v1/link/authority"], rig.Asked);
     }
 
@@ -161,10 +161,10 @@ public sealed class JoinTests
         var forged = new System.Security.Cryptography.X509Certificates.CertificateRequest("CN=manager, OU=managers, O=gantry", key, System.Security.Cryptography.HashAlgorithmName.SHA256);
         var request = new JoinRequest(token.Id, token.Secret, NodeRole.Worker, forged.CreateSigningRequestPem(), "web", "192.0.2.1");
 
-        var answer = await rig.Connect(null).CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct);
+        var response = await rig.Connect(null).CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct);
 
-        using var certificate = System.Security.Cryptography.X509Certificates.X509Certificate2.CreateFromPem(answer.Certificate);
-        Assert.Equal($"CN={answer.NodeId}", certificate.Subject);
+        using var certificate = System.Security.Cryptography.X509Certificates.X509Certificate2.CreateFromPem(response.Certificate);
+        Assert.Equal($"CN={response.NodeId}", certificate.Subject);
     }
 
     [Theory]

@@ -39,9 +39,9 @@ internal sealed class LinkRig : IAsyncDisposable
     private readonly IdGenerator _ids = IdGenerator.CreateSeeded(1);
     private readonly WebApplication _app;
     private readonly TaskStatusInbox _inbox;
-    private readonly CancellationTokenSource _ending = new();
+    private readonly CancellationTokenSource _stopCts = new();
     private readonly RotateCaOperation _rotate;
-    private readonly Task _duty;
+    private readonly Task _loopName;
     private readonly AdminToken _admin;
     private int _folders;
 
@@ -56,7 +56,7 @@ internal sealed class LinkRig : IAsyncDisposable
             () => Managers, Authority, new ImageRelay(store, time, NullLogger<ImageRelay>.Instance), time);
         Tokens = new JoinTokenOperations(store, _ids, Authority, time);
         _rotate = new RotateCaOperation(store, Authority, time);
-        _duty = new CaRotationLoop(store, Authority, time, NullLogger<CaRotationLoop>.Instance).RunAsync(_ending.Token);
+        _loopName = new CaRotationLoop(store, Authority, time, NullLogger<CaRotationLoop>.Instance).RunAsync(_stopCts.Token);
         _app = Application(store, time, shownTime);
     }
 
@@ -97,9 +97,9 @@ internal sealed class LinkRig : IAsyncDisposable
         return rig;
     }
 
-    public async Task<EncodedJoinToken> TokenAsync(TimeSpan? life = null, int uses = 1) =>
+    public async Task<EncodedJoinToken> TokenAsync(TimeSpan? lifetime = null, int uses = 1) =>
         Assert.IsType<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>.Succeeded>(
-            await Tokens.CreateAsync(NodeRole.Worker, life ?? TimeSpan.FromHours(1), uses, default, new Actor("ana"), dryRun: false, Ct)).Item.Text;
+            await Tokens.CreateAsync(NodeRole.Worker, lifetime ?? TimeSpan.FromHours(1), uses, default, new Actor("ana"), dryRun: false, Ct)).Item.Text;
 
     /// <summary>A data folder that has joined nothing yet.</summary>
     public NodeCredentialsStore NewFolder() => new(_folder.CreateSubdirectory($"node{_folders++}").FullName);
@@ -109,9 +109,9 @@ internal sealed class LinkRig : IAsyncDisposable
 
     public async Task<WorkerConnectionException> AssertRejectedAsync(EncodedJoinToken token, string hostname = "web")
     {
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => new ClusterJoinClient(NewFolder(), TimeProvider.System).JoinAsync(Manager, token, hostname, "192.0.2.7", Ct));
-        Assert.True(refused.IsRefused, refused.Message);
-        return refused;
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => new ClusterJoinClient(NewFolder(), TimeProvider.System).JoinAsync(Manager, token, hostname, "192.0.2.7", Ct));
+        Assert.True(rejected.IsRefused, rejected.Message);
+        return rejected;
     }
 
     /// <summary>A connection that shows a certificate, or none.</summary>
@@ -120,9 +120,9 @@ internal sealed class LinkRig : IAsyncDisposable
     /// <param name="folder">That of the node, where it is to be kept what it learns.</param>
     public HttpsManagerClient CreateClient(NodeCredentials credentials, NodeCredentialsStore? folder = null)
     {
-        var link = new HttpsManagerClient(folder ?? NewFolder(), credentials, TimeProvider.System);
-        _owned.Add(link);
-        return link;
+        var managerClient = new HttpsManagerClient(folder ?? NewFolder(), credentials, TimeProvider.System);
+        _owned.Add(managerClient);
+        return managerClient;
     }
 
     /// <summary>Begins to replace the CA, or ends it whoever has not followed, and waits until that is so.</summary>
@@ -151,9 +151,9 @@ internal sealed class LinkRig : IAsyncDisposable
     /// <summary>Asks for a node's assignments with a certificate.</summary>
     public async Task<WorkerConnectionException> ShutOutAsync(NodeId node, X509Certificate2? certificate)
     {
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => Connect(certificate).ListenAsync($"/v1/link/{node}/assignments", Ct));
-        Assert.True(refused.IsRefused, refused.Message);
-        return refused;
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => Connect(certificate).ListenAsync($"/v1/link/{node}/assignments", Ct));
+        Assert.True(rejected.IsRefused, rejected.Message);
+        return rejected;
     }
 
     public static X509Certificate2 WithKey(X509Certificate2 issued, ECDsa key)
@@ -166,11 +166,11 @@ internal sealed class LinkRig : IAsyncDisposable
         [.. (await Store.ReadEventsAsync(new(default, 1_000), Ct)).Where(e => e.Event.Type == type).Select(e => e.Event.Message)];
 
     /// <summary>Once the refusal of a node is on record: it is written beside the answer, which does not wait for the disk.</summary>
-    public async Task WhenRecordedAsync(string words)
+    public async Task WhenRecordedAsync(string message)
     {
         for (var state = Store.Current; ; state = Store.Current)
         {
-            if ((await EventsAsync(EventType.NodeRefused)).Any(e => e.Contains(words, StringComparison.Ordinal)))
+            if ((await EventsAsync(EventType.NodeRefused)).Any(e => e.Contains(message, StringComparison.Ordinal)))
                 return;
             await Store.WaitForChangeAsync(state.Revision, Ct).WaitAsync(TimeSpan.FromSeconds(30), Ct);
         }
@@ -178,9 +178,9 @@ internal sealed class LinkRig : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync();
-        await _duty;
-        _ending.Dispose();
+        await _stopCts.CancelAsync();
+        await _loopName;
+        _stopCts.Dispose();
         _owned.ForEach(o => o.Dispose());
         await _app.DisposeAsync();
         await _inbox.StopAsync(CancellationToken.None);
@@ -197,8 +197,8 @@ internal sealed class LinkRig : IAsyncDisposable
         var keys = EncryptionKeyStore.FromDataDirectory(_folder.FullName);
         var api = new ControlApiDependencies(store, new WorkerStreamOpener(Sessions.OpenAsync, _ids), system, Authority, Sessions, Usages, () => Managers, time);
         builder.Services.AddControlApi(api, _ids, keys, new DataKeyCipher(new byte[32]), []).AddSingleton(new EventIntegrityVerifier(store, EventSealSigner.Open(keys)));
-        var shown = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(shown.Handshakes)));
+        var presented = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(presented.Handshakes)));
         var app = builder.Build();
         app.Use(next => http =>
         {
@@ -206,8 +206,8 @@ internal sealed class LinkRig : IAsyncDisposable
             return next(http);
         });
 
-        var callers = new RequestAuthenticator(_admin, app.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(Authority, store, time));
-        app.MapControlApi(callers.Authenticate);
+        var authenticator = new RequestAuthenticator(_admin, app.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(Authority, store, time));
+        app.MapControlApi(authenticator.Authenticate);
         return app;
     }
 }

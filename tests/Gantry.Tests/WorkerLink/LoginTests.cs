@@ -23,10 +23,10 @@ public sealed class LoginTests
         var node = await rig.JoinClusterAsync();
         rig.Logins[Host] = new RegistryLogin(Host, "ana", "secret");
         await RunAsync(rig, node.Id, $"{Host}/shop/web:1");
-        using var link = rig.CreateClient(node);
-        await link.RegisterAsync(JoinTests.Hello(node), Ct);
+        using var managerClient = rig.CreateClient(node);
+        await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        Assert.Equal("secret", (await link.GetRegistryLoginAsync(node.Id, Host, Ct))?.Password);
+        Assert.Equal("secret", (await managerClient.GetRegistryLoginAsync(node.Id, Host, Ct))?.Password);
     }
 
     [Fact]
@@ -38,13 +38,13 @@ public sealed class LoginTests
         await RunAsync(rig, node.Id, "registry.test/shop/web:1");
         await RunAsync(rig, node.Id, $"{Host}/shop/web:1", TaskState.Complete);
         await RunAsync(rig, other.Id, $"{Host}/shop/web:1");
-        using var link = rig.CreateClient(node);
-        await link.RegisterAsync(JoinTests.Hello(node), Ct);
+        using var managerClient = rig.CreateClient(node);
+        await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => link.GetRegistryLoginAsync(node.Id, Host, Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => managerClient.GetRegistryLoginAsync(node.Id, Host, Ct));
 
-        Assert.True(refused.IsRefused, refused.Message);
-        Assert.Contains($"requested the login for {Host}", refused.Message, StringComparison.Ordinal);
+        Assert.True(rejected.IsRefused, rejected.Message);
+        Assert.Contains($"requested the login for {Host}", rejected.Message, StringComparison.Ordinal);
         await rig.WhenRecordedAsync($"the login for {Host}");
     }
 

@@ -34,9 +34,9 @@ public sealed class NodeCertificateTests
         var node = await rig.JoinClusterAsync();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var now = TimeProvider.System.GetUtcNow();
-        using var made = new CertificateRequest($"CN={node.Id}", key, HashAlgorithmName.SHA256).CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        using var created = new CertificateRequest($"CN={node.Id}", key, HashAlgorithmName.SHA256).CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
 
-        Assert.Contains("not issued by this cluster", (await rig.ShutOutAsync(node.Id, made)).Message, StringComparison.Ordinal);
+        Assert.Contains("not issued by this cluster", (await rig.ShutOutAsync(node.Id, created)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -87,9 +87,9 @@ public sealed class NodeCertificateTests
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
-        using var link = rig.CreateClient(node);
-        await link.RegisterAsync(JoinTests.Hello(node), Ct);
-        await using var assignments = link.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
+        using var managerClient = rig.CreateClient(node);
+        await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
+        await using var assignments = managerClient.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         Assert.True(await assignments.MoveNextAsync());
 
         await rig.Store.UpdateAsync(tx => tx.Remove(node.Id), Ct);
@@ -117,11 +117,11 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync();
         var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => path.StartsWith("streams", StringComparison.Ordinal)
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => path.StartsWith("streams", StringComparison.Ordinal)
             ? rig.Connect(one.Certificate).OpenAsync($"/v1/link/{other.Id}/{path}", Ct)
             : rig.Connect(one.Certificate).ListenAsync($"/v1/link/{other.Id}/{path}", Ct));
 
-        Assert.True(refused.IsRefused, refused.Message);
+        Assert.True(rejected.IsRefused, rejected.Message);
     }
 
     [Fact]
@@ -141,15 +141,15 @@ public sealed class NodeCertificateTests
                 tx.Put(samples.Task(service, 2, other.Id, TaskState.Complete));
             },
             Ct);
-        using var link = rig.CreateClient(one);
+        using var managerClient = rig.CreateClient(one);
         using var another = rig.CreateClient(other);
-        await link.RegisterAsync(JoinTests.Hello(one), Ct);
+        await managerClient.RegisterAsync(JoinTests.Hello(one), Ct);
         await another.RegisterAsync(JoinTests.Hello(other), Ct);
 
-        Assert.Equal([7], (await link.GetSecretAsync(one.Id, SecretKind.Secret, "key", 1, Ct))?.Bytes);
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => another.GetSecretAsync(other.Id, SecretKind.Secret, "key", 1, Ct));
+        Assert.Equal([7], (await managerClient.GetSecretAsync(one.Id, SecretKind.Secret, "key", 1, Ct))?.Bytes);
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => another.GetSecretAsync(other.Id, SecretKind.Secret, "key", 1, Ct));
 
-        Assert.True(refused.IsRefused, refused.Message);
+        Assert.True(rejected.IsRefused, rejected.Message);
         await rig.WhenRecordedAsync("requested the secret key");
     }
 
@@ -159,10 +159,10 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync();
         var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
             rig.Connect(one.Certificate).PostAsync($"/v1/link/{one.Id}/hello", JoinTests.Hello(other), null, Ct));
 
-        Assert.True(refused.IsRefused);
+        Assert.True(rejected.IsRefused);
         await rig.WhenRecordedAsync($"sent a request for node {other.Id}");
         Assert.All(rig.Store.Current.Nodes, n => Assert.Equal(NodeState.Unknown, n.State));
     }
@@ -206,9 +206,9 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.Connect(node.Certificate).ListenAsync(path, Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.Connect(node.Certificate).ListenAsync(path, Ct));
 
-        Assert.Contains("only gives access to the worker API of that node", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("only gives access to the worker API of that node", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -220,13 +220,13 @@ public sealed class NodeCertificateTests
 
         var path = $"/v1/link/{node.Id}/renew";
         var renewed = await rig.Connect(node.Certificate).CallAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, path, new CertificateRenewalRequest(folder.CreateSigningRequest()), Ct);
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
             rig.Connect(node.Certificate).CallAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, path, new CertificateRenewalRequest(rig.NewFolder().CreateSigningRequest()), Ct));
 
         var next = folder.Save(renewed);
         Assert.NotEqual(node.Certificate.SerialNumber, next.Certificate.SerialNumber);
         await rig.CreateClient(next).RegisterAsync(JoinTests.Hello(next), Ct);
-        Assert.Contains("different key", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("different key", rejected.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -237,12 +237,12 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node, least, most), Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node, least, most), Ct));
 
-        Assert.Contains("Install the same version of Gantry on both machines", refused.Message, StringComparison.Ordinal);
-        var known = Assert.Single(rig.Store.Current.Nodes);
-        Assert.Equal(NodeState.Incompatible, known.State);
-        Assert.Contains("restart 'gantry worker'", known.Problem, StringComparison.Ordinal);
+        Assert.Contains("Install the same version of Gantry on both machines", rejected.Message, StringComparison.Ordinal);
+        var existing = Assert.Single(rig.Store.Current.Nodes);
+        Assert.Equal(NodeState.Incompatible, existing.State);
+        Assert.Contains("restart 'gantry worker'", existing.Problem, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -251,18 +251,18 @@ public sealed class NodeCertificateTests
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
         var (loud, quiet) = (await rig.JoinClusterAsync("loud"), await rig.JoinClusterAsync("quiet"));
-        using var link = rig.CreateClient(quiet);
-        await link.RegisterAsync(JoinTests.Hello(quiet), Ct);
+        using var managerClient = rig.CreateClient(quiet);
+        await managerClient.RegisterAsync(JoinTests.Hello(quiet), Ct);
         var connection = rig.Connect(loud.Certificate);
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(async () =>
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(async () =>
         {
             for (var i = 0; i < 1_000; i++)
                 await connection.PostAsync($"/v1/link/{loud.Id}/tell", new NodeReport(loud.Id, ReportedNodeProperties.Unknown, NodeResourceUsage.None, null), null, Ct);
         });
 
-        Assert.Contains("wait a second", refused.Message, StringComparison.Ordinal);
-        await link.SendHeartbeatAsync(quiet.Id, new Heartbeat(1, 1), Ct);
+        Assert.Contains("wait a second", rejected.Message, StringComparison.Ordinal);
+        await managerClient.SendHeartbeatAsync(quiet.Id, new Heartbeat(1, 1), Ct);
         await rig.WhenRecordedAsync("sent too many requests");
 
         time.Advance(TimeSpan.FromSeconds(1));

@@ -20,9 +20,9 @@ public sealed class RenewalTests
         await rig.Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ChosenNodeCertificateLife = TimeSpan.FromHours(1) }), Ct);
         var folder = rig.NewFolder();
         var node = await rig.JoinClusterAsync(folder: folder);
-        using var link = rig.CreateClient(node, folder);
-        await link.RegisterAsync(JoinTests.Hello(node), Ct);
-        using var renewal = new NodeCertificateRenewalLoop(link, time, NullLogger<NodeCertificateRenewalLoop>.Instance);
+        using var managerClient = rig.CreateClient(node, folder);
+        await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
+        using var renewal = new NodeCertificateRenewalLoop(managerClient, time, NullLogger<NodeCertificateRenewalLoop>.Instance);
         var others = time.Waiting;
         await renewal.StartAsync(Ct);
         await WorkerNode.UntilAsync(() => time.Waiting > others);
@@ -30,9 +30,9 @@ public sealed class RenewalTests
         time.Advance(TimeSpan.FromMinutes(39));
         Assert.DoesNotContain(rig.Asked, path => path.EndsWith("/renew", StringComparison.Ordinal));
         time.Advance(TimeSpan.FromMinutes(2));
-        await WorkerNode.UntilAsync(() => link.Credentials.Certificate.SerialNumber != node.Certificate.SerialNumber);
+        await WorkerNode.UntilAsync(() => managerClient.Credentials.Certificate.SerialNumber != node.Certificate.SerialNumber);
 
-        await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+        await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
         Assert.Equal(1, rig.Asked.Count(path => path.EndsWith("/hello", StringComparison.Ordinal)));
         await renewal.StopAsync(Ct);
     }
@@ -43,16 +43,16 @@ public sealed class RenewalTests
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
         var node = await rig.JoinClusterAsync(folder: folder);
-        using var link = rig.CreateClient(node, folder);
-        await link.RegisterAsync(JoinTests.Hello(node), Ct);
-        await using var assignments = link.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
+        using var managerClient = rig.CreateClient(node, folder);
+        await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
+        await using var assignments = managerClient.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         Assert.True(await assignments.MoveNextAsync());
         var (manager, worker) = await OpenAsync("first");
 
         for (var renewed = 0; renewed < 60; renewed++)
         {
-            await link.RenewAsync(Ct);
-            await link.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
+            await managerClient.RenewAsync(Ct);
+            await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
         }
 
         await WorkerNode.UntilAsync(() => Connections(rig) < 45, () => $"{Connections(rig)} connections are open.");
@@ -64,10 +64,10 @@ public sealed class RenewalTests
 
         async Task<(Stream Manager, Stream Worker)> OpenAsync(string id)
         {
-            var asked = rig.Sessions.OpenAsync(node.Id, new WorkerStreamRequest(id, WorkerStreamType.Usage), Ct);
+            var requested = rig.Sessions.OpenAsync(node.Id, new WorkerStreamRequest(id, WorkerStreamType.Usage), Ct);
             Assert.True(await assignments.MoveNextAsync());
-            var opened = await link.OpenStreamAsync(node.Id, id, Ct);
-            return (await asked, opened);
+            var opened = await managerClient.OpenStreamAsync(node.Id, id, Ct);
+            return (await requested, opened);
         }
     }
 

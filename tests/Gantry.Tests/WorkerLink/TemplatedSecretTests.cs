@@ -27,13 +27,13 @@ public sealed class TemplatedSecretTests
                 tx.Put(samples.Task(service, 1, node.Id, TaskState.Assigned));
             },
             Ct);
-        using var link = rig.CreateClient(node);
-        await link.RegisterAsync(JoinTests.Hello(node), Ct);
+        using var managerClient = rig.CreateClient(node);
+        await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        Assert.Equal([7], (await link.GetSecretAsync(node.Id, SecretKind.Config, "conf", 1, Ct))?.Bytes);
+        Assert.Equal([7], (await managerClient.GetSecretAsync(node.Id, SecretKind.Config, "conf", 1, Ct))?.Bytes);
 
         using var earlier = rig.Connect(node.Certificate);
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => earlier.FindAsync<SecretValue>($"/v1/link/{node.Id}/secrets/Config/conf/1", Ct));
-        Assert.Contains("newer version", refused.Message, StringComparison.Ordinal);
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => earlier.FindAsync<SecretValue>($"/v1/link/{node.Id}/secrets/Config/conf/1", Ct));
+        Assert.Contains("newer version", rejected.Message, StringComparison.Ordinal);
     }
 }

@@ -20,7 +20,7 @@ internal static class WireSamples
     {
         var ids = IdGenerator.CreateSeeded(11);
         var (node, task, service) = (ids.CreateNodeId(), ids.CreateTaskId(), ids.CreateServiceId());
-        var facts = new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 4, 8L << 30, 100L << 30)
+        var properties = new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 4, 8L << 30, 100L << 30)
         {
             EngineLabels = new Dictionary<string, string> { ["disk"] = "ssd" },
             Kernel = "6.1.0-18-amd64",
@@ -40,12 +40,12 @@ internal static class WireSamples
         yield return ("JoinResponse", new JoinResponse(node, "n1", "c1", "PEM", "PEM PEM", ["https://192.0.2.1:4000"]) { IssuedAt = Time }, Nothing);
         yield return ("JoinRequest", new JoinRequest(ids.CreateJoinTokenId(), "secret", NodeRole.Worker, "PEM", "n1", "192.0.2.1"), m => m["role"] = "witness");
         yield return ("WorkerHelloResponse", new WorkerHelloResponse(1, "c1", "n1", 3) { HeartbeatEvery = TimeSpan.FromSeconds(1), Managers = ["https://192.0.2.1:4000"], Authorities = "PEM" }, Nothing);
-        yield return ("NodeReport", Report(node, task, facts), m => m["facts"]!["mood"] = "good");
+        yield return ("NodeReport", Report(node, task, properties), m => m["facts"]!["mood"] = "good");
         yield return ("CertificateRenewalRequest", new CertificateRenewalRequest("PEM"), Nothing);
         yield return ("ResolvedImage", new ResolvedImage("sha256:aa", "it is slow"), Nothing);
         yield return ("SecretValue", new SecretValue([1, 2]), Nothing);
         yield return ("TaskStatusReport", Status(node, task, ids.CreateTaskId()), AddStates);
-        yield return ("WorkerHello", new WorkerHello(node, "n1", "192.0.2.1", 1, 2, facts) { ForeignRanges = ["172.17.0.0/16"] }, Nothing);
+        yield return ("WorkerHello", new WorkerHello(node, "n1", "192.0.2.1", 1, 2, properties) { ForeignRanges = ["172.17.0.0/16"] }, Nothing);
         yield return ("WorkerMessage.Assignments", new ManagerToWorkerMessage(CreateAssignments(task, ids.CreateTaskId(), service)), AddWishes);
         yield return ("WorkerMessage.Stream", new ManagerToWorkerMessage(Stream: Asked(task)), m => m["stream"]!["kind"] = "telepathy");
     }
@@ -70,8 +70,8 @@ internal static class WireSamples
         assignments["tasks"]![1]!["container"]!["pullPolicy"] = "sometimes";
     }
 
-    private static NodeReport Report(NodeId node, TaskId task, ReportedNodeProperties facts) =>
-        new(node, facts, new NodeResourceUsage(0.25, 2L << 30) { DiskUsedBytes = 10L << 30, LoadOneMinute = 0.5, Io = new IoRates(1, 2, 3, 4) }, "it does not answer")
+    private static NodeReport Report(NodeId node, TaskId task, ReportedNodeProperties properties) =>
+        new(node, properties, new NodeResourceUsage(0.25, 2L << 30) { DiskUsedBytes = 10L << 30, LoadOneMinute = 0.5, Io = new IoRates(1, 2, 3, 4) }, "it does not answer")
         {
             Tasks = [new TaskCgroupUsage(task, 0.125, 5 << 20) { Io = new IoRates(5, 6, 7, 8) }],
             ForeignRanges = ["172.17.0.0/16"],

@@ -4,12 +4,12 @@ using Gantry.Model.Api;
 namespace Gantry.Cli.Commands.Cluster;
 
 /// <summary>Polls the replacement of the CA until it is complete, and prints its progress.</summary>
-internal sealed class CaRotationMonitor(CommandContext session, CaItem begun)
+internal sealed class CaRotationMonitor(CommandContext context, CaItem begun)
 {
     // Each node takes a second or two, and this rarely happens in the life of a cluster, so polling is good enough.
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
-    private string? _told;
+    private string? _reported;
 
     public IReadOnlyList<CaRotationPendingNode> Missing { get; private set; } = begun.Rotation?.Missing ?? [];
 
@@ -20,22 +20,22 @@ internal sealed class CaRotationMonitor(CommandContext session, CaItem begun)
     /// <returns>The CA after the replacement has finished.</returns>
     public async Task<CaItem> RunAsync(CancellationToken ct)
     {
-        for (var ca = begun; ; ca = await session.Api.GetAsync(ApiPathBuilder.Build("ca"), ApiJsonContext.Default.CaItem, ct))
+        for (var ca = begun; ; ca = await context.Api.GetAsync(ApiPathBuilder.Build("ca"), ApiJsonContext.Default.CaItem, ct))
         {
             if (ca.Rotation is not { } rotation)
                 return ca;
             Missing = rotation.Missing;
             Print(FormatProgress(rotation));
-            await Task.Delay(PollInterval, session.Time, ct);
+            await Task.Delay(PollInterval, context.Time, ct);
         }
     }
 
-    private void Print(string words)
+    private void Print(string message)
     {
-        if (_told == words)
+        if (_reported == message)
             return;
-        _told = words;
-        session.Printer.WriteLine(words);
-        session.Printer.Flush();
+        _reported = message;
+        context.Printer.WriteLine(message);
+        context.Printer.Flush();
     }
 }

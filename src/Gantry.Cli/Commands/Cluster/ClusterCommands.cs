@@ -11,20 +11,20 @@ namespace Gantry.Cli.Commands.Cluster;
 /// <summary><c>gantry cluster …</c></summary>
 internal static class ClusterCommands
 {
-    public static Command Create(SharedArguments parts) =>
-        new Command("cluster", "Manage cluster-wide settings").With(CreateInspect(parts), CreateUpdate(parts));
+    public static Command Create(SharedArguments shared) =>
+        new Command("cluster", "Manage cluster-wide settings").With(CreateInspect(shared), CreateUpdate(shared));
 
-    private static Command CreateInspect(SharedArguments parts) =>
-        new Command("inspect", "Show the cluster settings and the usage of the address pool").With(parts.Common.Output, parts.Common.Format)
-            .WithAction(parts, async (session, ct) =>
+    private static Command CreateInspect(SharedArguments shared) =>
+        new Command("inspect", "Show the cluster settings and the usage of the address pool").With(shared.Common.Output, shared.Common.Format)
+            .WithAction(shared, async (context, ct) =>
             {
-                var form = session.GetDocumentFormat();
-                var cluster = await session.Api.GetAsync(ApiPathBuilder.Build("cluster"), ApiJsonContext.Default.ClusterItem, ct);
-                session.PrintDocument(form, cluster, cluster.Id, static () => ApiJsonContext.Default.ClusterItem, c => Print(session.Printer, c));
+                var format = context.GetDocumentFormat();
+                var cluster = await context.Api.GetAsync(ApiPathBuilder.Build("cluster"), ApiJsonContext.Default.ClusterItem, ct);
+                context.PrintDocument(format, cluster, cluster.Id, static () => ApiJsonContext.Default.ClusterItem, c => Print(context.Printer, c));
                 return ExitCode.Ok;
             });
 
-    private static Command CreateUpdate(SharedArguments parts)
+    private static Command CreateUpdate(SharedArguments shared)
     {
         var strategy = new Option<string?>("--strategy")
         {
@@ -53,7 +53,7 @@ internal static class ClusterCommands
             HelpName = "HOW",
             CompletionSources = { "wireguard", "off" },
         };
-        var life = CreateDurationOption("--node-certificate-life", "Validity of new node certificates, 1h to 825d (default 90d). They are renewed after two thirds of this time");
+        var lifetime = CreateDurationOption("--node-certificate-life", "Validity of new node certificates, 1h to 825d (default 90d). They are renewed after two thirds of this time");
         var imageRate = new Option<int?>("--image-rate")
         {
             Description = "Limit the bandwidth of all image transfers between nodes together, in Mbit/s (default 0: no limit). Also applies to transfers in progress",
@@ -64,25 +64,25 @@ internal static class ClusterCommands
             Description = "Require the role operator or an allow rule to run containers and commands as root (default false). Deployers must set a numeric user and no-new-privileges",
         };
         return new Command("update", "Update cluster settings. Running tasks are not moved, except with --rebalance auto")
-            .With(strategy, addressPool, heartbeat, suspectAfter, downAfter, restartGrace, rebalance, mesh, life, imageRate, nonRoot, parts.Common.DryRun)
-            .WithAction(parts, async (session, ct) =>
+            .With(strategy, addressPool, heartbeat, suspectAfter, downAfter, restartGrace, rebalance, mesh, lifetime, imageRate, nonRoot, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
             {
                 var request = new ClusterUpdateRequest(
-                    ParseStrategy(session.Get(strategy)),
-                    session.Get(addressPool),
-                    GetDuration(session, heartbeat),
-                    GetDuration(session, suspectAfter),
-                    GetDuration(session, downAfter),
-                    GetDuration(session, restartGrace),
-                    ParseRebalanceMode(session.Get(rebalance)),
-                    GetDuration(session, life),
-                    ParseMeshMode(session.Get(mesh)),
-                    session.Get(imageRate),
-                    session.Get(nonRoot));
+                    ParseStrategy(context.Get(strategy)),
+                    context.Get(addressPool),
+                    GetDuration(context, heartbeat),
+                    GetDuration(context, suspectAfter),
+                    GetDuration(context, downAfter),
+                    GetDuration(context, restartGrace),
+                    ParseRebalanceMode(context.Get(rebalance)),
+                    GetDuration(context, lifetime),
+                    ParseMeshMode(context.Get(mesh)),
+                    context.Get(imageRate),
+                    context.Get(nonRoot));
                 if (request == new ClusterUpdateRequest())
                     throw CliException.CreateUsageError("No changes given.", "Run gantry cluster update --help to see the options.");
-                Print(session.Printer, await session.Api.CallAsync(
-                    ApiRequest.Post(session.BuildChangePath("cluster", "update"), request, ApiJsonContext.Default.ClusterUpdateRequest), ApiJsonContext.Default.ClusterItem, ct));
+                Print(context.Printer, await context.Api.CallAsync(
+                    ApiRequest.Post(context.BuildChangePath("cluster", "update"), request, ApiJsonContext.Default.ClusterUpdateRequest), ApiJsonContext.Default.ClusterItem, ct));
                 return ExitCode.Ok;
             });
     }
@@ -98,8 +98,8 @@ internal static class ClusterCommands
 
     private static Option<string?> CreateDurationOption(string name, string description) => new(name) { Description = description, HelpName = "DURATION" };
 
-    private static TimeSpan? GetDuration(CommandContext session, Option<string?> option) =>
-        session.Get(option) is { } text ? TimeOptionParser.Parse(option.Name, text) : null;
+    private static TimeSpan? GetDuration(CommandContext context, Option<string?> option) =>
+        context.Get(option) is { } text ? TimeOptionParser.Parse(option.Name, text) : null;
 
     private static RebalanceMode? ParseRebalanceMode(string? text) => text switch
     {

@@ -10,20 +10,20 @@ internal static class HealthCommand
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    public static Command Create(SharedArguments parts) =>
+    public static Command Create(SharedArguments shared) =>
         new Command("health", "Check the health of the server: exits with 0 if it is healthy, otherwise with 1")
-            .With(parts.Common.Silent, parts.Common.Output, parts.Common.Format)
-            .WithAction(parts, async (session, ct) =>
+            .With(shared.Common.Silent, shared.Common.Output, shared.Common.Format)
+            .WithAction(shared, async (context, ct) =>
             {
-                session.RejectQuietWithOutput(session.Common.Output);
-                session.RejectQuietWithOutput(session.Common.Format);
-                var form = session.GetDocumentFormat();
-                var report = await FetchAsync(session, ct);
-                if (!session.Get(session.Common.Silent))
+                context.RejectQuietWithOutput(context.Common.Output);
+                context.RejectQuietWithOutput(context.Common.Format);
+                var format = context.GetDocumentFormat();
+                var report = await FetchAsync(context, ct);
+                if (!context.Get(context.Common.Silent))
                 {
-                    session.PrintDocument(form, report, report.Source, static () => CliJsonContext.Default.ServerHealthReport, r => session.Printer.WriteLine(FormatReport(r)));
-                    if (form is OutputFormat.Table && report.Fix is { } fix)
-                        session.Printer.WriteHint(fix);
+                    context.PrintDocument(format, report, report.Source, static () => CliJsonContext.Default.ServerHealthReport, r => context.Printer.WriteLine(FormatReport(r)));
+                    if (format is OutputFormat.Table && report.Fix is { } fix)
+                        context.Printer.WriteHint(fix);
                 }
 
                 return report.IsHealthy ? ExitCode.Ok : ExitCode.Error;
@@ -32,19 +32,19 @@ internal static class HealthCommand
     private static string FormatReport(ServerHealthReport report) =>
         report.IsHealthy ? $"healthy: {report.Source}" : $"unhealthy: {TerminalTextSanitizer.Sanitize(report.Problem ?? "")}";
 
-    private static async Task<ServerHealthReport> FetchAsync(CommandContext session, CancellationToken ct)
+    private static async Task<ServerHealthReport> FetchAsync(CommandContext context, CancellationToken ct)
     {
-        var source = session.Target.ToString();
+        var source = context.Target.ToString();
         try
         {
             var system = await TimeoutRunner.RunAsync(
-                RequestTimeout, session.Time, token => session.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, token), ct);
+                RequestTimeout, context.Time, token => context.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, token), ct);
             var problems = system.Checks.Where(c => c.Problem is not null).Select(c => $"{c.Name}: {c.Problem}").ToList();
             return new ServerHealthReport(problems.Count == 0, source, problems.Count == 0 ? null : string.Join(" ", problems), problems.Count == 0 ? null : "Run gantry doctor for details and fixes.");
         }
-        catch (CliException e)
+        catch (CliException ex)
         {
-            return new ServerHealthReport(false, source, e.Message, e.Hint);
+            return new ServerHealthReport(false, source, ex.Message, ex.Hint);
         }
         catch (TimeoutException)
         {

@@ -12,36 +12,36 @@ internal static class VersionCommand
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1);
 
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
         var clientOnly = new Option<bool>("--client") { Description = "Only show the client version" };
         return new Command("version", "Show the client and server versions")
-            .With(clientOnly, parts.Common.Output, parts.Common.Format)
-            .WithAction(parts, async (session, ct) =>
+            .With(clientOnly, shared.Common.Output, shared.Common.Format)
+            .WithAction(shared, async (context, ct) =>
             {
-                var form = session.GetDocumentFormat();
-                var report = session.Get(clientOnly)
+                var format = context.GetDocumentFormat();
+                var report = context.Get(clientOnly)
                     ? new VersionReport(ProductVersion.Text, null, null, null, null)
-                    : await FetchAsync(session, ct);
-                session.PrintDocument(form, report, report.Client, static () => CliJsonContext.Default.VersionReport, r => Print(session.Printer, r));
+                    : await FetchAsync(context, ct);
+                context.PrintDocument(format, report, report.Client, static () => CliJsonContext.Default.VersionReport, r => Print(context.Printer, r));
                 return ExitCode.Ok;
             });
     }
 
-    private static async Task<VersionReport> FetchAsync(CommandContext session, CancellationToken ct)
+    private static async Task<VersionReport> FetchAsync(CommandContext context, CancellationToken ct)
     {
         string? address = null;
         try
         {
-            address = session.Target.ToString();
-            var answer = await TimeoutRunner.RunAsync(RequestTimeout, session.Time, token => session.Api.GetBytesAsync(ApiPathBuilder.Build("system"), token), ct);
-            return ReadJsonString(answer.Span, "version"u8) is { } version
-                ? new VersionReport(ProductVersion.Text, version, ReadJsonString(answer.Span, "engineVersion"u8), address, null)
+            address = context.Target.ToString();
+            var response = await TimeoutRunner.RunAsync(RequestTimeout, context.Time, token => context.Api.GetBytesAsync(ApiPathBuilder.Build("system"), token), ct);
+            return ReadJsonString(response.Span, "version"u8) is { } version
+                ? new VersionReport(ProductVersion.Text, version, ReadJsonString(response.Span, "engineVersion"u8), address, null)
                 : new VersionReport(ProductVersion.Text, null, null, address, NoServer);
         }
-        catch (CliException e)
+        catch (CliException ex)
         {
-            return new VersionReport(ProductVersion.Text, null, null, address, e.Message);
+            return new VersionReport(ProductVersion.Text, null, null, address, ex.Message);
         }
         catch (JsonException)
         {

@@ -8,58 +8,58 @@ namespace Gantry.Cli.Commands.Contexts;
 /// <summary><c>gantry context …</c>: manages the servers in this user's context file.</summary>
 internal static class CliContextCommands
 {
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
         var command = new Command("context", "Manage contexts: saved connections to servers")
-            .With(CreateLs(parts), CreateUse(parts), CreateAdd(parts), CreateUpdate(parts), CreateRm(parts));
+            .With(CreateLs(shared), CreateUse(shared), CreateAdd(shared), CreateUpdate(shared), CreateRm(shared));
         command.Aliases.Add("ctx");
         return command;
     }
 
-    private static Command CreateLs(SharedArguments parts)
+    private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List contexts; * marks the current one").WithListOptions(parts, canTruncate: false).WithAction(parts, (session, _) =>
+        return SharedArguments.CreateListCommand("List contexts; * marks the current one").WithListOptions(shared, canTruncate: false).WithAction(shared, (context, _) =>
         {
-            var contexts = GetContextFile(session).Load();
+            var contexts = GetContextFile(context).Load();
             var items = contexts.Contexts.Select(c => new CliContextItem(
                 c.Name, c.Name == contexts.Current, c.Addresses, c.Token is not null, c.CertificateAuthority is not null));
-            session.CreateListPrinter(CliContextTableDefinition.Create()).Print(new ListResponse<CliContextItem>([.. items], ""));
+            context.CreateListPrinter(CliContextTableDefinition.Create()).Print(new ListResponse<CliContextItem>([.. items], ""));
             return Task.FromResult(ExitCode.Ok);
         });
     }
 
-    private static Command CreateUse(SharedArguments parts)
+    private static Command CreateUse(SharedArguments shared)
     {
-        var name = parts.CreateContextArgument();
-        return new Command("use", "Set the current context").With(name).WithAction(parts, (session, _) =>
+        var name = shared.CreateContextArgument();
+        return new Command("use", "Set the current context").With(name).WithAction(shared, (context, _) =>
         {
-            var file = GetContextFile(session);
+            var file = GetContextFile(context);
             var contexts = file.Load();
-            var wanted = session.Get(name);
-            if (contexts.Find(wanted) is null)
-                throw CreateNotFoundError(wanted);
-            file.Save(contexts with { Current = wanted });
-            session.Printer.WriteLine($"Switched to context {wanted}.");
+            var requested = context.Get(name);
+            if (contexts.Find(requested) is null)
+                throw CreateNotFoundError(requested);
+            file.Save(contexts with { Current = requested });
+            context.Printer.WriteLine($"Switched to context {requested}.");
             return Task.FromResult(ExitCode.Ok);
         });
     }
 
-    private static Command CreateAdd(SharedArguments parts) => CreateSaveCommand(
-        parts,
+    private static Command CreateAdd(SharedArguments shared) => CreateSaveCommand(
+        shared,
         new Command("add", "Add a context") { Aliases = { "create" } },
         new Argument<string>("NAME") { Description = "Name of the new context" },
         (contexts, name) => contexts.Find(name) is null
             ? new CliContextFileEntry(name, [], null, null)
             : throw new CliException(ExitCode.Conflict, $"Context '{name}' already exists.", $"Change it with: gantry context update {name}"));
 
-    private static Command CreateUpdate(SharedArguments parts) => CreateSaveCommand(
-        parts,
+    private static Command CreateUpdate(SharedArguments shared) => CreateSaveCommand(
+        shared,
         new Command("update", "Change the addresses, token or CA of a context. What you leave out is kept"),
-        parts.CreateContextArgument(),
+        shared.CreateContextArgument(),
         (contexts, name) => contexts.Find(name) ?? throw CreateNotFoundError(name));
 
     /// <param name="getBase">Returns the context to which the options are applied.</param>
-    private static Command CreateSaveCommand(SharedArguments parts, Command command, Argument<string> name, Func<CliContextFileContent, string, CliContextFileEntry> getBase)
+    private static Command CreateSaveCommand(SharedArguments shared, Command command, Argument<string> name, Func<CliContextFileContent, string, CliContextFileEntry> getBase)
     {
         var addresses = new Option<string[]>("--address")
         {
@@ -70,70 +70,70 @@ internal static class CliContextCommands
         var authority = new Option<string?>("--ca") { Description = "File with the cluster's CA certificate (PEM)", HelpName = "FILE" };
         var use = new Option<bool>("--use") { Description = "Also make this the current context" };
         return command.With(name, addresses, tokenFile, authority, use)
-            .WithAction(parts, async (session, ct) =>
+            .WithAction(shared, async (commandContext, ct) =>
             {
-                var file = GetContextFile(session);
-                var before = getBase(file.Load(), session.Get(name));
-                List<string> all = [.. session.GetAll(addresses)];
-                if (session.Get(session.Common.Host) is { } host)
+                var file = GetContextFile(commandContext);
+                var before = getBase(file.Load(), commandContext.Get(name));
+                List<string> all = [.. commandContext.GetAll(addresses)];
+                if (commandContext.Get(commandContext.Common.Host) is { } host)
                     all.Insert(0, host);
                 if (all.Count == 0)
                     all.AddRange(before.Addresses);
                 if (all.Count == 0)
                     throw CliException.CreateUsageError("No address given.", "Use --address unix:///PATH or --address https://HOST.");
                 var context = new CliContextFileEntry(
-                    session.Get(name),
+                    commandContext.Get(name),
                     [.. all.Select(a => ApiAddress.Parse(a).ToString()!)],
-                    await ReadAsync(session, session.Get(tokenFile), ct) is { } token ? token.Trim() : before.Token,
-                    await ReadAsync(session, session.Get(authority), ct) ?? before.CertificateAuthority);
+                    await ReadAsync(commandContext, commandContext.Get(tokenFile), ct) is { } token ? token.Trim() : before.Token,
+                    await ReadAsync(commandContext, commandContext.Get(authority), ct) ?? before.CertificateAuthority);
                 var contexts = file.Load().With(context);
-                file.Save(session.Get(use) || contexts.Contexts.Count == 1 ? contexts with { Current = context.Name } : contexts);
-                session.Printer.WriteLine($"Context {context.Name} saved in {file.Path}.");
+                file.Save(commandContext.Get(use) || contexts.Contexts.Count == 1 ? contexts with { Current = context.Name } : contexts);
+                commandContext.Printer.WriteLine($"Context {context.Name} saved in {file.Path}.");
                 return ExitCode.Ok;
             });
     }
 
-    private static Command CreateRm(SharedArguments parts)
+    private static Command CreateRm(SharedArguments shared)
     {
-        var names = SharedArguments.ToVariadic(parts.CreateContextArgument());
+        var names = SharedArguments.ToVariadic(shared.CreateContextArgument());
         var command = new Command("rm", "Remove one or more contexts").With(names);
         command.Aliases.Add("remove");
-        return command.WithAction(parts, (session, _) =>
+        return command.WithAction(shared, (context, _) =>
         {
-            var file = GetContextFile(session);
+            var file = GetContextFile(context);
             var contexts = file.Load();
-            foreach (var wanted in session.Get(names))
+            foreach (var requested in context.Get(names))
             {
-                if (contexts.Find(wanted) is null)
-                    throw CreateNotFoundError(wanted);
-                contexts = contexts.Without(wanted);
+                if (contexts.Find(requested) is null)
+                    throw CreateNotFoundError(requested);
+                contexts = contexts.Without(requested);
             }
 
             file.Save(contexts);
-            foreach (var removed in session.Get(names))
-                session.Printer.WriteLine(removed);
+            foreach (var removed in context.Get(names))
+                context.Printer.WriteLine(removed);
             return Task.FromResult(ExitCode.Ok);
         });
     }
 
-    private static CliContextFile GetContextFile(CommandContext session) => CliContextFile.FromEnvironment(session.Environment.Variable);
+    private static CliContextFile GetContextFile(CommandContext context) => CliContextFile.FromEnvironment(context.Environment.Variable);
 
     private static CliException CreateNotFoundError(string name) =>
         new(ExitCode.NotFound, $"Context '{name}' not found.", "List contexts with: gantry context ls");
 
-    private static async Task<string?> ReadAsync(CommandContext session, string? path, CancellationToken ct)
+    private static async Task<string?> ReadAsync(CommandContext context, string? path, CancellationToken ct)
     {
         if (path is null)
             return null;
         if (path == "-")
-            return await session.Printer.ReadLineAsync(ct);
+            return await context.Printer.ReadLineAsync(ct);
         try
         {
-            return await File.ReadAllTextAsync(Path.GetFullPath(path, session.Environment.WorkingDirectory), ct);
+            return await File.ReadAllTextAsync(Path.GetFullPath(path, context.Environment.WorkingDirectory), ct);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot read {path}: {e.Message}", "Check that the path is a file and that you have permission to read it.", e);
+            throw new CliException(ExitCode.Error, $"Cannot read {path}: {ex.Message}", "Check that the path is a file and that you have permission to read it.", ex);
         }
     }
 }

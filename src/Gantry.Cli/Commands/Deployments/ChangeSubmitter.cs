@@ -9,16 +9,16 @@ using Gantry.Model.Tasks;
 namespace Gantry.Cli.Commands.Deployments;
 
 /// <summary>Sends a change and waits until the resulting deployment has finished.</summary>
-internal sealed class ChangeSubmitter(CommandContext session)
+internal sealed class ChangeSubmitter(CommandContext context)
 {
     /// <param name="call">Creates the request; its argument is the value of the query parameter <c>dryRun</c>.</param>
     public async Task<int> RunAsync(Func<string?, ApiRequest> call, CancellationToken ct)
     {
         // Report invalid options before anything is changed.
         CheckOptions();
-        if (!session.IsDryRun)
+        if (!context.IsDryRun)
             return await FollowAsync(await SendAsync(call(null), ct), isDeploy: false, ct);
-        StackChangePlanFormatter.PrintAs(session, await session.Api.CallAsync(call(ApiPathBuilder.FormatFlag(true)), ApiJsonContext.Default.StackChangeResponse, ct));
+        StackChangePlanFormatter.PrintAs(context, await context.Api.CallAsync(call(ApiPathBuilder.FormatFlag(true)), ApiJsonContext.Default.StackChangeResponse, ct));
         return ExitCode.Ok;
     }
 
@@ -28,58 +28,58 @@ internal sealed class ChangeSubmitter(CommandContext session)
     /// <exception cref="CliException">An option that is otherwise used only after the change is invalid.</exception>
     public void CheckOptions()
     {
-        _ = session.Common.Timeout.GetTimeout(session);
-        _ = session.GetOutputFormat();
-        _ = ProgressViewFactory.Create(session);
+        _ = context.Common.Timeout.GetTimeout(context);
+        _ = context.GetOutputFormat();
+        _ = ProgressViewFactory.Create(context);
     }
 
     // The response's plan is only printed with -o. Without, the server need not simulate the change once more.
-    private Task<StackChangeResponse> SendAsync(ApiRequest change, CancellationToken ct) => session.Api.CallAsync(
-        session.IsGiven(session.Common.Output) ? change : change with { Headers = [.. change.Headers ?? [], ("Prefer", "return=minimal")] }, ApiJsonContext.Default.StackChangeResponse, ct);
+    private Task<StackChangeResponse> SendAsync(ApiRequest change, CancellationToken ct) => context.Api.CallAsync(
+        context.IsGiven(context.Common.Output) ? change : change with { Headers = [.. change.Headers ?? [], ("Prefer", "return=minimal")] }, ApiJsonContext.Default.StackChangeResponse, ct);
 
     /// <summary>With <c>-o</c> the response is printed like a plan, without any other text.</summary>
-    private async Task<int> FollowAsync(StackChangeResponse answer, bool isDeploy, CancellationToken ct)
+    private async Task<int> FollowAsync(StackChangeResponse response, bool isDeploy, CancellationToken ct)
     {
-        var isSilent = session.IsQuiet || session.IsGiven(session.Common.Output);
-        if (session.IsGiven(session.Common.Output))
-            StackChangePlanFormatter.PrintAs(session, answer);
-        foreach (var warning in answer.Warnings)
-            session.Printer.WriteWarning(warning);
-        if (answer.DeploymentId is not { } id)
+        var isSilent = context.IsQuiet || context.IsGiven(context.Common.Output);
+        if (context.IsGiven(context.Common.Output))
+            StackChangePlanFormatter.PrintAs(context, response);
+        foreach (var warning in response.Warnings)
+            context.Printer.WriteWarning(warning);
+        if (response.DeploymentId is not { } id)
         {
             // For other changes a warning describes the existing state, for example that the stack is stopped.
             if (!isSilent && isDeploy)
-                session.Printer.WriteLine($"{answer.Plan.Stack} is already up to date.");
+                context.Printer.WriteLine($"{response.Plan.Stack} is already up to date.");
             return ExitCode.Ok;
         }
 
-        if (session.IsQuiet)
-            session.Printer.WriteLine(id.ToString());
-        if (session.Get(session.Common.Detach))
+        if (context.IsQuiet)
+            context.Printer.WriteLine(id.ToString());
+        if (context.Get(context.Common.Detach))
         {
             if (!isSilent)
-                session.Printer.WriteLine($"Deployment {id.Value.Shown} of {answer.Plan.Stack} started. Follow it with: gantry deployment watch {id.Value.Shown}");
+                context.Printer.WriteLine($"Deployment {id.Value.Shown} of {response.Plan.Stack} started. Follow it with: gantry deployment watch {id.Value.Shown}");
             return ExitCode.Ok;
         }
 
-        return await FollowAsync(id, answer.Plan.Stack, ct);
+        return await FollowAsync(id, response.Plan.Stack, ct);
     }
 
     public async Task<int> FollowAsync(DeploymentId id, string stack, CancellationToken ct)
     {
-        var timeout = session.Common.Timeout.GetTimeout(session);
-        using var deadline = timeout is { } limit ? new CancellationTokenSource(limit, session.Time) : new CancellationTokenSource();
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, deadline.Token);
-        var view = ProgressViewFactory.Create(session);
+        var timeout = context.Common.Timeout.GetTimeout(context);
+        using var timeoutCts = timeout is { } limit ? new CancellationTokenSource(limit, context.Time) : new CancellationTokenSource();
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        var view = ProgressViewFactory.Create(context);
         Deployment? last = null;
         try
         {
-            last = await new DeploymentMonitor(session.Api, session.Time).RunAsync(id, view, seen => last = seen, both.Token);
+            last = await new DeploymentMonitor(context.Api, context.Time).RunAsync(id, view, seen => last = seen, linkedCts.Token);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
             view.Finish();
-            session.Printer.WriteNote($"The {GetNoun(last)} continues. Follow it with: gantry deployment watch {id.Value.Shown}");
+            context.Printer.WriteNote($"The {GetNoun(last)} continues. Follow it with: gantry deployment watch {id.Value.Shown}");
             return ExitCode.Interrupted;
         }
         catch (OperationCanceledException)
@@ -93,7 +93,7 @@ internal sealed class ChangeSubmitter(CommandContext session)
         if (!last.NeedsUser)
             return ToExitCode(last);
         foreach (var service in last.Services.Where(s => s.NeedsUser))
-            session.Printer.WriteNote($"{stack}_{service.Service}: {service.Blocked}");
+            context.Printer.WriteNote($"{stack}_{service.Service}: {service.Blocked}");
         return ExitCode.Ok;
     }
 
@@ -101,9 +101,9 @@ internal sealed class ChangeSubmitter(CommandContext session)
     private void PrintWarnings(Deployment? last)
     {
         foreach (var warning in last?.EngineWarnings ?? [])
-            session.Printer.WriteWarning(warning);
+            context.Printer.WriteWarning(warning);
         foreach (var service in last?.Services.Where(s => s is { State: DeploymentState.Succeeded, Blocked: not null }) ?? [])
-            session.Printer.WriteWarning($"{last!.Stack}_{service.Service}: {service.Blocked}");
+            context.Printer.WriteWarning($"{last!.Stack}_{service.Service}: {service.Blocked}");
     }
 
     private int ToExitCode(Deployment deployment) => deployment.State switch
@@ -126,19 +126,19 @@ internal sealed class ChangeSubmitter(CommandContext session)
     {
         var services = deployment.Services.Where(s => s.State == DeploymentState.Failed).ToList();
         foreach (var service in services.Where(s => s.Blocked is not null && !IsCause(deployment, s)))
-            session.Printer.WriteNote($"{deployment.Stack}_{service.Service}: {service.Blocked}");
+            context.Printer.WriteNote($"{deployment.Stack}_{service.Service}: {service.Blocked}");
 
         // The output is often more useful than the exit code, and the container may be gone when the user checks.
         if (deployment.Failures.FirstOrDefault(f => f.Output is not null) is { Output: { } output } failure)
         {
-            session.Printer.WriteNote($"Last output of {failure.Task}{(failure.Node is { } node ? $" on node {node}" : "")}:");
+            context.Printer.WriteNote($"Last output of {failure.Task}{(failure.Node is { } node ? $" on node {node}" : "")}:");
             foreach (var line in output.Split('\n'))
-                session.Printer.WriteNote($"  {line}");
+                context.Printer.WriteNote($"  {line}");
         }
 
         PrintKeptChanges(deployment);
         if ((services.Find(s => IsCause(deployment, s)) ?? services.FirstOrDefault()) is { } cause)
-            session.Printer.WriteHint($"Run gantry explain {deployment.Stack}_{cause.Service} to see why, and gantry deployment inspect {deployment.Id.Value.Shown} for every failed task.");
+            context.Printer.WriteHint($"Run gantry explain {deployment.Stack}_{cause.Service} to see why, and gantry deployment inspect {deployment.Id.Value.Shown} for every failed task.");
         var noun = DeploymentStateFormatter.GetNoun(deployment.Kind);
         return new CliException(
             ExitCode.DeploymentFailed,
@@ -150,10 +150,10 @@ internal sealed class ChangeSubmitter(CommandContext session)
 
     private void PrintKeptChanges(Deployment deployment)
     {
-        foreach (var kept in deployment.KeptChanges.Where(k => k.Reason is not null))
-            session.Printer.WriteNote($"{deployment.Stack}_{kept.Service} {kept.Describe()}");
+        foreach (var retained in deployment.KeptChanges.Where(k => k.Reason is not null))
+            context.Printer.WriteNote($"{deployment.Stack}_{retained.Service} {retained.Describe()}");
         if (deployment.KeptChanges.Count > 0)
-            session.Printer.WriteHint($"To roll back every service: gantry stack rollback {deployment.Stack}");
+            context.Printer.WriteHint($"To roll back every service: gantry stack rollback {deployment.Stack}");
     }
 
     private async Task<CliException> CreateTimeoutErrorAsync(
@@ -179,7 +179,7 @@ internal sealed class ChangeSubmitter(CommandContext session)
     {
         try
         {
-            var tasks = await session.Api.GetAsync(
+            var tasks = await context.Api.GetAsync(
                 ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("stack", stack)), ApiJsonContext.Default.ListResponseTaskItem, ct);
             return [.. tasks.Items.Where(t => t.Observed.State == TaskState.Pending && t.Node is null && t.RestartsAt is null && t.Observed.Message is { Length: > 0 } and not TaskStatusMessages.NoNodeYet)];
         }

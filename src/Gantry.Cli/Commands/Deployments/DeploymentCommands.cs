@@ -8,18 +8,18 @@ namespace Gantry.Cli.Commands.Deployments;
 /// <summary><c>gantry deployment …</c></summary>
 internal static class DeploymentCommands
 {
-    public static Command Create(SharedArguments parts) =>
-        new Command("deployment", "List and control deployments. Every change of a stack or service creates one, for example a deploy, update, scaling or restart").With(CreateLs(parts), CreateInspect(parts), CreateWatch(parts),
-            CreateAction(parts, "pause", "Pause a deployment, so that no more tasks are replaced", id => $"Paused. Resume it with: gantry deployment resume {id}"),
-            CreateAction(parts, "resume", "Resume a paused deployment", id => $"The deployment continues. Follow it with: gantry deployment watch {id}"),
-            CreateAction(parts, "promote", "Promote a canary: let the deployment continue with its next step", id => $"The deployment continues. Follow it with: gantry deployment watch {id}"),
-            CreateAction(parts, "abort", "Abort a deployment and restore the previous version", id => $"Restoring the previous version. Follow it with: gantry deployment watch {id}"));
+    public static Command Create(SharedArguments shared) =>
+        new Command("deployment", "List and control deployments. Every change of a stack or service creates one, for example a deploy, update, scaling or restart").With(CreateLs(shared), CreateInspect(shared), CreateWatch(shared),
+            CreateAction(shared, "pause", "Pause a deployment, so that no more tasks are replaced", id => $"Paused. Resume it with: gantry deployment resume {id}"),
+            CreateAction(shared, "resume", "Resume a paused deployment", id => $"The deployment continues. Follow it with: gantry deployment watch {id}"),
+            CreateAction(shared, "promote", "Promote a canary: let the deployment continue with its next step", id => $"The deployment continues. Follow it with: gantry deployment watch {id}"),
+            CreateAction(shared, "abort", "Abort a deployment and restore the previous version", id => $"Restoring the previous version. Follow it with: gantry deployment watch {id}"));
 
-    private static Command CreateLs(SharedArguments parts)
+    private static Command CreateLs(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Only show deployments of this stack");
-        return SharedArguments.CreateListCommand("List deployments").With(stack).WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Build("deployments"), ("stack", session.Get(stack))),
+        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Only show deployments of this stack");
+        return SharedArguments.CreateListCommand("List deployments").With(stack).WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Build("deployments"), ("stack", context.Get(stack))),
             DefineList,
             ct));
     }
@@ -27,41 +27,41 @@ internal static class DeploymentCommands
     private static ListCommandDefinition<Model.Deployments.Deployment> DefineList() =>
         new(DeploymentTableDefinition.Create(), ApiJsonContext.Default.ListResponseDeployment, ApiJsonContext.Default.WatchEventDeployment);
 
-    private static Command CreateInspect(SharedArguments parts)
+    private static Command CreateInspect(SharedArguments shared)
     {
-        var deployments = SharedArguments.ToVariadic(parts.CreateDeploymentArgument());
-        return new Command("inspect", "Show details of one or more deployments").With(deployments).WithInspectOptions(parts)
-            .WithAction(parts, (session, ct) => session.InspectAsync(
+        var deployments = SharedArguments.ToVariadic(shared.CreateDeploymentArgument());
+        return new Command("inspect", "Show details of one or more deployments").With(deployments).WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) => context.InspectAsync(
                 "deployments",
-                session.Get(deployments),
+                context.Get(deployments),
                 DefineList,
                 ApiJsonContext.Default.Deployment,
                 ct));
     }
 
-    private static Command CreateAction(SharedArguments parts, string verb, string description, Func<string, string> done)
+    private static Command CreateAction(SharedArguments shared, string verb, string description, Func<string, string> done)
     {
-        var deployment = parts.CreateDeploymentArgument();
-        return new Command(verb, description).With(deployment, parts.Common.DryRun)
-            .WithAction(parts, async (session, ct) =>
+        var deployment = shared.CreateDeploymentArgument();
+        return new Command(verb, description).With(deployment, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
             {
-                var path = ApiPathBuilder.With(ApiPathBuilder.Build("deployments", session.Get(deployment), verb), ("dryRun", ApiPathBuilder.FormatFlag(session.IsDryRun)));
-                var changed = await session.Api.CallAsync(ApiRequest.Post(path), ApiJsonContext.Default.Deployment, ct);
-                session.Printer.WriteLine(session.IsDryRun ? $"Would {verb} deployment {changed.Id.Value.Shown} of {changed.Stack}." : $"{changed.Stack}: {done(changed.Id.Value.Shown)}");
+                var path = ApiPathBuilder.With(ApiPathBuilder.Build("deployments", context.Get(deployment), verb), ("dryRun", ApiPathBuilder.FormatFlag(context.IsDryRun)));
+                var changed = await context.Api.CallAsync(ApiRequest.Post(path), ApiJsonContext.Default.Deployment, ct);
+                context.Printer.WriteLine(context.IsDryRun ? $"Would {verb} deployment {changed.Id.Value.Shown} of {changed.Stack}." : $"{changed.Stack}: {done(changed.Id.Value.Shown)}");
                 return ExitCode.Ok;
             });
     }
 
-    private static Command CreateWatch(SharedArguments parts)
+    private static Command CreateWatch(SharedArguments shared)
     {
-        var deployment = parts.CreateDeploymentArgument();
+        var deployment = shared.CreateDeploymentArgument();
         return new Command("watch", "Follow a deployment until it finishes, and exit with the same code as 'gantry deploy'")
-            .With(deployment, parts.Common.Timeout.Option, parts.Common.Progress, parts.Common.Quiet)
-            .WithAction(parts, async (session, ct) =>
+            .With(deployment, shared.Common.Timeout.Option, shared.Common.Progress, shared.Common.Quiet)
+            .WithAction(shared, async (context, ct) =>
             {
-                var path = ApiPathBuilder.Build("deployments", session.Get(deployment));
-                var found = await session.Api.GetAsync(path, ApiJsonContext.Default.Deployment, ct);
-                return await new ChangeSubmitter(session).FollowAsync(found.Id, found.Stack, ct);
+                var path = ApiPathBuilder.Build("deployments", context.Get(deployment));
+                var found = await context.Api.GetAsync(path, ApiJsonContext.Default.Deployment, ct);
+                return await new ChangeSubmitter(context).FollowAsync(found.Id, found.Stack, ct);
             });
     }
 }

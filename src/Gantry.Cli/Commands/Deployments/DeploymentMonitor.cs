@@ -56,9 +56,9 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
         {
             return type == "change" ? JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventDeployment)?.Item : null;
         }
-        catch (JsonException e)
+        catch (JsonException ex)
         {
-            throw CliException.CreateIncompatibleServerError($"Cannot read an event from the server: {e.Message}", e);
+            throw CliException.CreateIncompatibleServerError($"Cannot read an event from the server: {ex.Message}", ex);
         }
     }
 

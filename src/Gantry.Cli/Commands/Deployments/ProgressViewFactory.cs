@@ -6,16 +6,16 @@ namespace Gantry.Cli.Commands.Deployments;
 /// <summary>Chooses the format in which a command shows progress.</summary>
 internal static class ProgressViewFactory
 {
-    public static IProgressView Create(CommandContext session)
+    public static IProgressView Create(CommandContext context)
     {
-        var form = session.Get(session.Common.Progress) ?? "auto";
-        if (form == "auto" && session.GetOutputFormat() is not OutputFormat.Table)
+        var form = context.Get(context.Common.Progress) ?? "auto";
+        if (form == "auto" && context.GetOutputFormat() is not OutputFormat.Table)
             form = "none";
         return form switch
         {
-            "auto" when session.Printer.IsTerminal && session.Environment.Variable("TERM") != "dumb" => new TerminalProgress(session.Printer),
-            "auto" or "plain" => new LineProgress(session.Printer),
-            "json" => new JsonProgress(session.Printer),
+            "auto" when context.Printer.IsTerminal && context.Environment.Variable("TERM") != "dumb" => new TerminalProgress(context.Printer),
+            "auto" or "plain" => new LineProgress(context.Printer),
+            "json" => new JsonProgress(context.Printer),
             "none" or "quiet" => new SilentProgress(),
             _ => throw CliException.CreateUsageError($"--progress {form}: must be auto, plain, json or none."),
         };

@@ -8,18 +8,18 @@ namespace Gantry.Cli.Commands.Events;
 /// <summary><c>gantry events verify</c>: exits with 1 if somebody changed, removed or added events.</summary>
 internal static class EventLogIntegrityCommand
 {
-    public static Command Create(SharedArguments parts) =>
+    public static Command Create(SharedArguments shared) =>
         new Command("verify", "Check that nobody has tampered with the events in the server's database. Exits with 1 if somebody has")
-            .With(parts.Common.Output, parts.Common.Format)
-            .WithAction(parts, async (session, ct) =>
+            .With(shared.Common.Output, shared.Common.Format)
+            .WithAction(shared, async (context, ct) =>
             {
-                var form = session.GetDocumentFormat();
-                var found = await session.Api.GetAsync(ApiPathBuilder.Build("events", "verification"), ApiJsonContext.Default.EventIntegrityReport, ct);
-                session.PrintDocument(form, found, "events", static () => ApiJsonContext.Default.EventIntegrityReport, f => Print(session, f));
+                var format = context.GetDocumentFormat();
+                var found = await context.Api.GetAsync(ApiPathBuilder.Build("events", "verification"), ApiJsonContext.Default.EventIntegrityReport, ct);
+                context.PrintDocument(format, found, "events", static () => ApiJsonContext.Default.EventIntegrityReport, f => Print(context, f));
                 return found.Problems.Count == 0 ? ExitCode.Ok : ExitCode.Error;
             });
 
-    private static void Print(CommandContext session, EventIntegrityReport found)
+    private static void Print(CommandContext context, EventIntegrityReport found)
     {
         if (found.Problems.Count > 0)
         {
@@ -29,7 +29,7 @@ internal static class EventLogIntegrityCommand
             };
         }
 
-        session.Printer.WriteLine(found switch
+        context.Printer.WriteLine(found switch
         {
             { Events: 1, From: { } only } => $"The only event ({EventTableDefinition.FormatTime(only)}) is unchanged.",
             { From: { } from, Until: { } until } => $"All {found.Events} events from {EventTableDefinition.FormatTime(from)} to {EventTableDefinition.FormatTime(until)} are unchanged.",

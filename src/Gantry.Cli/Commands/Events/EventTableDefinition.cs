@@ -31,7 +31,7 @@ internal static class EventTableDefinition
             ["actor"] = new(item => [item.Event.Actor ?? ""]),
         });
 
-    public static string FormatTime(DateTimeOffset at) => $"{at.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ}";
+    public static string FormatTime(DateTimeOffset timestamp) => $"{timestamp.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ}";
 
     private static string FormatSubject(EventItem item, TableCellContext<EventItem> cell)
     {

@@ -8,7 +8,7 @@ namespace Gantry.Cli.Commands.Images;
 /// <summary><c>gantry image …</c></summary>
 internal static class ImageCommands
 {
-    public static Command Create(SharedArguments parts) => new Command("image", "Manage images").With(CreateLs(parts), CreatePush(parts), ImagePruneCommand.Create(parts));
+    public static Command Create(SharedArguments shared) => new Command("image", "Manage images").With(CreateLs(shared), CreatePush(shared), ImagePruneCommand.Create(shared));
 
     private static ListCommandDefinition<ImageItem> DefineList() => new(
         new TableDefinition<ImageItem>(
@@ -30,24 +30,24 @@ internal static class ImageCommands
         ApiJsonContext.Default.ListResponseImageItem,
         ApiJsonContext.Default.WatchEventImageItem);
 
-    private static Command CreateLs(SharedArguments parts)
+    private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List the images on the nodes").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("images"), DefineList, ct));
+        return SharedArguments.CreateListCommand("List the images on the nodes").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("images"), DefineList, ct));
     }
 
-    private static Command CreatePush(SharedArguments parts)
+    private static Command CreatePush(SharedArguments shared)
     {
         var images = new Argument<string[]>("IMAGE") { Description = "Name or ID of an image in Docker on this machine", Arity = ArgumentArity.OneOrMore };
-        var node = parts.CreateNodeFilter("Node that receives the images (default: the one with the most free disk space)");
-        return new Command("push", "Send images from this machine to a node, without a registry. Other nodes copy them from that node when they need them").With(images, node, parts.Common.Quiet)
-            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(images), async name =>
+        var node = shared.CreateNodeFilter("Node that receives the images (default: the one with the most free disk space)");
+        return new Command("push", "Send images from this machine to a node, without a registry. Other nodes copy them from that node when they need them").With(images, node, shared.Common.Quiet)
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(images), async name =>
             {
                 if (await LocalImageUploader.FindAsync([name], ct) is not [var image, ..])
                     throw new CliException(ExitCode.NotFound, $"Image '{name}' not found in Docker on this machine.", "List the local images with 'docker image ls'.");
-                var receipt = await new LocalImageUploader(session.Api).PushAsync(image, Model.Services.ImageReferenceParser.IsId(name) ? null : name, session.Get(node), ct);
-                if (receipt.Warning is { } warning)
-                    session.Printer.WriteWarning(warning);
-                session.Printer.WriteLine(session.IsQuiet ? receipt.Id : $"{(receipt.Warning is null ? name : receipt.Id)} is now on node {receipt.Node}.");
+                var result = await new LocalImageUploader(context.Api).PushAsync(image, Model.Services.ImageReferenceParser.IsId(name) ? null : name, context.Get(node), ct);
+                if (result.Warning is { } warning)
+                    context.Printer.WriteWarning(warning);
+                context.Printer.WriteLine(context.IsQuiet ? result.Id : $"{(result.Warning is null ? name : result.Id)} is now on node {result.Node}.");
                 return ExitCode.Ok;
             }, ct));
     }

@@ -8,38 +8,38 @@ namespace Gantry.Cli.Commands.Images;
 /// <summary><c>gantry image prune</c></summary>
 internal static class ImagePruneCommand
 {
-    public static Command Create(SharedArguments parts) =>
+    public static Command Create(SharedArguments shared) =>
         new Command("prune", "Remove the images that Gantry put on the nodes and that no container or rollback needs")
-            .With(parts.Common.Yes, parts.Common.DryRun)
-            .WithAction(parts, RunAsync);
+            .With(shared.Common.Yes, shared.Common.DryRun)
+            .WithAction(shared, RunAsync);
 
-    private static async Task<int> RunAsync(CommandContext session, CancellationToken ct)
+    private static async Task<int> RunAsync(CommandContext context, CancellationToken ct)
     {
-        var preview = await PruneAsync(session, isDryRun: true, ct);
-        if (session.IsDryRun || preview.Items.Count == 0)
-            return Print(session, preview, "Would remove");
+        var preview = await PruneAsync(context, isDryRun: true, ct);
+        if (context.IsDryRun || preview.Items.Count == 0)
+            return Print(context, preview, "Would remove");
 
         var question = $"Remove {string.Join("; ", preview.Items.Select(Format))}?";
-        if (!session.Get(session.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(session, preview: null, question, ct))
+        if (!context.Get(context.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct))
             return ExitCode.Error;
-        return Print(session, await PruneAsync(session, isDryRun: false, ct), "Removed");
+        return Print(context, await PruneAsync(context, isDryRun: false, ct), "Removed");
     }
 
-    private static int Print(CommandContext session, ImagePruneResponse response, string verb)
+    private static int Print(CommandContext context, ImagePruneResponse response, string verb)
     {
         foreach (var image in response.Items)
-            session.Printer.WriteLine($"{verb} {Format(image)}.");
+            context.Printer.WriteLine($"{verb} {Format(image)}.");
         if (response.Items.Count == 0)
-            session.Printer.WriteNote("Nothing to remove: every image is in use, kept for a rollback, or was not put there by Gantry.");
+            context.Printer.WriteNote("Nothing to remove: every image is in use, kept for a rollback, or was not put there by Gantry.");
         if (response.Missing.Count > 0)
-            session.Printer.WriteWarning($"No response from {string.Join(", ", response.Missing)}: images on these nodes are not included.");
+            context.Printer.WriteWarning($"No response from {string.Join(", ", response.Missing)}: images on these nodes are not included.");
         return ExitCode.Ok;
     }
 
     private static string Format(PrunedImage image) => $"{image.Name} ({ByteSizeFormatter.Format(image.Bytes)}) from {image.Node}";
 
-    private static Task<ImagePruneResponse> PruneAsync(CommandContext session, bool isDryRun, CancellationToken ct) =>
-        session.Api.CallAsync(
+    private static Task<ImagePruneResponse> PruneAsync(CommandContext context, bool isDryRun, CancellationToken ct) =>
+        context.Api.CallAsync(
             new ApiRequest("POST", ApiPathBuilder.With(ApiPathBuilder.Build("images", "prune"), ("dryRun", ApiPathBuilder.FormatFlag(isDryRun)))),
             ApiJsonContext.Default.ImagePruneResponse,
             ct);

@@ -8,16 +8,16 @@ namespace Gantry.Cli.Commands.Ingress;
 /// <summary><c>gantry ingress …</c></summary>
 internal static class IngressCommands
 {
-    public static Command Create(SharedArguments parts) => new Command("ingress", "Manage the ingress, which routes external HTTP requests to services").With(
-        CreateLs(parts),
-        CreateRoutes(parts),
-        CertificateCommands.CreateLs(parts, "certs"),
-        CreatePause(parts, "pause", "Pause the ingress of one or more services, for example during a migration. Requests wait up to 30 s for 'resume', then fail with status 503"),
-        CreatePause(parts, "resume", "Forward requests to one or more services again, after 'gantry ingress pause'"),
-        new Command("export", "Export the routes for another reverse proxy").With(CreateCaddyfile(parts)));
+    public static Command Create(SharedArguments shared) => new Command("ingress", "Manage the ingress, which routes external HTTP requests to services").With(
+        CreateLs(shared),
+        CreateRoutes(shared),
+        CertificateCommands.CreateLs(shared, "certs"),
+        CreatePause(shared, "pause", "Pause the ingress of one or more services, for example during a migration. Requests wait up to 30 s for 'resume', then fail with status 503"),
+        CreatePause(shared, "resume", "Forward requests to one or more services again, after 'gantry ingress pause'"),
+        new Command("export", "Export the routes for another reverse proxy").With(CreateCaddyfile(shared)));
 
-    private static Command CreateLs(SharedArguments parts) =>
-        SharedArguments.CreateListCommand("Show the status of the ingress proxy on each node").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
+    private static Command CreateLs(SharedArguments shared) =>
+        SharedArguments.CreateListCommand("Show the status of the ingress proxy on each node").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
             ApiPathBuilder.Build("nodes"), static () => new ListCommandDefinition<NodeItem>(DefineNodeTable(), ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem), ct));
 
     private static TableDefinition<NodeItem> DefineNodeTable() => new(
@@ -31,8 +31,8 @@ internal static class IngressCommands
         ],
         new Dictionary<string, FilterKeyDefinition<NodeItem>> { ["node"] = new(node => [node.Name]) });
 
-    private static Command CreateRoutes(SharedArguments parts) =>
-        new Command("routes", "List the hosts and paths of the ingress, with the services that receive their requests").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("ingress-routes"), DefineRouteList, ct));
+    private static Command CreateRoutes(SharedArguments shared) =>
+        new Command("routes", "List the hosts and paths of the ingress, with the services that receive their requests").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("ingress-routes"), DefineRouteList, ct));
 
     private static ListCommandDefinition<IngressRouteItem> DefineRouteList() => new(
         new TableDefinition<IngressRouteItem>(
@@ -51,22 +51,22 @@ internal static class IngressCommands
         ApiJsonContext.Default.ListResponseIngressRouteItem,
         ApiJsonContext.Default.WatchEventIngressRouteItem);
 
-    private static Command CreatePause(SharedArguments parts, string verb, string description)
+    private static Command CreatePause(SharedArguments shared, string verb, string description)
     {
-        var services = SharedArguments.ToVariadic(parts.CreateServiceArgument());
-        return new Command(verb, description).With(services, parts.Common.DryRun)
-            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(services), async name =>
+        var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
+        return new Command(verb, description).With(services, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(services), async name =>
             {
-                var service = await session.Api.CallAsync(ApiRequest.Post(session.BuildChangePath("services", name, "ingress", verb)), ApiJsonContext.Default.ServiceItem, ct);
-                session.Printer.WriteLine(session.IsDryRun ? $"Would {verb} {service.FullName}." : service.FullName);
+                var service = await context.Api.CallAsync(ApiRequest.Post(context.BuildChangePath("services", name, "ingress", verb)), ApiJsonContext.Default.ServiceItem, ct);
+                context.Printer.WriteLine(context.IsDryRun ? $"Would {verb} {service.FullName}." : service.FullName);
                 return ExitCode.Ok;
             }, ct));
     }
 
-    private static Command CreateCaddyfile(SharedArguments parts) =>
-        new Command("caddyfile", "Print a Caddyfile that routes requests to the tasks that are currently ready").WithAction(parts, async (session, ct) =>
+    private static Command CreateCaddyfile(SharedArguments shared) =>
+        new Command("caddyfile", "Print a Caddyfile that routes requests to the tasks that are currently ready").WithAction(shared, async (context, ct) =>
         {
-            session.Printer.WriteLine(CaddyfileWriter.Write((await session.Api.GetAsync(ApiPathBuilder.Build("ingress-routes"), ApiJsonContext.Default.ListResponseIngressRouteItem, ct)).Items).TrimEnd());
+            context.Printer.WriteLine(CaddyfileWriter.Write((await context.Api.GetAsync(ApiPathBuilder.Build("ingress-routes"), ApiJsonContext.Default.ListResponseIngressRouteItem, ct)).Items).TrimEnd());
             return ExitCode.Ok;
         });
 }

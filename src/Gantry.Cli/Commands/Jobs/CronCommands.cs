@@ -9,18 +9,18 @@ namespace Gantry.Cli.Commands.Jobs;
 /// <summary><c>gantry cron …</c></summary>
 internal static class CronCommands
 {
-    public static Command Create(SharedArguments parts) => new Command("cron", "Manage the schedules of jobs").With(
-        CreateLs(parts),
-        JobCommands.CreateRun(parts, "trigger", "Run a scheduled job now, independently of its schedule, and wait until it has finished"),
-        CreateSuspend(parts, "suspend", "Suspend the schedules of one or more jobs, until you resume them with 'gantry cron resume'"),
-        CreateSuspend(parts, "resume", "Resume the suspended schedules of one or more jobs. Runs that were missed in the meantime are skipped"),
-        JobCommands.CreateHistory(parts));
+    public static Command Create(SharedArguments shared) => new Command("cron", "Manage the schedules of jobs").With(
+        CreateLs(shared),
+        JobCommands.CreateRun(shared, "trigger", "Run a scheduled job now, independently of its schedule, and wait until it has finished"),
+        CreateSuspend(shared, "suspend", "Suspend the schedules of one or more jobs, until you resume them with 'gantry cron resume'"),
+        CreateSuspend(shared, "resume", "Resume the suspended schedules of one or more jobs. Runs that were missed in the meantime are skipped"),
+        JobCommands.CreateHistory(shared));
 
-    private static Command CreateLs(SharedArguments parts)
+    private static Command CreateLs(SharedArguments shared)
     {
-        var stack = parts.CreateStackFilter("Only show schedules of this stack");
-        return SharedArguments.CreateListCommand("List the schedules of jobs, with their next and last runs").With(stack).WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Build("jobs"), ("stack", session.Get(stack)), ("scheduled", "true")),
+        var stack = shared.CreateStackFilter("Only show schedules of this stack");
+        return SharedArguments.CreateListCommand("List the schedules of jobs, with their next and last runs").With(stack).WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Build("jobs"), ("stack", context.Get(stack)), ("scheduled", "true")),
             () => new ListCommandDefinition<JobItem>(DefineTable(), ApiJsonContext.Default.ListResponseJobItem, ApiJsonContext.Default.WatchEventJobItem),
             ct));
     }
@@ -46,14 +46,14 @@ internal static class CronCommands
         ? string.Create(CultureInfo.InvariantCulture, $" (clocks change on {first:d MMM}: runs at {string.Join(", ", runs.Select(r => $"{r:HH:mm}"))})")
         : "";
 
-    private static Command CreateSuspend(SharedArguments parts, string verb, string description)
+    private static Command CreateSuspend(SharedArguments shared, string verb, string description)
     {
-        var services = SharedArguments.ToVariadic(parts.CreateServiceArgument());
-        return new Command(verb, description).With(services, parts.Common.DryRun)
-            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(services), async service =>
+        var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
+        return new Command(verb, description).With(services, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(services), async service =>
             {
-                var job = await session.Api.CallAsync(ApiRequest.Post(session.BuildChangePath("services", service, verb)), ApiJsonContext.Default.JobItem, ct);
-                session.Printer.WriteLine(session.IsDryRun ? $"Would {verb} {job.FullName}." : job.FullName);
+                var job = await context.Api.CallAsync(ApiRequest.Post(context.BuildChangePath("services", service, verb)), ApiJsonContext.Default.JobItem, ct);
+                context.Printer.WriteLine(context.IsDryRun ? $"Would {verb} {job.FullName}." : job.FullName);
                 return ExitCode.Ok;
             }, ct));
     }

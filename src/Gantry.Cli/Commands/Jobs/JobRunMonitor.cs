@@ -7,21 +7,21 @@ using Gantry.Model.Jobs;
 namespace Gantry.Cli.Commands.Jobs;
 
 /// <summary>Follows one run of a job until it has finished, and reports how it ended.</summary>
-internal sealed class JobRunMonitor(CommandContext session)
+internal sealed class JobRunMonitor(CommandContext context)
 {
     public async Task<int> FollowAsync(JobRun run, CancellationToken ct)
     {
-        var timeout = session.Common.Timeout.GetTimeout(session);
-        using var deadline = timeout is { } limit ? new CancellationTokenSource(limit, session.Time) : new CancellationTokenSource();
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(ct, deadline.Token);
+        var timeout = context.Common.Timeout.GetTimeout(context);
+        using var timeoutCts = timeout is { } limit ? new CancellationTokenSource(limit, context.Time) : new CancellationTokenSource();
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         var service = $"{run.Stack}_{run.Service}";
         try
         {
-            return ToExitCode(await WaitForCompletionAsync(run, both.Token), service);
+            return ToExitCode(await WaitForCompletionAsync(run, linkedCts.Token), service);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            session.Printer.WriteNote($"The run continues in the background. Cancel it with: gantry job cancel {service}");
+            context.Printer.WriteNote($"The run continues in the background. Cancel it with: gantry job cancel {service}");
             return ExitCode.Interrupted;
         }
         catch (OperationCanceledException)
@@ -32,16 +32,16 @@ internal sealed class JobRunMonitor(CommandContext session)
 
     private async Task<JobRun> WaitForCompletionAsync(JobRun run, CancellationToken ct)
     {
-        var said = run.Reason;
-        await foreach (var item in new ServerSentEventReader(session.Api, session.Time).ReadAsync(ApiPathBuilder.Build("services", run.ServiceId.ToString(), "runs"), ct))
+        var message = run.Reason;
+        await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(ApiPathBuilder.Build("services", run.ServiceId.ToString(), "runs"), ct))
         {
             if (Read(item.EventType, item.Data).FirstOrDefault(r => r.Number == run.Number) is not { } now)
                 continue;
             if (now.HasFinished)
                 return now;
-            if (now.Reason is { } reason && reason != said)
-                session.Printer.WriteNote($"{now.Name}: {reason}");
-            said = now.Reason;
+            if (now.Reason is { } reason && reason != message)
+                context.Printer.WriteNote($"{now.Name}: {reason}");
+            message = now.Reason;
         }
 
         throw new CliException(ExitCode.Error, $"The server closed the event stream before {run.Name} finished.", $"Check its state with: gantry job history {run.Stack}_{run.Service}");
@@ -58,7 +58,7 @@ internal sealed class JobRunMonitor(CommandContext session)
     {
         if (run.State != JobRunState.Succeeded)
             throw new CliException(ExitCode.DeploymentFailed, $"{run.Name} {run.State.ToString().ToLowerInvariant()}: {run.Reason}", $"See its logs with: gantry job logs {service} --run {run.Number}");
-        session.Printer.WriteLine($"{run.Name} succeeded{(run is { StartedAt: { } from, FinishedAt: { } to } ? $" in {AgeFormatter.FormatShort(to - from)}" : "")}.");
+        context.Printer.WriteLine($"{run.Name} succeeded{(run is { StartedAt: { } from, FinishedAt: { } to } ? $" in {AgeFormatter.FormatShort(to - from)}" : "")}.");
         return ExitCode.Ok;
     }
 }

@@ -9,7 +9,7 @@ using Gantry.Model.Tasks;
 namespace Gantry.Cli.Commands.Jobs;
 
 /// <summary>Shows the output of a one-off command until it ends.</summary>
-internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
+internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
 {
     /// <param name="exec">The command, for a container that waits for it; null when the container runs it itself.</param>
     /// <returns>The exit code of the command.</returns>
@@ -19,10 +19,10 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
         {
             var task = await WaitUntilAsync(t => t.State >= (exec is null ? TaskState.Ready : TaskState.Running), ct);
             if (exec is not null)
-                return await new ExecSession(session.Api, session.Environment, exec).RunAsync($"{task.Id}", ct);
+                return await new ExecSession(context.Api, context.Environment, exec).RunAsync($"{task.Id}", ct);
 
             await (task.Observed.State == TaskState.Ready
-                ? new ExecSession(session.Api, session.Environment, new ExecRequest([]) { Attach = true }).RunAsync($"{task.Id}", ct)
+                ? new ExecSession(context.Api, context.Environment, new ExecRequest([]) { Attach = true }).RunAsync($"{task.Id}", ct)
                 : ReadLogAsync(task, ct));
             var ended = await WaitUntilAsync(t => t.State.IsTerminal(), ct);
             return ended.Observed.ExitCode ?? throw CreateFailureError(ended);
@@ -38,17 +38,17 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
     // A worker of an earlier release does not wait for us, and no worker waits for long.
     private Task<int> ReadLogAsync(TaskItem task, CancellationToken ct)
     {
-        session.Printer.WriteWarning("The container started before this command could attach to it. Its output is read from its log, which keeps only text.");
+        context.Printer.WriteWarning("The container started before this command could attach to it. Its output is read from its log, which keeps only text.");
         var style = new LogOutputOptions(ShowsTime: false, ShowsTask: false, IsRaw: false, IsJson: false);
-        return new LogReader(session, new LogQuery(Follow: true, null, null, null), style).RunAsync($"{task.Id}", isOfTask: true, ct);
+        return new LogReader(context, new LogQuery(Follow: true, null, null, null), style).RunAsync($"{task.Id}", isOfTask: true, ct);
     }
 
     /// <exception cref="CliException">The task has ended without having started.</exception>
     private async Task<TaskItem> WaitUntilAsync(Func<ObservedTaskStatus, bool> isReached, CancellationToken ct)
     {
-        var said = TaskStatusMessages.NoNodeYet;
+        var reported = TaskStatusMessages.NoNodeYet;
         var path = ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", run.ServiceId.ToString()));
-        await foreach (var item in new ServerSentEventReader(session.Api, session.Time).ReadAsync(path, ct))
+        await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(path, ct))
         {
             if (Read(item.EventType, item.Data) is not { } task)
                 continue;
@@ -56,8 +56,8 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
                 throw CreateFailureError(task);
             if (isReached(task.Observed))
                 return task;
-            if (task.Observed is { State: TaskState.Pending, Message: var message } && message != said)
-                session.Printer.WriteNote($"{task.Name}: {said = message}");
+            if (task.Observed is { State: TaskState.Pending, Message: var message } && message != reported)
+                context.Printer.WriteNote($"{task.Name}: {reported = message}");
         }
 
         throw new CliException(ExitCode.ExecFailed, $"The server closed the event stream before {run.Name} ended.", $"Check its state with: gantry job history {run.Stack}_{run.Service}");
@@ -77,15 +77,15 @@ internal sealed class OneOffCommandMonitor(CommandContext session, JobRun run)
         try
         {
             var path = ApiPathBuilder.Build("services", run.ServiceId.ToString(), "runs", "cancel");
-            await session.Api.CallAsync(ApiRequest.Post(path, new CancelJobRunsRequest(), ApiJsonContext.Default.CancelJobRunsRequest), ApiJsonContext.Default.JobItem, CancellationToken.None);
+            await context.Api.CallAsync(ApiRequest.Post(path, new CancelJobRunsRequest(), ApiJsonContext.Default.CancelJobRunsRequest), ApiJsonContext.Default.JobItem, CancellationToken.None);
         }
-        catch (CliException e) when (e.ExitCode != ExitCode.Unreachable)
+        catch (CliException ex) when (ex.ExitCode != ExitCode.Unreachable)
         {
             // It has ended already.
         }
-        catch (CliException e)
+        catch (CliException ex)
         {
-            session.Printer.WriteNote($"{run.Name} may still be running: {e.Message}");
+            context.Printer.WriteNote($"{run.Name} may still be running: {ex.Message}");
         }
     }
 }

@@ -8,8 +8,8 @@ namespace Gantry.Cli.Commands.Networks;
 /// <summary><c>gantry network …</c></summary>
 internal static class NetworkCommands
 {
-    public static Command Create(SharedArguments parts) =>
-        new Command("network", "Manage networks").With(CreateLs(parts), CreateInspect(parts), NetworkStatusCommands.CreateMesh(parts), NetworkStatusCommands.CreateCheck(parts), NetworkDnsExportCommand.Create(parts));
+    public static Command Create(SharedArguments shared) =>
+        new Command("network", "Manage networks").With(CreateLs(shared), CreateInspect(shared), NetworkStatusCommands.CreateMesh(shared), NetworkStatusCommands.CreateCheck(shared), NetworkDnsExportCommand.Create(shared));
 
     private static ListCommandDefinition<NetworkItem> DefineList() => new(
         new TableDefinition<NetworkItem>(
@@ -32,15 +32,15 @@ internal static class NetworkCommands
         ApiJsonContext.Default.ListResponseNetworkItem,
         ApiJsonContext.Default.WatchEventNetworkItem);
 
-    private static Command CreateLs(SharedArguments parts)
+    private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List networks").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("networks"), DefineList, ct));
+        return SharedArguments.CreateListCommand("List networks").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("networks"), DefineList, ct));
     }
 
-    private static Command CreateInspect(SharedArguments parts)
+    private static Command CreateInspect(SharedArguments shared)
     {
-        var networks = SharedArguments.ToVariadic(parts.CreateNetworkArgument());
-        return new Command("inspect", "Show details of one or more networks").With(networks).WithInspectOptions(parts)
-            .WithAction(parts, (session, ct) => session.InspectAsync("networks", session.Get(networks), DefineList, ApiJsonContext.Default.NetworkItem, ct));
+        var networks = SharedArguments.ToVariadic(shared.CreateNetworkArgument());
+        return new Command("inspect", "Show details of one or more networks").With(networks).WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) => context.InspectAsync("networks", context.Get(networks), DefineList, ApiJsonContext.Default.NetworkItem, ct));
     }
 }

@@ -16,27 +16,27 @@ internal static class NetworkDnsExportCommand
         }
         """;
 
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
         var form = new Argument<string>("hosts|zone|corefile")
         {
             Description = "hosts: lines for /etc/hosts or dnsmasq; zone: a zone file with SRV records, for BIND, Knot or CoreDNS; corefile: CoreDNS configuration that reads the zone from /etc/gantry/zone",
         };
         form.AcceptOnlyFromAmong("hosts", "zone", "corefile");
-        return new Command("export", "Print the DNS records of all services, for use in another DNS server").With(form).WithAction(parts, async (session, ct) =>
+        return new Command("export", "Print the DNS records of all services, for use in another DNS server").With(form).WithAction(shared, async (context, ct) =>
         {
-            var chosen = session.Get(form);
+            var chosen = context.Get(form);
             if (chosen == "corefile")
             {
-                session.Printer.WriteLine(Corefile);
+                context.Printer.WriteLine(Corefile);
                 return ExitCode.Ok;
             }
 
             // A service on several networks is known by its address on the first of them, as for processes of a node.
-            var status = await NetworkStatusCommands.FetchStatusAsync(session, service: null, ct);
+            var status = await NetworkStatusCommands.FetchStatusAsync(context, service: null, ct);
             var services = status.Nodes.SelectMany(n => n.Services).OrderBy(s => s.DnsName, StringComparer.Ordinal).ThenBy(s => s.Network, StringComparer.Ordinal).DistinctBy(s => s.DnsName);
-            foreach (var line in chosen == "zone" ? FormatZone(services, session.Time.GetUtcNow()) : services.SelectMany(FormatHosts))
-                session.Printer.WriteLine(line);
+            foreach (var line in chosen == "zone" ? FormatZone(services, context.Time.GetUtcNow()) : services.SelectMany(FormatHosts))
+                context.Printer.WriteLine(line);
             return ExitCode.Ok;
         });
     }

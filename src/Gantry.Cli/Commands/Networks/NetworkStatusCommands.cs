@@ -11,29 +11,29 @@ internal static class NetworkStatusCommands
 {
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(30);
 
-    public static Command CreateMesh(SharedArguments parts) =>
-        new Command("mesh", "Show the network connections between nodes").With(parts.Common.Output, parts.Common.Format).WithAction(parts, async (session, ct) =>
+    public static Command CreateMesh(SharedArguments shared) =>
+        new Command("mesh", "Show the network connections between nodes").With(shared.Common.Output, shared.Common.Format).WithAction(shared, async (context, ct) =>
         {
-            var form = session.GetDocumentFormat();
-            var status = await FetchStatusAsync(session, service: null, ct);
-            session.PrintDocument(form, status, "mesh", static () => ApiJsonContext.Default.ClusterNetworkStatus, s => Print(session, s));
+            var format = context.GetDocumentFormat();
+            var status = await FetchStatusAsync(context, service: null, ct);
+            context.PrintDocument(format, status, "mesh", static () => ApiJsonContext.Default.ClusterNetworkStatus, s => Print(context, s));
             return ExitCode.Ok;
         });
 
-    public static Command CreateCheck(SharedArguments parts)
+    public static Command CreateCheck(SharedArguments shared)
     {
-        var service = SharedArguments.ToOptional(parts.CreateServiceArgument(), "Only check this service");
-        return new Command("check", "Check on every node that DNS names, virtual IPs and the ingress point to the running containers, and report problems").With(service, parts.Common.Output, parts.Common.Format).WithAction(parts, async (session, ct) =>
+        var service = SharedArguments.ToOptional(shared.CreateServiceArgument(), "Only check this service");
+        return new Command("check", "Check on every node that DNS names, virtual IPs and the ingress point to the running containers, and report problems").With(service, shared.Common.Output, shared.Common.Format).WithAction(shared, async (context, ct) =>
         {
-            var form = session.GetDocumentFormat();
-            var name = session.Get(service) is { } given ? (await session.Api.GetAsync(ApiPathBuilder.Build("services", given), ApiJsonContext.Default.ServiceItem, ct)).FullName : null;
-            var status = await FetchStatusAsync(session, name, ct);
-            session.PrintDocument(form, status, "check", static () => ApiJsonContext.Default.ClusterNetworkStatus, s =>
+            var format = context.GetDocumentFormat();
+            var name = context.Get(service) is { } specified ? (await context.Api.GetAsync(ApiPathBuilder.Build("services", specified), ApiJsonContext.Default.ServiceItem, ct)).FullName : null;
+            var status = await FetchStatusAsync(context, name, ct);
+            context.PrintDocument(format, status, "check", static () => ApiJsonContext.Default.ClusterNetworkStatus, s =>
             {
                 foreach (var finding in s.Findings)
-                    session.Printer.WriteLine(finding.Text);
+                    context.Printer.WriteLine(finding.Text);
                 if (s.Findings.Count == 0)
-                    session.Printer.WriteLine($"{name ?? "All services"}: DNS names and virtual IPs point to the running replicas on {DescribeCheckedNodes(s)}.");
+                    context.Printer.WriteLine($"{name ?? "All services"}: DNS names and virtual IPs point to the running replicas on {DescribeCheckedNodes(s)}.");
             });
             return status.Findings.Count > 0 ? ExitCode.Error : status.Missing.Count > 0 ? ExitCode.Partial : ExitCode.Ok;
         });
@@ -47,15 +47,15 @@ internal static class NetworkStatusCommands
     }
 
     /// <param name="service">Full name; null for all.</param>
-    public static async Task<ClusterNetworkStatus> FetchStatusAsync(CommandContext session, string? service, CancellationToken ct)
+    public static async Task<ClusterNetworkStatus> FetchStatusAsync(CommandContext context, string? service, CancellationToken ct)
     {
-        var status = await session.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("network-status"), ("service", service)), ApiJsonContext.Default.ClusterNetworkStatus, QueryTimeout, ct);
+        var status = await context.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("network-status"), ("service", service)), ApiJsonContext.Default.ClusterNetworkStatus, QueryTimeout, ct);
         if (status.Missing.Count > 0)
-            session.Printer.WriteWarning($"No response from {string.Join(", ", status.Missing)}.");
+            context.Printer.WriteWarning($"No response from {string.Join(", ", status.Missing)}.");
         return status;
     }
 
-    private static void Print(CommandContext session, ClusterNetworkStatus status)
+    private static void Print(CommandContext context, ClusterNetworkStatus status)
     {
         var table = new TextTable(["NODE", "PEER", "ENDPOINT", "HANDSHAKE", "RECEIVED", "SENT", "ROUND TRIP", "MTU"]);
         foreach (var node in status.Nodes)
@@ -67,7 +67,7 @@ internal static class NetworkStatusCommands
                     node.Node,
                     peer.Node,
                     peer.Endpoint ?? "unencrypted",
-                    peer.LastHandshake is { } at ? AgeFormatter.FormatAgo(session.Time.GetUtcNow(), at) : "-",
+                    peer.LastHandshake is { } timestamp ? AgeFormatter.FormatAgo(context.Time.GetUtcNow(), timestamp) : "-",
                     ByteSizeFormatter.Format(peer.ReceivedBytes),
                     ByteSizeFormatter.Format(peer.SentBytes),
                     peer.RoundTripMilliseconds is { } milliseconds ? string.Create(CultureInfo.InvariantCulture, $"{milliseconds:0.0} ms") : "no answer",
@@ -77,10 +77,10 @@ internal static class NetworkStatusCommands
         }
 
         if (status.Nodes.All(n => n.Peers.Count == 0))
-            session.Printer.WriteLine("No node is connected to other nodes.");
+            context.Printer.WriteLine("No node is connected to other nodes.");
         else
-            table.FormatLines().ToList().ForEach(session.Printer.WriteLine);
+            table.FormatLines().ToList().ForEach(context.Printer.WriteLine);
         foreach (var finding in status.Findings.Where(f => f.Service is null))
-            session.Printer.WriteWarning(finding.Text);
+            context.Printer.WriteWarning(finding.Text);
     }
 }

@@ -7,7 +7,7 @@ namespace Gantry.Cli.Commands.Nodes;
 /// <summary><c>gantry node add</c>: adds a machine to the cluster over SSH.</summary>
 internal static class NodeAddCommand
 {
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
         var machine = new Argument<string>("[USER@]HOST[:PORT]") { Description = "SSH address of the machine, or a host in your SSH config. The user must be root or have sudo without a password" };
         var name = TextOption.Create("--name", "Node name (default: hostname of the machine)", "NAME");
@@ -20,26 +20,26 @@ internal static class NodeAddCommand
         var binary = TextOption.Create("--binary", "gantry binary to copy to the machine, for example if it has another CPU architecture (default: the binary of this command)", "FILE");
         var noInstall = new Option<bool>("--no-install") { Description = "Do not install Docker, nft or wg; fail if they are missing" };
         return new Command("add", "Add a machine to the cluster over SSH: install Docker if needed, copy gantry to it, start the worker and join")
-            .With(machine, name, role, labels, identity, options, hostKey, join, binary, noInstall, parts.Common.DryRun, parts.Common.Quiet)
-            .WithAction(parts, async (session, ct) =>
+            .With(machine, name, role, labels, identity, options, hostKey, join, binary, noInstall, shared.Common.DryRun, shared.Common.Quiet)
+            .WithAction(shared, async (context, ct) =>
             {
-                if (session.Get(role) is { } other and not "worker")
+                if (context.Get(role) is { } other and not "worker")
                     throw CliException.CreateUsageError($"--role {other}: must be worker.");
-                var target = SshTarget.Parse(session.Get(machine));
-                var settings = new SshSettings(session.Get(identity), session.GetAll(options), session.Environment.InIsTerminal);
+                var target = SshTarget.Parse(context.Get(machine));
+                var settings = new SshSettings(context.Get(identity), context.GetAll(options), context.Environment.InIsTerminal);
                 settings.Validate();
                 var request = new NodeAddOptions(
-                    session.Get(name) is { } given ? NodeOptionParser.ParseName(given) : null,
-                    session.Get(join) is { } address ? NodeOptionParser.ParseManagerAddress("--join", address).ToString().TrimEnd('/') : null,
-                    !session.Get(noInstall),
-                    ParseLabels(session.GetAll(labels)),
-                    await BinaryUpload.CreateAsync(session.Get(binary), ct));
+                    context.Get(name) is { } specified ? NodeOptionParser.ParseName(specified) : null,
+                    context.Get(join) is { } address ? NodeOptionParser.ParseManagerAddress("--join", address).ToString().TrimEnd('/') : null,
+                    !context.Get(noInstall),
+                    ParseLabels(context.GetAll(labels)),
+                    await BinaryUpload.CreateAsync(context.Get(binary), ct));
                 var folder = Directory.CreateTempSubdirectory("gantry-node-add-");
                 try
                 {
-                    if (session.Get(hostKey) is { } fingerprint)
+                    if (context.Get(hostKey) is { } fingerprint)
                         settings = await SshHostKeyReader.AcceptAsync(target, settings, fingerprint, folder.FullName, ct);
-                    return await new RemoteNodeInstaller(session, new RemoteShell(target, settings), request).RunAsync(ct);
+                    return await new RemoteNodeInstaller(context, new RemoteShell(target, settings), request).RunAsync(ct);
                 }
                 finally
                 {

@@ -10,55 +10,55 @@ namespace Gantry.Cli.Commands.Nodes;
 /// <summary><c>gantry node …</c></summary>
 internal static class NodeCommands
 {
-    public static Command Create(SharedArguments parts) =>
+    public static Command Create(SharedArguments shared) =>
         new Command("node", "Manage nodes").With(
-            CreateLs(parts),
-            CreateInspect(parts),
-            TaskListCommands.CreateNodePs(parts),
-            NodeAddCommand.Create(parts),
-            NodeTopCommand.Create(parts),
-            CreateUpdate(parts),
-            NodeLabelCommand.Create(parts),
-            NodeAvailabilityCommands.CreateCordon(parts),
-            NodeAvailabilityCommands.CreateUncordon(parts),
-            NodeDrainCommand.Create(parts),
-            NodeRemovalCommands.CreateDeclareLost(parts),
-            NodeRemovalCommands.CreateRm(parts),
-            JoinTokenCommands.Create(parts));
+            CreateLs(shared),
+            CreateInspect(shared),
+            TaskListCommands.CreateNodePs(shared),
+            NodeAddCommand.Create(shared),
+            NodeTopCommand.Create(shared),
+            CreateUpdate(shared),
+            NodeLabelCommand.Create(shared),
+            NodeAvailabilityCommands.CreateCordon(shared),
+            NodeAvailabilityCommands.CreateUncordon(shared),
+            NodeDrainCommand.Create(shared),
+            NodeRemovalCommands.CreateDeclareLost(shared),
+            NodeRemovalCommands.CreateRm(shared),
+            JoinTokenCommands.Create(shared));
 
     public static ListCommandDefinition<NodeItem> DefineList() => new(NodeTableDefinition.Create(), ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem);
 
     /// <summary>Sends a user's changes to a node.</summary>
-    public static async Task<NodeItem> UpdateAsync(CommandContext session, string node, NodeUpdateRequest request, CancellationToken ct)
+    public static async Task<NodeItem> UpdateAsync(CommandContext context, string node, NodeUpdateRequest request, CancellationToken ct)
     {
-        var named = await NodeNameResolver.ResolveAsync(session, node, ct);
-        return await session.Api.CallAsync(
-            ApiRequest.Post(session.BuildChangePath("nodes", named, "update"), request, ApiJsonContext.Default.NodeUpdateRequest), ApiJsonContext.Default.NodeItem, ct);
+        var named = await NodeNameResolver.ResolveAsync(context, node, ct);
+        return await context.Api.CallAsync(
+            ApiRequest.Post(context.BuildChangePath("nodes", named, "update"), request, ApiJsonContext.Default.NodeUpdateRequest), ApiJsonContext.Default.NodeItem, ct);
     }
 
-    public static void Print(CommandContext session, NodeItem item) =>
-        session.Printer.WriteLine(session.IsQuiet ? item.Id.ToString() : $"{item.Name} {(session.IsDryRun ? "would be" : "is")} {DescribeSettings(item)}.");
+    public static void Print(CommandContext context, NodeItem item) =>
+        context.Printer.WriteLine(context.IsQuiet ? item.Id.ToString() : $"{item.Name} {(context.IsDryRun ? "would be" : "is")} {DescribeSettings(item)}.");
 
-    private static Command CreateLs(SharedArguments parts)
+    private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List nodes").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
+        return SharedArguments.CreateListCommand("List nodes").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
             ApiPathBuilder.Build("nodes"), DefineList, ct));
     }
 
-    private static Command CreateInspect(SharedArguments parts)
+    private static Command CreateInspect(SharedArguments shared)
     {
-        var nodes = SharedArguments.ToVariadic(parts.CreateNodeArgument());
-        return new Command("inspect", "Show details of one or more nodes").With(nodes).WithInspectOptions(parts)
-            .WithAction(parts, async (session, ct) =>
+        var nodes = SharedArguments.ToVariadic(shared.CreateNodeArgument());
+        return new Command("inspect", "Show details of one or more nodes").With(nodes).WithInspectOptions(shared)
+            .WithAction(shared, async (context, ct) =>
             {
-                var names = await Task.WhenAll(session.Get(nodes).Select(name => NodeNameResolver.ResolveAsync(session, name, ct)));
-                return await session.InspectAsync("nodes", names, DefineList, ApiJsonContext.Default.NodeItem, ct);
+                var names = await Task.WhenAll(context.Get(nodes).Select(name => NodeNameResolver.ResolveAsync(context, name, ct)));
+                return await context.InspectAsync("nodes", names, DefineList, ApiJsonContext.Default.NodeItem, ct);
             });
     }
 
-    private static Command CreateUpdate(SharedArguments parts)
+    private static Command CreateUpdate(SharedArguments shared)
     {
-        var node = parts.CreateNodeArgument();
+        var node = shared.CreateNodeArgument();
         var availability = new Option<string?>("--availability")
         {
             Description = "active: accept new tasks; pause: accept no new tasks; drain: also move the running tasks to other nodes",
@@ -67,16 +67,16 @@ internal static class NodeCommands
         };
         var labelAdd = new Option<string[]>("--label-add") { Description = "Add or update a label", HelpName = "KEY=VALUE" };
         var labelRemove = new Option<string[]>("--label-rm") { Description = "Remove a label", HelpName = "KEY" };
-        return new Command("update", "Update the availability and labels of a node").With(node, availability, labelAdd, labelRemove, parts.Common.DryRun, parts.Common.Quiet)
-            .WithAction(parts, async (session, ct) =>
+        return new Command("update", "Update the availability and labels of a node").With(node, availability, labelAdd, labelRemove, shared.Common.DryRun, shared.Common.Quiet)
+            .WithAction(shared, async (context, ct) =>
             {
                 var request = new NodeUpdateRequest(
-                    ParseAvailability(session.Get(availability)),
-                    ParseLabels(session.GetAll(labelAdd)),
-                    session.GetAll(labelRemove) is { Count: > 0 } removed ? removed : null);
+                    ParseAvailability(context.Get(availability)),
+                    ParseLabels(context.GetAll(labelAdd)),
+                    context.GetAll(labelRemove) is { Count: > 0 } removed ? removed : null);
                 if (request == new NodeUpdateRequest())
                     throw CliException.CreateUsageError("No changes given.", "Use --availability, --label-add or --label-rm.");
-                Print(session, await UpdateAsync(session, session.Get(node), request, ct));
+                Print(context, await UpdateAsync(context, context.Get(node), request, ct));
                 return ExitCode.Ok;
             });
     }

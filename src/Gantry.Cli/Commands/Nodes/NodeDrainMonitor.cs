@@ -7,19 +7,19 @@ using Gantry.Model.Api;
 namespace Gantry.Cli.Commands.Nodes;
 
 /// <summary>Follows the drain of a node until no task is left on it, and prints once for each task what it is waiting for.</summary>
-internal sealed class NodeDrainMonitor(CommandContext session, NodeItem node)
+internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
 {
     private readonly string _path = ApiPathBuilder.Build("nodes", node.Id.ToString(), "leaving");
-    private readonly SortedDictionary<string, DrainBlockingTask> _left = [];
-    private readonly Dictionary<string, string> _told = [];
+    private readonly SortedDictionary<string, DrainBlockingTask> _remaining = [];
+    private readonly Dictionary<string, string> _reported = [];
 
     /// <summary>The tasks still on the node, then those that have left it but have no new node yet.</summary>
-    public IReadOnlyList<DrainBlockingTask> Left => [.. _left.Values.OrderBy(t => t.IsGone).ThenBy(t => t.Task, StringComparer.Ordinal)];
+    public IReadOnlyList<DrainBlockingTask> Left => [.. _remaining.Values.OrderBy(t => t.IsGone).ThenBy(t => t.Task, StringComparer.Ordinal)];
 
     /// <returns>Completes when the node is empty.</returns>
     public async Task RunAsync(CancellationToken ct)
     {
-        await foreach (var item in new ServerSentEventReader(session.Api, session.Time).ReadAsync(_path, ct))
+        await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(_path, ct))
         {
             if (item.EventType == "list")
                 Apply(Read(item.Data, ApiJsonContext.Default.ListResponseDrainBlockingTask));
@@ -28,7 +28,7 @@ internal sealed class NodeDrainMonitor(CommandContext session, NodeItem node)
             else
                 continue;
             Print();
-            if (_left.Values.All(t => t.IsGone))
+            if (_remaining.Values.All(t => t.IsGone))
                 return;
         }
 
@@ -40,7 +40,7 @@ internal sealed class NodeDrainMonitor(CommandContext session, NodeItem node)
     {
         try
         {
-            Apply(await session.Api.GetAsync(_path, ApiJsonContext.Default.ListResponseDrainBlockingTask, ct));
+            Apply(await context.Api.GetAsync(_path, ApiJsonContext.Default.ListResponseDrainBlockingTask, ct));
         }
         catch (CliException)
         {
@@ -55,29 +55,29 @@ internal sealed class NodeDrainMonitor(CommandContext session, NodeItem node)
 
     private void Apply(ListResponse<DrainBlockingTask> list)
     {
-        _left.Clear();
+        _remaining.Clear();
         foreach (var task in list.Items)
-            _left[task.Id.ToString()] = task;
+            _remaining[task.Id.ToString()] = task;
     }
 
     private void Apply(WatchEvent<DrainBlockingTask> change)
     {
         if (change.Item is { } task)
-            _left[change.Id] = task;
+            _remaining[change.Id] = task;
         else
-            _left.Remove(change.Id);
+            _remaining.Remove(change.Id);
     }
 
     private void Print()
     {
-        if (session.IsQuiet)
+        if (context.IsQuiet)
             return;
-        foreach (var task in Left.Where(t => !t.IsGone && _told.GetValueOrDefault(t.Task) != t.Why))
+        foreach (var task in Left.Where(t => !t.IsGone && _reported.GetValueOrDefault(t.Task) != t.Why))
         {
-            _told[task.Task] = task.Why;
-            session.Printer.WriteLine($"{task.Task}: {task.Why}");
+            _reported[task.Task] = task.Why;
+            context.Printer.WriteLine($"{task.Task}: {task.Why}");
         }
 
-        session.Printer.Flush();
+        context.Printer.Flush();
     }
 }

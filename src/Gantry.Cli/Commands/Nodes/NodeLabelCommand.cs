@@ -7,14 +7,14 @@ namespace Gantry.Cli.Commands.Nodes;
 /// <summary><c>gantry node label</c>, with kubectl's syntax: <c>zone=eu</c> sets a label, <c>zone-</c> removes it.</summary>
 internal static class NodeLabelCommand
 {
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
-        var node = parts.CreateNodeArgument();
+        var node = shared.CreateNodeArgument();
         var labels = new Argument<string[]>("LABEL") { Description = "KEY=VALUE sets a label, KEY- removes it", Arity = ArgumentArity.OneOrMore };
-        return new Command("label", "Set or remove labels of a node").With(node, labels, parts.Common.DryRun, parts.Common.Quiet)
-            .WithAction(parts, async (session, ct) =>
+        return new Command("label", "Set or remove labels of a node").With(node, labels, shared.Common.DryRun, shared.Common.Quiet)
+            .WithAction(shared, async (context, ct) =>
             {
-                NodeCommands.Print(session, await NodeCommands.UpdateAsync(session, session.Get(node), ParseRequest(session.Get(labels)), ct));
+                NodeCommands.Print(context, await NodeCommands.UpdateAsync(context, context.Get(node), ParseRequest(context.Get(labels)), ct));
                 return ExitCode.Ok;
             });
     }

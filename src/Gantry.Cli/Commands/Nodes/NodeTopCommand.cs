@@ -6,9 +6,9 @@ namespace Gantry.Cli.Commands.Nodes;
 /// <summary><c>gantry node top</c></summary>
 internal static class NodeTopCommand
 {
-    public static Command Create(SharedArguments parts) =>
-        new Command("top", "Show the resource usage and reservations of nodes").WithListOptions(parts, canWatch: true)
-            .WithAction(parts, (session, ct) => session.ListAsync(
+    public static Command Create(SharedArguments shared) =>
+        new Command("top", "Show the resource usage and reservations of nodes").WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) => context.ListAsync(
                 ApiPathBuilder.Build("nodes"),
                 static () => NodeCommands.DefineList() with { Shape = NodeLoadTableDefinition.Create() },
                 ct));

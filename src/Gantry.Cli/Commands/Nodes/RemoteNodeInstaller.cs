@@ -12,7 +12,7 @@ namespace Gantry.Cli.Commands.Nodes;
 /// Adds a machine to the cluster, step by step. Each step is reported when done and is idempotent: after a failure, run
 /// the whole command again.
 /// </summary>
-internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell shell, NodeAddOptions request)
+internal sealed class RemoteNodeInstaller(CommandContext context, RemoteShell shell, NodeAddOptions request)
 {
     private const int TokenSeconds = 600;
     private const int JoinSeconds = 45;
@@ -34,7 +34,7 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
 
         await EnsureEngineAsync(machine, ct);
         await EnsureBinaryAsync(machine, ct);
-        if (session.IsDryRun)
+        if (context.IsDryRun)
         {
             PrintStep("start", $"would start gantry worker {(machine.HasSystemd ? "with systemd" : "without systemd")} and join the cluster with a new token");
             return ExitCode.Ok;
@@ -42,43 +42,43 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
 
         var node = await WaitUntilReadyAsync(await JoinAsync(machine, ct), ct);
         if (request.Labels.Count > 0)
-            node = await NodeCommands.UpdateAsync(session, node.Id.ToString(), new NodeUpdateRequest(LabelAdd: request.Labels), ct);
+            node = await NodeCommands.UpdateAsync(context, node.Id.ToString(), new NodeUpdateRequest(LabelAdd: request.Labels), ct);
         PrintStep("ready", $"{node.Name} ({node.Id}) at {node.Address}{(node.Labels.Count > 0 ? $", with {string.Join(", ", LabelFormatter.Format(node.Labels))}" : "")}");
-        if (session.IsQuiet)
-            session.Printer.WriteLine(node.Id.ToString());
+        if (context.IsQuiet)
+            context.Printer.WriteLine(node.Id.ToString());
         return ExitCode.Ok;
     }
 
     private async Task<IReadOnlyList<NodeItem>> FetchNodesAsync(CancellationToken ct) =>
-        (await session.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)).Items;
+        (await context.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)).Items;
 
     private void ValidateMachine(RemoteMachine machine, IReadOnlyList<NodeItem> nodes)
     {
-        var where = shell.Target;
+        var target = shell.Target;
         if (machine.Os != "Linux")
-            throw new CliException(ExitCode.Error, $"{where} runs {machine.Os}, but nodes must run Linux.");
+            throw new CliException(ExitCode.Error, $"{target} runs {machine.Os}, but nodes must run Linux.");
         if (machine.Node is { } id && nodes.FirstOrDefault(n => n.Id == id) is { } known)
         {
             throw new CliException(
-                ExitCode.Conflict, $"{where} is already a node: {known.Name} ({known.Id}), {known.State}. Nothing was changed.",
+                ExitCode.Conflict, $"{target} is already a node: {known.Name} ({known.Id}), {known.State}. Nothing was changed.",
                 known.State == NodeState.Ready ? $"Change its labels with gantry node label {known.Name}; remove it with gantry node drain and gantry node rm." : "Run gantry doctor on that machine to see what is wrong.");
         }
 
-        if (machine.Node is { } strange)
+        if (machine.Node is { } unknownNode)
         {
             throw new CliException(
-                ExitCode.Conflict, $"{where} has data of node {strange}, which is not in this cluster: the node belongs to another cluster or was removed. Nothing was changed.",
+                ExitCode.Conflict, $"{target} has data of node {unknownNode}, which is not in this cluster: the node belongs to another cluster or was removed. Nothing was changed.",
                 "If this data is no longer needed, stop gantry and run rm -r /var/lib/gantry on that machine, then retry.");
         }
 
         if (machine.HasServer)
-            throw new CliException(ExitCode.Conflict, $"{where} already runs a gantry server with its own worker. Nothing was changed.", "Use another machine, or stop that server and move its data directory /var/lib/gantry away.");
+            throw new CliException(ExitCode.Conflict, $"{target} already runs a gantry server with its own worker. Nothing was changed.", "Use another machine, or stop that server and move its data directory /var/lib/gantry away.");
         if (request.Name is { } name && nodes.Any(n => n.Name == name))
             throw new CliException(ExitCode.Conflict, $"A node named '{name}' already exists. Nothing was changed.", "Choose another name with --name.");
         if (machine.Root == "no")
-            throw new CliException(ExitCode.Error, $"The user at {where} is not root and cannot use sudo without a password.", "Log in as root@…, or allow sudo: echo 'USER ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/gantry");
+            throw new CliException(ExitCode.Error, $"The user at {target} is not root and cannot use sudo without a password.", "Log in as root@…, or allow sudo: echo 'USER ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/gantry");
         if (request.Binary.Architecture is { } ours && ours != machine.Architecture)
-            throw new CliException(ExitCode.Error, $"{where} has architecture {machine.Architecture}, but this gantry binary is for {ours}.", $"Pass a binary for {machine.Architecture} with --binary FILE.");
+            throw new CliException(ExitCode.Error, $"{target} has architecture {machine.Architecture}, but this gantry binary is for {ours}.", $"Pass a binary for {machine.Architecture} with --binary FILE.");
     }
 
     private async Task EnsureEngineAsync(RemoteMachine machine, CancellationToken ct)
@@ -94,7 +94,7 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
             throw new CliException(ExitCode.Error, $"{shell.Target} is missing {missing}, and --no-install is set.", "Install it on that machine: apt-get install docker.io nftables wireguard-tools (dnf install moby-engine nftables wireguard-tools, apk add docker nftables wireguard-tools-wg). Or remove --no-install.");
         if (machine.Installer.Length == 0)
             throw new CliException(ExitCode.Error, $"{shell.Target} is missing {missing}, and has no apt-get, dnf or apk to install it.", "Install Docker Engine 20.10 or newer, nft and wg manually. " + RetryHint);
-        if (session.IsDryRun)
+        if (context.IsDryRun)
         {
             PrintStep("docker", $"would install the missing packages with {machine.Installer} and start Docker");
             return;
@@ -115,7 +115,7 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
             return;
         }
 
-        if (session.IsDryRun)
+        if (context.IsDryRun)
         {
             PrintStep("binary", $"would copy {ByteSizeFormatter.Format(binary.Bytes)} to /usr/local/bin/gantry");
             return;
@@ -129,13 +129,13 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
 
     private async Task<NodeId> JoinAsync(RemoteMachine machine, CancellationToken ct)
     {
-        var made = await session.Api.CallAsync(
+        var created = await context.Api.CallAsync(
             ApiRequest.Post(ApiPathBuilder.Build("join-tokens"), new CreateJoinTokenRequest(NodeRole.Worker, TokenSeconds), ApiJsonContext.Default.CreateJoinTokenRequest), ApiJsonContext.Default.NewJoinToken, ct);
-        var manager = request.Join ?? made.Managers[0];
+        var manager = request.Join ?? created.Managers[0];
         try
         {
             var script = machine.HasSystemd ? RemoteScript.StartWithSystemd : RemoteScript.StartWithoutSystemd;
-            using var input = new MemoryStream(Encoding.UTF8.GetBytes($"{made.Text}\n{(machine.HasSystemd ? RemoteScript.ReadResource("gantry-worker.service") : "")}"));
+            using var input = new MemoryStream(Encoding.UTF8.GetBytes($"{created.Text}\n{(machine.HasSystemd ? RemoteScript.ReadResource("gantry-worker.service") : "")}"));
             await shell.RunAsync(script, [manager, request.Name ?? ""], input, machine.ThroughSudo, CommandTimeout, RetryHint, ct);
             PrintStep("start", machine.HasSystemd
                 ? "gantry-worker.service, enabled at boot"
@@ -148,7 +148,7 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
         }
         catch
         {
-            await RevokeAsync(made.Token.Id);
+            await RevokeAsync(created.Token.Id);
             throw;
         }
     }
@@ -156,41 +156,41 @@ internal sealed class RemoteNodeInstaller(CommandContext session, RemoteShell sh
     // Also after an interruption: an unused token must not stay valid.
     private async Task RevokeAsync(JoinTokenId token)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5), session.Time);
+        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(5), context.Time);
         try
         {
-            await session.Api.SendAsync(ApiRequest.Delete(ApiPathBuilder.Build("join-tokens", token.ToString())), patience.Token);
+            await context.Api.SendAsync(ApiRequest.Delete(ApiPathBuilder.Build("join-tokens", token.ToString())), timeoutCts.Token);
         }
-        catch (Exception e) when (e is CliException or OperationCanceledException)
+        catch (Exception ex) when (ex is CliException or OperationCanceledException)
         {
-            session.Printer.WriteWarning($"The join token {token} could not be revoked; it expires in ten minutes.");
+            context.Printer.WriteWarning($"The join token {token} could not be revoked; it expires in ten minutes.");
         }
     }
 
     private async Task<NodeItem> WaitUntilReadyAsync(NodeId id, CancellationToken ct)
     {
-        var start = session.Time.GetTimestamp();
+        var start = context.Time.GetTimestamp();
         while (true)
         {
             var node = (await FetchNodesAsync(ct)).FirstOrDefault(n => n.Id == id);
             if (node is { State: NodeState.Ready })
                 return node;
-            if (session.Time.GetElapsedTime(start) > ReadyTimeout)
+            if (context.Time.GetElapsedTime(start) > ReadyTimeout)
             {
                 throw new CliException(
                     ExitCode.TimedOut, $"{shell.Target} joined as {node?.Name ?? id.ToString()}, but is not ready after {ReadyTimeout.TotalSeconds:0} s: {node?.Problem ?? $"it is {node?.State}"}.",
                     "Run gantry doctor on that machine to see what is wrong.");
             }
 
-            await Task.Delay(PollInterval, session.Time, ct);
+            await Task.Delay(PollInterval, context.Time, ct);
         }
     }
 
     private void PrintStep(string step, string text)
     {
-        if (session.IsQuiet)
+        if (context.IsQuiet)
             return;
-        session.Printer.WriteLine($"{step,-8}{TerminalTextSanitizer.Sanitize(text)}");
-        session.Printer.Flush();
+        context.Printer.WriteLine($"{step,-8}{TerminalTextSanitizer.Sanitize(text)}");
+        context.Printer.Flush();
     }
 }

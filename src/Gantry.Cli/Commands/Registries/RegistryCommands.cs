@@ -8,50 +8,50 @@ namespace Gantry.Cli.Commands.Registries;
 /// <summary><c>gantry registry …</c></summary>
 internal static class RegistryCommands
 {
-    public static Command Create(SharedArguments parts) =>
-        new Command("registry", "Manage logins for private registries").With(CreateLogin(parts), CreateLs(parts), CreateRm(parts));
+    public static Command Create(SharedArguments shared) =>
+        new Command("registry", "Manage logins for private registries").With(CreateLogin(shared), CreateLs(shared), CreateRm(shared));
 
-    private static Command CreateLogin(SharedArguments parts)
+    private static Command CreateLogin(SharedArguments shared)
     {
         var host = new Argument<string>("HOST") { Description = "Registry as HOST[:PORT], for example ghcr.io" };
         var username = new Option<string?>("--username", "-u") { Description = "Username", HelpName = "NAME" };
         var passwordStdin = new Option<bool>("--password-stdin") { Description = "Read the password from standard input" };
-        return new Command("login", "Log in to a registry and store the login, encrypted, for the whole cluster").With(host, username, passwordStdin, parts.Common.DryRun)
-            .WithAction(parts, async (session, ct) =>
+        return new Command("login", "Log in to a registry and store the login, encrypted, for the whole cluster").With(host, username, passwordStdin, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
             {
-                var name = session.Get(username) ?? await MissingArgumentPrompt.ReadTextAsync(session, "Username: ", "--username NAME", ct);
-                var password = session.Get(passwordStdin)
-                    ? await session.Printer.ReadLineAsync(ct)
-                    : await MissingArgumentPrompt.ReadSecretAsync(session, "Password: ", "--password-stdin", ct);
+                var name = context.Get(username) ?? await MissingArgumentPrompt.ReadTextAsync(context, "Username: ", "--username NAME", ct);
+                var password = context.Get(passwordStdin)
+                    ? await context.Printer.ReadLineAsync(ct)
+                    : await MissingArgumentPrompt.ReadSecretAsync(context, "Password: ", "--password-stdin", ct);
                 if (string.IsNullOrEmpty(password))
                     throw CliException.CreateUsageError("The password is empty.");
-                var item = await session.Api.CallAsync(
+                var item = await context.Api.CallAsync(
                     ApiRequest.Put(
-                        session.BuildChangePath("registries", session.Get(host)),
+                        context.BuildChangePath("registries", context.Get(host)),
                         new RegistryLoginRequest(name, password),
                         ApiJsonContext.Default.RegistryLoginRequest),
                     ApiJsonContext.Default.RegistryItem,
                     ct);
-                session.Printer.WriteLine(session.IsDryRun
+                context.Printer.WriteLine(context.IsDryRun
                     ? $"Would log in to {item.Host} as {item.Username}; the login was not checked."
                     : $"Logged in to {item.Host} as {item.Username}.");
                 return ExitCode.Ok;
             });
     }
 
-    private static Command CreateLs(SharedArguments parts)
+    private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List the registries for which a login is stored").WithListOptions(parts, canWatch: true, canTruncate: false).WithAction(parts, (session, ct) => session.ListAsync(
+        return SharedArguments.CreateListCommand("List the registries for which a login is stored").WithListOptions(shared, canWatch: true, canTruncate: false).WithAction(shared, (context, ct) => context.ListAsync(
             ApiPathBuilder.Build("registries"),
             static () => new ListCommandDefinition<RegistryItem>(RegistryTableDefinition.Create(), ApiJsonContext.Default.ListResponseRegistryItem, ApiJsonContext.Default.WatchEventRegistryItem),
             ct));
     }
 
-    private static Command CreateRm(SharedArguments parts)
+    private static Command CreateRm(SharedArguments shared)
     {
-        var hosts = SharedArguments.ToVariadic(parts.CreateRegistryArgument());
-        var command = new Command("rm", "Remove the stored logins for one or more registries").With(hosts, parts.Common.DryRun);
+        var hosts = SharedArguments.ToVariadic(shared.CreateRegistryArgument());
+        var command = new Command("rm", "Remove the stored logins for one or more registries").With(hosts, shared.Common.DryRun);
         command.Aliases.Add("logout");
-        return command.WithAction(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "registries", session.Get(hosts), host => $"Would remove the login for {host}.", ct));
+        return command.WithAction(shared, (context, ct) => PerObjectCommandRunner.DeleteAsync(context, "registries", context.Get(hosts), host => $"Would remove the login for {host}.", ct));
     }
 }

@@ -9,96 +9,96 @@ namespace Gantry.Cli.Commands.Secrets;
 /// <summary>The commands for the versions of secrets and configs: <c>versions</c>, <c>used-by</c>, <c>rollback</c> and <c>prune</c>.</summary>
 internal static class SecretHistoryCommands
 {
-    public static Command[] Create(SharedArguments parts, SecretKind kind) =>
-        [CreateVersions(parts, kind), CreateUsedBy(parts, kind), CreateRollback(parts, kind), CreatePrune(parts, kind)];
+    public static Command[] Create(SharedArguments shared, SecretKind kind) =>
+        [CreateVersions(shared, kind), CreateUsedBy(shared, kind), CreateRollback(shared, kind), CreatePrune(shared, kind)];
 
     /// <summary>Warns that a value that was changed by hand is replaced by the one in the stack's files.</summary>
-    public static void WarnAboutNextDeploy(CommandContext session, SecretItem item)
+    public static void WarnAboutNextDeploy(CommandContext context, SecretItem item)
     {
         if (item.Stack is { } stack)
-            session.Printer.WriteNote($"The next deploy of stack {stack} replaces this value with the one from its files. To keep this value, also change it in these files.");
+            context.Printer.WriteNote($"The next deploy of stack {stack} replaces this value with the one from its files. To keep this value, also change it in these files.");
     }
 
     /// <summary>Prints how to wait for the restarts, since the command does not.</summary>
-    public static void PrintRestartHint(CommandContext session, SecretItem item)
+    public static void PrintRestartHint(CommandContext context, SecretItem item)
     {
         foreach (var restart in item.Restarts)
-            session.Printer.WriteLine($"Restarting {restart.Service}. Follow it with: gantry deployment watch {restart.DeploymentId.Value.Shown}");
+            context.Printer.WriteLine($"Restarting {restart.Service}. Follow it with: gantry deployment watch {restart.DeploymentId.Value.Shown}");
     }
 
     public static string DescribeConsumers(SecretItem item) => item.UsedBy.Count > 0 ? $" Services that use it: {string.Join(", ", item.UsedBy)}." : "";
 
-    private static Command CreateVersions(SharedArguments parts, SecretKind kind)
+    private static Command CreateVersions(SharedArguments shared, SecretKind kind)
     {
-        var word = SecretKindNames.Format(kind);
-        var name = CreateNameArgument(word);
-        return new Command("versions", $"List the stored versions of a {word}").With(name).WithListOptions(parts, canWatch: true)
-            .WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build($"{word}s", session.Get(name), "versions"), DefineVersionList, ct));
+        var kindName = SecretKindNames.Format(kind);
+        var name = CreateNameArgument(kindName);
+        return new Command("versions", $"List the stored versions of a {kindName}").With(name).WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build($"{kindName}s", context.Get(name), "versions"), DefineVersionList, ct));
     }
 
-    private static Command CreateUsedBy(SharedArguments parts, SecretKind kind)
+    private static Command CreateUsedBy(SharedArguments shared, SecretKind kind)
     {
-        var word = SecretKindNames.Format(kind);
-        var name = CreateNameArgument(word);
-        return new Command("used-by", $"List the services and tasks that use a {word}").With(name).WithListOptions(parts, canWatch: true)
-            .WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build($"{word}s", session.Get(name), "uses"), DefineConsumerList, ct));
+        var kindName = SecretKindNames.Format(kind);
+        var name = CreateNameArgument(kindName);
+        return new Command("used-by", $"List the services and tasks that use a {kindName}").With(name).WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build($"{kindName}s", context.Get(name), "uses"), DefineConsumerList, ct));
     }
 
-    private static Command CreateRollback(SharedArguments parts, SecretKind kind)
+    private static Command CreateRollback(SharedArguments shared, SecretKind kind)
     {
-        var word = SecretKindNames.Format(kind);
-        var name = CreateNameArgument(word);
+        var kindName = SecretKindNames.Format(kind);
+        var name = CreateNameArgument(kindName);
         var version = new Argument<int?>("VERSION") { Description = "Version to restore (default: the newest one whose value differs from the current value)", Arity = ArgumentArity.ZeroOrOne };
-        return new Command("rollback", $"Restore an older version of a {word} as a new version, and update the services that use it")
-            .With(name, version, parts.Common.DryRun)
-            .WithAction(parts, async (session, ct) =>
+        return new Command("rollback", $"Restore an older version of a {kindName} as a new version, and update the services that use it")
+            .With(name, version, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
             {
-                var item = await session.Api.CallAsync(
-                    ApiRequest.Post(session.BuildChangePath($"{word}s", session.Get(name), "rollback"), new SecretRollbackRequest(session.Get(version)), ApiJsonContext.Default.SecretRollbackRequest),
+                var item = await context.Api.CallAsync(
+                    ApiRequest.Post(context.BuildChangePath($"{kindName}s", context.Get(name), "rollback"), new SecretRollbackRequest(context.Get(version)), ApiJsonContext.Default.SecretRollbackRequest),
                     ApiJsonContext.Default.SecretItem,
                     ct);
-                session.Printer.WriteLine($"{item.Name} {(session.IsDryRun ? "would be" : "is")} at version {item.Version}, with the value of version {item.RestoredVersion}.{DescribeConsumers(item)}");
-                PrintRestartHint(session, item);
-                WarnAboutNextDeploy(session, item);
+                context.Printer.WriteLine($"{item.Name} {(context.IsDryRun ? "would be" : "is")} at version {item.Version}, with the value of version {item.RestoredVersion}.{DescribeConsumers(item)}");
+                PrintRestartHint(context, item);
+                WarnAboutNextDeploy(context, item);
                 return ExitCode.Ok;
             });
     }
 
-    private static Command CreatePrune(SharedArguments parts, SecretKind kind)
+    private static Command CreatePrune(SharedArguments shared, SecretKind kind)
     {
-        var word = SecretKindNames.Format(kind);
-        var names = new Argument<string[]>("NAME") { Description = $"Only remove old versions of these {word}s (default: of all)", Arity = ArgumentArity.ZeroOrMore };
-        var all = new Option<bool>("--all", "-a") { Description = $"Also remove {word}s that no service uses" };
-        return new Command("prune", $"Remove old {word} versions that no task uses").With(names, all, parts.Common.Yes, parts.Common.DryRun)
-            .WithAction(parts, async (session, ct) =>
+        var kindName = SecretKindNames.Format(kind);
+        var names = new Argument<string[]>("NAME") { Description = $"Only remove old versions of these {kindName}s (default: of all)", Arity = ArgumentArity.ZeroOrMore };
+        var all = new Option<bool>("--all", "-a") { Description = $"Also remove {kindName}s that no service uses" };
+        return new Command("prune", $"Remove old {kindName} versions that no task uses").With(names, all, shared.Common.Yes, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
             {
                 // The preview also finds mistyped names before anything is removed.
-                var wanted = session.Get(names) is { Length: > 0 } given ? given : await FetchAllNamesAsync(session, word, ct);
-                var preview = await PruneAsync(session, word, wanted, session.Get(all), dryRun: true, ct);
+                var desired = context.Get(names) is { Length: > 0 } specified ? specified : await FetchAllNamesAsync(context, kindName, ct);
+                var preview = await PruneAsync(context, kindName, desired, context.Get(all), dryRun: true, ct);
                 if (preview.Count == 0)
-                    session.Printer.WriteNote("Nothing to remove: all old versions are used by tasks, or may be needed to roll back an update in progress.");
-                var question = $"Remove {string.Join("; ", preview.Select(p => DescribePruned(p, word)))}?";
-                if (preview.Count > 0 && !session.IsDryRun && !session.Get(session.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(session, preview: null, question, ct))
+                    context.Printer.WriteNote("Nothing to remove: all old versions are used by tasks, or may be needed to roll back an update in progress.");
+                var question = $"Remove {string.Join("; ", preview.Select(p => DescribePruned(p, kindName)))}?";
+                if (preview.Count > 0 && !context.IsDryRun && !context.Get(context.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct))
                     return ExitCode.Error;
 
-                var removed = session.IsDryRun ? preview : await PruneAsync(session, word, preview.Select(p => p.Name), session.Get(all), dryRun: false, ct);
+                var removed = context.IsDryRun ? preview : await PruneAsync(context, kindName, preview.Select(p => p.Name), context.Get(all), dryRun: false, ct);
                 foreach (var secret in removed)
-                    session.Printer.WriteLine($"{(session.IsDryRun ? "Would remove" : "Removed")} {DescribePruned(secret, word)}.");
+                    context.Printer.WriteLine($"{(context.IsDryRun ? "Would remove" : "Removed")} {DescribePruned(secret, kindName)}.");
                 return ExitCode.Ok;
             });
     }
 
-    private static async Task<IEnumerable<string>> FetchAllNamesAsync(CommandContext session, string word, CancellationToken ct) =>
-        (await session.Api.GetAsync(ApiPathBuilder.Build($"{word}s"), ApiJsonContext.Default.ListResponseSecretItem, ct)).Items.Select(i => i.Name);
+    private static async Task<IEnumerable<string>> FetchAllNamesAsync(CommandContext context, string kindName, CancellationToken ct) =>
+        (await context.Api.GetAsync(ApiPathBuilder.Build($"{kindName}s"), ApiJsonContext.Default.ListResponseSecretItem, ct)).Items.Select(i => i.Name);
 
     /// <returns>Those of which something is removed.</returns>
-    private static async Task<IReadOnlyList<SecretPruneResult>> PruneAsync(CommandContext session, string word, IEnumerable<string> names, bool all, bool dryRun, CancellationToken ct)
+    private static async Task<IReadOnlyList<SecretPruneResult>> PruneAsync(CommandContext context, string kindName, IEnumerable<string> names, bool all, bool dryRun, CancellationToken ct)
     {
         var pruned = new List<SecretPruneResult>();
         foreach (var name in names.Distinct())
         {
-            pruned.Add(await session.Api.CallAsync(
-                ApiRequest.Post(ApiPathBuilder.With(ApiPathBuilder.Build($"{word}s", name, "prune"), ("dryRun", ApiPathBuilder.FormatFlag(dryRun))), new SecretPruneRequest(all), ApiJsonContext.Default.SecretPruneRequest),
+            pruned.Add(await context.Api.CallAsync(
+                ApiRequest.Post(ApiPathBuilder.With(ApiPathBuilder.Build($"{kindName}s", name, "prune"), ("dryRun", ApiPathBuilder.FormatFlag(dryRun))), new SecretPruneRequest(all), ApiJsonContext.Default.SecretPruneRequest),
                 ApiJsonContext.Default.SecretPruneResult,
                 ct));
         }
@@ -106,11 +106,11 @@ internal static class SecretHistoryCommands
         return [.. pruned.Where(p => p.Versions.Count > 0)];
     }
 
-    private static string DescribePruned(SecretPruneResult removed, string word) => removed.IsRemoved
-        ? $"{word} {removed.Name}"
+    private static string DescribePruned(SecretPruneResult removed, string kindName) => removed.IsRemoved
+        ? $"{kindName} {removed.Name}"
         : $"version{(removed.Versions.Count > 1 ? "s" : "")} {string.Join(", ", removed.Versions)} of {removed.Name}";
 
-    private static Argument<string> CreateNameArgument(string word) => new("NAME") { Description = $"Name of the {word}" };
+    private static Argument<string> CreateNameArgument(string kindName) => new("NAME") { Description = $"Name of the {kindName}" };
 
     private static ListCommandDefinition<SecretVersionItem> DefineVersionList() => new(
         new TableDefinition<SecretVersionItem>(

@@ -8,19 +8,19 @@ namespace Gantry.Cli.Commands.Secrets;
 /// <summary><c>gantry unlock</c></summary>
 internal static class UnlockCommand
 {
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
         var stdin = new Option<bool>("--passphrase-stdin") { Description = "Read the passphrase from standard input" };
         var remove = new Option<bool>("--remove-passphrase") { Description = "Also remove the passphrase, so that the server can start without it" };
-        return new Command("unlock", "Unlock the secrets after the server was started without their passphrase").With(stdin, remove, parts.Common.DryRun)
-            .WithAction(parts, async (session, ct) =>
+        return new Command("unlock", "Unlock the secrets after the server was started without their passphrase").With(stdin, remove, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
             {
-                var passphrase = session.Get(stdin)
-                    ? await session.Printer.ReadLineAsync(ct) ?? ""
-                    : await MissingArgumentPrompt.ReadSecretAsync(session, "Passphrase: ", "--passphrase-stdin", ct);
-                var state = await session.Api.CallAsync(
-                    ApiRequest.Post(session.BuildChangePath("unlock"), new UnlockSecretsRequest(passphrase, session.Get(remove)), ApiJsonContext.Default.UnlockSecretsRequest), ApiJsonContext.Default.SecretsLockStatus, ct);
-                session.Printer.WriteLine(session.IsDryRun
+                var passphrase = context.Get(stdin)
+                    ? await context.Printer.ReadLineAsync(ct) ?? ""
+                    : await MissingArgumentPrompt.ReadSecretAsync(context, "Passphrase: ", "--passphrase-stdin", ct);
+                var state = await context.Api.CallAsync(
+                    ApiRequest.Post(context.BuildChangePath("unlock"), new UnlockSecretsRequest(passphrase, context.Get(remove)), ApiJsonContext.Default.UnlockSecretsRequest), ApiJsonContext.Default.SecretsLockStatus, ct);
+                context.Printer.WriteLine(context.IsDryRun
                     ? "The passphrase is correct."
                     : state.HasPassphrase ? "The secrets are unlocked until the server restarts." : "The secrets are unlocked, and not protected by a passphrase.");
                 return ExitCode.Ok;

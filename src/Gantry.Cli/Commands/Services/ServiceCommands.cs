@@ -10,48 +10,48 @@ namespace Gantry.Cli.Commands.Services;
 /// <summary><c>gantry service …</c></summary>
 internal static class ServiceCommands
 {
-    public static Command Create(SharedArguments parts) => new Command("service", "Manage services").With(
-        CreateLs(parts),
-        CreateInspect(parts),
-        TaskListCommands.CreateServicePs(parts),
-        LogsCommand.Create(parts, isOfTask: false),
-        CreateScale(parts),
-        ServiceUpdateCommand.Create(parts),
-        CreateReplacement(parts, "restart", "Restart one or more services by replacing their tasks, one at a time unless update_config.parallelism is set"),
-        CreateReplacement(parts, "rollback", "Roll one or more services back to the last version that worked. The next deploy uses the compose file again"),
-        CreateRm(parts));
+    public static Command Create(SharedArguments shared) => new Command("service", "Manage services").With(
+        CreateLs(shared),
+        CreateInspect(shared),
+        TaskListCommands.CreateServicePs(shared),
+        LogsCommand.Create(shared, isOfTask: false),
+        CreateScale(shared),
+        ServiceUpdateCommand.Create(shared),
+        CreateReplacement(shared, "restart", "Restart one or more services by replacing their tasks, one at a time unless update_config.parallelism is set"),
+        CreateReplacement(shared, "rollback", "Roll one or more services back to the last version that worked. The next deploy uses the compose file again"),
+        CreateRm(shared));
 
     public static ListCommandDefinition<ServiceItem> DefineList() =>
         new(ServiceTableDefinition.Create(), ApiJsonContext.Default.ListResponseServiceItem, ApiJsonContext.Default.WatchEventServiceItem);
 
-    private static Command CreateLs(SharedArguments parts)
+    private static Command CreateLs(SharedArguments shared)
     {
-        var stack = parts.CreateStackFilter("Only show services of this stack");
-        return SharedArguments.CreateListCommand("List services").With(stack).WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Build("services"), ("stack", session.Get(stack))),
+        var stack = shared.CreateStackFilter("Only show services of this stack");
+        return SharedArguments.CreateListCommand("List services").With(stack).WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Build("services"), ("stack", context.Get(stack))),
             DefineList,
             ct));
     }
 
-    private static Command CreateInspect(SharedArguments parts)
+    private static Command CreateInspect(SharedArguments shared)
     {
-        var services = SharedArguments.ToVariadic(parts.CreateServiceArgument());
-        return new Command("inspect", "Show details of one or more services").With(services).WithInspectOptions(parts)
-            .WithAction(parts, (session, ct) => session.InspectAsync(
-                "services", session.Get(services), DefineList, ApiJsonContext.Default.ServiceItem, ct));
+        var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
+        return new Command("inspect", "Show details of one or more services").With(services).WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) => context.InspectAsync(
+                "services", context.Get(services), DefineList, ApiJsonContext.Default.ServiceItem, ct));
     }
 
-    private static Command CreateScale(SharedArguments parts)
+    private static Command CreateScale(SharedArguments shared)
     {
-        var targets = parts.CreateServiceReplicasArgument("Service and its new number of replicas, for example shop_web=3");
-        return new Command("scale", "Set the number of replicas of one or more services. The next deploy resets it to the value in the compose file").With(targets).WithChangeOptions(parts)
-            .WithAction(parts, (session, ct) =>
+        var targets = shared.CreateServiceReplicasArgument("Service and its new number of replicas, for example shop_web=3");
+        return new Command("scale", "Set the number of replicas of one or more services. The next deploy resets it to the value in the compose file").With(targets).WithChangeOptions(shared)
+            .WithAction(shared, (context, ct) =>
             {
                 // Parse all before the first change. If a service is given twice, the last value counts.
                 var replicas = new Dictionary<string, int>(StringComparer.Ordinal);
-                foreach (var (service, count) in session.Get(targets).Select(ParseScale))
+                foreach (var (service, count) in context.Get(targets).Select(ParseScale))
                     replicas[service] = count;
-                return PerObjectCommandRunner.RunAsync(session, [.. replicas.Keys], service => new ChangeSubmitter(session).RunAsync(
+                return PerObjectCommandRunner.RunAsync(context, [.. replicas.Keys], service => new ChangeSubmitter(context).RunAsync(
                     dryRun => ApiRequest.Post(
                         ApiPathBuilder.With(ApiPathBuilder.Build("services", service, "scale"), ("dryRun", dryRun)),
                         new ScaleRequest(replicas[service]),
@@ -68,26 +68,26 @@ internal static class ServiceCommands
             : throw CliException.CreateUsageError($"Invalid argument '{text}': expected SERVICE=REPLICAS.", "For example: gantry service scale shop_web=3");
     }
 
-    private static Command CreateReplacement(SharedArguments parts, string verb, string description)
+    private static Command CreateReplacement(SharedArguments shared, string verb, string description)
     {
-        var services = SharedArguments.ToVariadic(parts.CreateServiceArgument());
-        return new Command(verb, description).With(services).WithChangeOptions(parts)
-            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(services), service => new ChangeSubmitter(session).RunAsync(
+        var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
+        return new Command(verb, description).With(services).WithChangeOptions(shared)
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(services), service => new ChangeSubmitter(context).RunAsync(
                 dryRun => ApiRequest.Post(ApiPathBuilder.With(ApiPathBuilder.Build("services", service, verb), ("dryRun", dryRun))), ct), ct));
     }
 
-    private static Command CreateRm(SharedArguments parts)
+    private static Command CreateRm(SharedArguments shared)
     {
-        var services = SharedArguments.ToVariadic(parts.CreateServiceArgument());
-        var command = new Command("rm", "Remove one or more services. The next deploy creates them again if they are still in the compose file").With(services, parts.Common.Yes).WithChangeOptions(parts);
+        var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
+        var command = new Command("rm", "Remove one or more services. The next deploy creates them again if they are still in the compose file").With(services, shared.Common.Yes).WithChangeOptions(shared);
         command.Aliases.Add("remove");
-        return command.WithAction(parts, async (session, ct) =>
+        return command.WithAction(shared, async (context, ct) =>
         {
-            var names = session.Get(services);
-            var needsAnswer = !session.IsDryRun && !session.Get(session.Common.Yes);
-            if (needsAnswer && !await ConfirmationPrompt.ConfirmAsync(session, preview: null, $"Remove {string.Join(", ", names)}?", ct))
+            var names = context.Get(services);
+            var needsAnswer = !context.IsDryRun && !context.Get(context.Common.Yes);
+            if (needsAnswer && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, $"Remove {string.Join(", ", names)}?", ct))
                 return ExitCode.Error;
-            return await PerObjectCommandRunner.RunAsync(session, names, service => new ChangeSubmitter(session).RunAsync(
+            return await PerObjectCommandRunner.RunAsync(context, names, service => new ChangeSubmitter(context).RunAsync(
                 dryRun => ApiRequest.Delete(ApiPathBuilder.With(ApiPathBuilder.Build("services", service), ("dryRun", dryRun))), ct), ct);
         });
     }

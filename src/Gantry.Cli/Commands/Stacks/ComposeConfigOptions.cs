@@ -55,13 +55,13 @@ internal sealed class ComposeConfigOptions
         CreateUnsupportedOption("--models", "Gantry does not run models."),
     ];
 
-    private static Option<bool> CreateUnsupportedOption(string name, string why)
+    private static Option<bool> CreateUnsupportedOption(string name, string reason)
     {
         var option = new Option<bool>(name) { Hidden = true, Arity = ArgumentArity.Zero };
         option.Validators.Add(result =>
         {
             if (!result.Implicit)
-                result.AddError($"{name} is not supported: {why}");
+                result.AddError($"{name} is not supported: {reason}");
         });
         return option;
     }

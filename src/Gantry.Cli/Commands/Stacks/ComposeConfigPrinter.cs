@@ -9,25 +9,25 @@ using Gantry.Model.Wire;
 namespace Gantry.Cli.Commands.Stacks;
 
 /// <summary>Prints the output that the options of <c>config</c> select.</summary>
-internal sealed class ComposeConfigPrinter(CommandContext session, ComposeConfigOptions options)
+internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfigOptions options)
 {
-    private readonly string? _output = session.Get(options.Output);
+    private readonly string? _output = context.Get(options.Output);
 
-    public async Task<int> RunAsync(OfflineComposeReader reading, CancellationToken ct)
+    public async Task<int> RunAsync(OfflineComposeReader reader, CancellationToken ct)
     {
-        session.RejectQuietWithOutput(options.Output);
-        session.RejectQuietWithOutput(options.Format);
+        context.RejectQuietWithOutput(options.Output);
+        context.RejectQuietWithOutput(options.Format);
         var format = GetOutputFormat();
         CheckOnePart();
 
-        var gathered = await reading.GatherAsync(ct);
-        var text = session.Get(options.NoInterpolate) ? ReadProject(gathered, interpolates: false).Write(format) : FormatResolved(reading, gathered, format);
-        if (session.Get(session.Common.Silent))
+        var gathered = await reader.GatherAsync(ct);
+        var text = context.Get(options.NoInterpolate) ? ReadProject(gathered, interpolates: false).Write(format) : FormatResolved(reader, gathered, format);
+        if (context.Get(context.Common.Silent))
             return ExitCode.Ok;
         if (IsFile(_output))
             await WriteAsync(_output!, text, ct);
         else
-            session.Printer.WriteRaw(text);
+            context.Printer.WriteRaw(text);
         return ExitCode.Ok;
     }
 
@@ -35,7 +35,7 @@ internal sealed class ComposeConfigPrinter(CommandContext session, ComposeConfig
 
     private ComposeOutputFormat GetOutputFormat()
     {
-        var form = session.Get(options.Format);
+        var form = context.Get(options.Format);
         if (_output is not null && !IsFile(_output))
         {
             if (form is not null && form != _output)
@@ -54,27 +54,27 @@ internal sealed class ComposeConfigPrinter(CommandContext session, ComposeConfig
     private void CheckOnePart()
     {
         Option[] parts = [options.Services, options.Images, options.Volumes, options.Networks, options.Profiles, options.Environment, options.Hash, options.NoInterpolate];
-        var given = parts.Where(session.IsGiven).Select(o => o.Name).ToList();
-        if (given.Count > 1)
-            throw CliException.CreateUsageError($"{string.Join(" and ", given)} cannot be used together.", "Use one of them.");
+        var specified = parts.Where(context.IsGiven).Select(o => o.Name).ToList();
+        if (specified.Count > 1)
+            throw CliException.CreateUsageError($"{string.Join(" and ", specified)} cannot be used together.", "Use one of them.");
     }
 
-    private string FormatResolved(OfflineComposeReader reading, GatheredComposeBundle gathered, ComposeOutputFormat format)
+    private string FormatResolved(OfflineComposeReader reader, GatheredComposeBundle gathered, ComposeOutputFormat format)
     {
-        var stack = reading.GetValidStack(gathered).Stack;
-        if (session.Get(options.Services))
+        var stack = reader.GetValidStack(gathered).Stack;
+        if (context.Get(options.Services))
             return JoinSortedLines(stack.Services.Select(s => s.Name));
-        if (session.Get(options.Images))
+        if (context.Get(options.Images))
             return JoinSortedLines(stack.Services.SelectMany(s => s.Container.GetImages()).Distinct());
-        if (session.Get(options.Networks))
+        if (context.Get(options.Networks))
             return JoinSortedLines(ComposeFileWriter.GetNetworkKeys(stack));
-        if (session.Get(options.Volumes))
+        if (context.Get(options.Volumes))
             return JoinSortedLines(ComposeFileWriter.GetVolumeKeys(stack));
-        if (session.Get(options.Profiles))
+        if (context.Get(options.Profiles))
             return JoinSortedLines(ReadProject(gathered, interpolates: true).Profiles);
-        if (session.Get(options.Environment))
+        if (context.Get(options.Environment))
             return JoinSortedLines(gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}"));
-        return session.Get(options.Hash) is { } services ? FormatHashes(stack, services) : ComposeFileWriter.Write(stack, format);
+        return context.Get(options.Hash) is { } services ? FormatHashes(stack, services) : ComposeFileWriter.Write(stack, format);
     }
 
     private static MergedComposeProject ReadProject(GatheredComposeBundle gathered, bool interpolates) =>
@@ -94,12 +94,12 @@ internal sealed class ComposeConfigPrinter(CommandContext session, ComposeConfig
     {
         try
         {
-            var path = Path.GetFullPath(file, session.Environment.WorkingDirectory);
+            var path = Path.GetFullPath(file, context.Environment.WorkingDirectory);
             await OutputFile.WriteAsync(path, mode: null, stream => stream.WriteAsync(Encoding.UTF8.GetBytes(text), ct).AsTask(), ct);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot write {file}: {e.Message}", "Check that its directory exists and that you have permission to write there.", e);
+            throw new CliException(ExitCode.Error, $"Cannot write {file}: {ex.Message}", "Check that its directory exists and that you have permission to write there.", ex);
         }
     }
 }

@@ -11,18 +11,18 @@ namespace Gantry.Cli.Commands.Stacks;
 /// <summary><c>gantry deploy</c>, and <c>gantry stack deploy</c> with docker's flags.</summary>
 internal static class DeployCommand
 {
-    public static Command Create(SharedArguments parts) => Create(parts, "deploy", isDocker: false);
+    public static Command Create(SharedArguments shared) => Create(shared, "deploy", isDocker: false);
 
-    public static Command CreateAsStackDeploy(SharedArguments parts)
+    public static Command CreateAsStackDeploy(SharedArguments shared)
     {
-        var command = Create(parts, "deploy", isDocker: true);
+        var command = Create(shared, "deploy", isDocker: true);
         command.Aliases.Add("up");
         return command;
     }
 
-    private static Command Create(SharedArguments parts, string name, bool isDocker)
+    private static Command Create(SharedArguments shared, string name, bool isDocker)
     {
-        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
         var files = new StackFileOptions();
         var prune = new Option<bool>("--prune")
         {
@@ -39,60 +39,60 @@ internal static class DeployCommand
             Description = "Deploy even if a service then starts without the data that it has in an anonymous volume",
         };
         var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
-        files.AddTo(command).With(stack, prune, strict, resolve, build, message, planOnly, allowEmpty, parts.Common.Yes).WithChangeOptions(parts);
+        files.AddTo(command).With(stack, prune, strict, resolve, build, message, planOnly, allowEmpty, shared.Common.Yes).WithChangeOptions(shared);
         if (isDocker)
         {
             var withAuth = new Option<bool>("--with-registry-auth") { Description = "Ignored, because registry logins are always sent. Exists for compatibility with docker" };
             command.Add(withAuth);
         }
 
-        return command.WithAction(parts, (session, ct) =>
+        return command.WithAction(shared, (context, ct) =>
         {
             var request = new DeployRequestBuilder(
-                session, files, session.Get(stack), session.Get(prune), session.Get(strict), ResolveImageOption.Parse(session.Get(resolve)), session.Get(message), session.Get(build));
-            return session.Get(planOnly) || session.IsDryRun
-                ? PlanCommand.RunAsync(session, request, detailedExitCode: false, ct)
-                : RunAsync(session, request, session.Get(allowEmpty), ct);
+                context, files, context.Get(stack), context.Get(prune), context.Get(strict), ResolveImageOption.Parse(context.Get(resolve)), context.Get(message), context.Get(build));
+            return context.Get(planOnly) || context.IsDryRun
+                ? PlanCommand.RunAsync(context, request, detailedExitCode: false, ct)
+                : RunAsync(context, request, context.Get(allowEmpty), ct);
         });
     }
 
-    private static async Task<int> RunAsync(CommandContext session, DeployRequestBuilder intent, bool allowsEmptyVolumes, CancellationToken ct)
+    private static async Task<int> RunAsync(CommandContext context, DeployRequestBuilder requestBuilder, bool allowsEmptyVolumes, CancellationToken ct)
     {
-        new ChangeSubmitter(session).CheckOptions();
-        var (stack, request) = await intent.GatherAsync(isDryRun: false, ct);
+        new ChangeSubmitter(context).CheckOptions();
+        var (stack, request) = await requestBuilder.GatherAsync(isDryRun: false, ct);
         request = request with { AllowEmptyVolumes = allowsEmptyVolumes };
         var path = ApiPathBuilder.Build("stacks", stack);
         List<(string, string)> headers = [("Idempotency-Key", RandomNumberGenerator.GetHexString(32, lowercase: true))];
-        if (!session.Get(session.Common.Yes))
+        if (!context.Get(context.Common.Yes))
         {
             var dryRun = ApiRequest.Put(ApiPathBuilder.With(path, ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest);
-            var preview = await session.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
+            var preview = await context.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
 
             // Without a terminal, the server refuses the deploy and lists the copies.
-            if (session.Environment.InIsTerminal && session.Printer.IsTerminal && preview.Plan.Volumes.Any(v => v.Candidates.Count > 0))
+            if (context.Environment.InIsTerminal && context.Printer.IsTerminal && preview.Plan.Volumes.Any(v => v.Candidates.Count > 0))
             {
-                if (!await VolumeHomeCommands.ChooseCopiesAsync(session, preview, ct))
+                if (!await VolumeHomeCommands.ChooseCopiesAsync(context, preview, ct))
                     return ExitCode.Error;
-                preview = await session.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
+                preview = await context.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
             }
 
-            if (!await ConfirmAsync(session, preview, ct))
+            if (!await ConfirmAsync(context, preview, ct))
                 return ExitCode.Error;
 
             // Apply exactly the plan that was confirmed: another deploy in between causes a conflict.
             headers.Add(preview.Plan.FromTag is { } seen ? ("If-Match", $"\"{seen}\"") : ("If-None-Match", "*"));
         }
 
-        return await new ChangeSubmitter(session).DeployAsync(ApiRequest.Put(path, request, ApiJsonContext.Default.DeployRequest) with { Headers = headers }, ct);
+        return await new ChangeSubmitter(context).DeployAsync(ApiRequest.Put(path, request, ApiJsonContext.Default.DeployRequest) with { Headers = headers }, ct);
     }
 
-    private static async Task<bool> ConfirmAsync(CommandContext session, StackChangeResponse preview, CancellationToken ct)
+    private static async Task<bool> ConfirmAsync(CommandContext context, StackChangeResponse preview, CancellationToken ct)
     {
         var plan = preview.Plan;
         var removed = plan.Services.Where(s => s.Kind == PlannedChangeType.Remove).Select(s => s.Service)
             .Concat(plan.Volumes.Where(v => v.Kind == PlannedChangeType.Remove).Select(v => v.Name))
             .ToList();
-        var isInteractive = session.Environment.InIsTerminal && session.Printer.IsTerminal;
+        var isInteractive = context.Environment.InIsTerminal && context.Printer.IsTerminal;
         if (!isInteractive)
         {
             return removed.Count == 0
@@ -103,6 +103,6 @@ internal static class DeployCommand
         }
 
         var replaces = plan.Services.Any(s => s.Kind == PlannedChangeType.Replace);
-        return (removed.Count == 0 && !replaces) || await ConfirmationPrompt.ConfirmAsync(session, preview, $"Deploy {plan.Stack}?", ct);
+        return (removed.Count == 0 && !replaces) || await ConfirmationPrompt.ConfirmAsync(context, preview, $"Deploy {plan.Stack}?", ct);
     }
 }

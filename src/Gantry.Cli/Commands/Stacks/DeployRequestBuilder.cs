@@ -8,7 +8,7 @@ namespace Gantry.Cli.Commands.Stacks;
 
 /// <summary>The options of a deploy or plan. Gathering reads the files and builds the request.</summary>
 internal sealed class DeployRequestBuilder(
-    CommandContext session,
+    CommandContext context,
     StackFileOptions options,
     string? stack,
     bool prune,
@@ -17,30 +17,30 @@ internal sealed class DeployRequestBuilder(
     string? message = null,
     bool builds = false)
 {
-    private readonly LocalImageUploader _images = new(session.Api);
+    private readonly LocalImageUploader _images = new(context.Api);
 
     private ComposeFileOptions Source => new(
-        session.GetAll(options.Files),
-        session.GetAll(options.EnvFiles),
-        session.GetAll(options.Profiles),
-        stack ?? session.Get(options.ProjectName),
-        session.Get(options.ProjectDirectory),
-        session.Get(options.AllowOutside));
+        context.GetAll(options.Files),
+        context.GetAll(options.EnvFiles),
+        context.GetAll(options.Profiles),
+        stack ?? context.Get(options.ProjectName),
+        context.Get(options.ProjectDirectory),
+        context.Get(options.AllowOutside));
 
     /// <param name="isDryRun">Images are not sent to the cluster.</param>
     public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct)
     {
-        var gathered = PrintNotes(await new ComposeBundleGatherer(session.Environment).GatherWholeAsync(Source, ct));
+        var gathered = PrintNotes(await new ComposeBundleGatherer(context.Environment).GatherWholeAsync(Source, ct));
         if (builds && gathered is { Reading: ComposeReadResult.ValidStack(var stack, _), Bundle.ProjectDirectory: { } folder })
         {
-            var images = await new ImageBuilder(session.Environment, session.IsQuiet).RunAsync(stack, folder, ct);
+            var images = await new ImageBuilder(context.Environment, context.IsQuiet).RunAsync(stack, folder, ct);
             gathered = gathered with { Bundle = gathered.Bundle with { BuiltImages = images } };
         }
 
         if (gathered.Reading is ComposeReadResult.ValidStack read)
         {
-            var wanted = read.Stack.Services.Where(s => gathered.Bundle.BuiltImages.ContainsKey(s.Name) || (resolveImage == ImageTagResolutionMode.Changed && MayBeLocal(s)));
-            gathered = gathered with { Bundle = await _images.AddToAsync(gathered.Bundle, [.. wanted], isDryRun, ct) };
+            var desired = read.Stack.Services.Where(s => gathered.Bundle.BuiltImages.ContainsKey(s.Name) || (resolveImage == ImageTagResolutionMode.Changed && MayBeLocal(s)));
+            gathered = gathered with { Bundle = await _images.AddToAsync(gathered.Bundle, [.. desired], isDryRun, ct) };
         }
 
         var name = gathered.StackName ?? throw ComposeProblemReporter.ToException((ComposeReadResult.ValidationFailure)gathered.Reading, gathered.Bundle);
@@ -53,7 +53,7 @@ internal sealed class DeployRequestBuilder(
     /// <summary>Like <see cref="GatherAsync"/>, but without registry logins, for commands that do not contact the server.</summary>
     public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct)
     {
-        var gatherer = new ComposeBundleGatherer(session.Environment);
+        var gatherer = new ComposeBundleGatherer(context.Environment);
         var gathered = PrintNotes(await gatherer.GatherAsync(Source, ct));
         return gathered with { ContentProblems = gatherer.FindContentProblems(Source, gathered) };
     }
@@ -61,7 +61,7 @@ internal sealed class DeployRequestBuilder(
     private GatheredComposeBundle PrintNotes(GatheredComposeBundle gathered)
     {
         foreach (var note in gathered.Notes)
-            session.Printer.WriteNote(TerminalTextSanitizer.Sanitize(note));
+            context.Printer.WriteNote(TerminalTextSanitizer.Sanitize(note));
         return gathered;
     }
 

@@ -7,7 +7,7 @@ using Gantry.Model.Stacks;
 namespace Gantry.Cli.Commands.Stacks;
 
 /// <summary>Reads compose files without a server, using the server's code.</summary>
-internal sealed class OfflineComposeReader(CommandContext session, StackFileOptions options, string? stack)
+internal sealed class OfflineComposeReader(CommandContext context, StackFileOptions options, string? stack)
 {
     public async Task<int> ValidateAsync(bool isStrict, bool isJson, CancellationToken ct)
     {
@@ -17,11 +17,11 @@ internal sealed class OfflineComposeReader(CommandContext session, StackFileOpti
         if (isStrict && gathered.Reading is ComposeReadResult.ValidStack read && read.Warnings.Any(w => w.Severity is ProblemSeverity.Warning))
             throw ComposeProblemReporter.ToException(read.Warnings, gathered.Bundle);
         var accepted = GetValidStack(gathered);
-        var refusals = FindDeployProblems(accepted.Stack, gathered);
-        foreach (var refusal in refusals)
-            session.Printer.WriteNote($"A deploy would be rejected: {TerminalTextSanitizer.Sanitize(refusal)}");
-        if (!session.Get(session.Common.Silent))
-            session.Printer.WriteLine($"Stack {accepted.Stack.Name}: {FormatCount(accepted.Stack.Services.Count(s => !PreDeployJob.Matches(s)), "service")}, {FormatVerdict(accepted, refusals.Count > 0)}.");
+        var rejections = FindDeployProblems(accepted.Stack, gathered);
+        foreach (var rejection in rejections)
+            context.Printer.WriteNote($"A deploy would be rejected: {TerminalTextSanitizer.Sanitize(rejection)}");
+        if (!context.Get(context.Common.Silent))
+            context.Printer.WriteLine($"Stack {accepted.Stack.Name}: {FormatCount(accepted.Stack.Services.Count(s => !PreDeployJob.Matches(s)), "service")}, {FormatVerdict(accepted, rejections.Count > 0)}.");
         return ExitCode.Ok;
     }
 
@@ -35,35 +35,35 @@ internal sealed class OfflineComposeReader(CommandContext session, StackFileOpti
         return isRefusedLater ? $"{found}, but a deploy would be rejected" : found;
     }
 
-    private static string FormatCount(int count, string thing) => $"{count} {thing}{(count == 1 ? "" : "s")}";
+    private static string FormatCount(int count, string subject) => $"{count} {subject}{(count == 1 ? "" : "s")}";
 
     private int PrintReport(GatheredComposeBundle gathered, bool isStrict)
     {
         var (stack, found) = gathered.Reading switch
         {
             ComposeReadResult.ValidStack accepted => (accepted.Stack, accepted.Warnings),
-            ComposeReadResult.ValidationFailure refused => (null, refused.Problems),
+            ComposeReadResult.ValidationFailure failure => (null, failure.Problems),
             _ => throw new InvalidOperationException($"Unexpected result of reading the compose files: {gathered.Reading.GetType().Name}."),
         };
         var report = ComposeValidationReport.Create(gathered.StackName, stack, isStrict ? [.. found.Select(AsStrict)] : found, gathered.Bundle, FindDeployProblems(stack, gathered));
-        session.Printer.WriteLine(JsonFormatter.Format(report, CliJsonContext.Default.ComposeValidationReport));
+        context.Printer.WriteLine(JsonFormatter.Format(report, CliJsonContext.Default.ComposeValidationReport));
         return report.Valid ? ExitCode.Ok : ExitCode.Validation;
     }
 
     private static ComposeProblem AsStrict(ComposeProblem problem) => problem.Severity is ProblemSeverity.Warning ? problem with { Severity = ProblemSeverity.Error } : problem;
 
     public Task<GatheredComposeBundle> GatherAsync(CancellationToken ct) =>
-        new DeployRequestBuilder(session, options, stack, prune: true, strict: false).GatherOfflineAsync(ct);
+        new DeployRequestBuilder(context, options, stack, prune: true, strict: false).GatherOfflineAsync(ct);
 
     /// <summary>Returns the stack and prints its warnings.</summary>
     /// <exception cref="CliException">The files are invalid.</exception>
     public ComposeReadResult.ValidStack GetValidStack(GatheredComposeBundle gathered)
     {
-        if (gathered.Reading is ComposeReadResult.ValidationFailure refused)
-            throw ComposeProblemReporter.ToException(refused, gathered.Bundle);
+        if (gathered.Reading is ComposeReadResult.ValidationFailure failure)
+            throw ComposeProblemReporter.ToException(failure, gathered.Bundle);
         var accepted = (ComposeReadResult.ValidStack)gathered.Reading;
         foreach (var warning in accepted.Warnings)
-            session.Printer.WriteNote(TerminalTextSanitizer.Sanitize(warning.ToString()));
+            context.Printer.WriteNote(TerminalTextSanitizer.Sanitize(warning.ToString()));
         return accepted;
     }
 }

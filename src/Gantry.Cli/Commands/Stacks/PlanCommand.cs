@@ -9,9 +9,9 @@ namespace Gantry.Cli.Commands.Stacks;
 /// <summary><c>gantry plan</c>: shows what a deploy would do, computed by the same code.</summary>
 internal static class PlanCommand
 {
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
         var files = new StackFileOptions();
         var prune = new Option<bool>("--prune")
         {
@@ -22,22 +22,22 @@ internal static class PlanCommand
         var resolve = ResolveImageOption.Create();
         var detailed = new Option<bool>("--detailed-exitcode") { Description = "Exit with code 3 if the deploy would change anything" };
         var command = new Command("plan", "Show which services and tasks a deploy would create, replace, update in place or remove, and on which nodes");
-        files.AddTo(command).With(stack, prune, strict, resolve, detailed, parts.Common.Output, parts.Common.Format, parts.Common.Quiet);
-        return command.WithAction(parts, (session, ct) => RunAsync(
-            session,
-            new DeployRequestBuilder(session, files, session.Get(stack), session.Get(prune), session.Get(strict), ResolveImageOption.Parse(session.Get(resolve))),
-            session.Get(detailed),
+        files.AddTo(command).With(stack, prune, strict, resolve, detailed, shared.Common.Output, shared.Common.Format, shared.Common.Quiet);
+        return command.WithAction(shared, (context, ct) => RunAsync(
+            context,
+            new DeployRequestBuilder(context, files, context.Get(stack), context.Get(prune), context.Get(strict), ResolveImageOption.Parse(context.Get(resolve))),
+            context.Get(detailed),
             ct));
     }
 
-    public static async Task<int> RunAsync(CommandContext session, DeployRequestBuilder intent, bool detailedExitCode, CancellationToken ct)
+    public static async Task<int> RunAsync(CommandContext context, DeployRequestBuilder requestBuilder, bool detailedExitCode, CancellationToken ct)
     {
-        var (stack, request) = await intent.GatherAsync(isDryRun: true, ct);
-        var answer = await session.Api.CallAsync(
+        var (stack, request) = await requestBuilder.GatherAsync(isDryRun: true, ct);
+        var response = await context.Api.CallAsync(
             ApiRequest.Put(ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack), ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest),
             ApiJsonContext.Default.StackChangeResponse,
             ct);
-        StackChangePlanFormatter.PrintAs(session, intent.WithUnsentImages(answer));
-        return detailedExitCode && !answer.Plan.IsEmpty ? ExitCode.PlanHasChanges : ExitCode.Ok;
+        StackChangePlanFormatter.PrintAs(context, requestBuilder.WithUnsentImages(response));
+        return detailedExitCode && !response.Plan.IsEmpty ? ExitCode.PlanHasChanges : ExitCode.Ok;
     }
 }

@@ -11,69 +11,69 @@ namespace Gantry.Cli.Commands.Stacks;
 /// <summary><c>gantry stack …</c></summary>
 internal static class StackCommands
 {
-    public static Command Create(SharedArguments parts) => new Command("stack", "Manage stacks").With(
-        DeployCommand.CreateAsStackDeploy(parts),
-        CreateLs(parts),
-        TaskListCommands.CreateStackPs(parts),
-        CreateServices(parts),
-        ComposeConfigCommand.Create(parts),
-        StackHistoryCommands.CreateHistory(parts),
-        StackHistoryCommands.CreateDiff(parts),
-        StackHistoryCommands.CreateRollback(parts),
-        CreateRm(parts),
-        CreateSwitch(parts, "stop", "Stop a stack's containers without removing the stack"),
-        CreateSwitch(parts, "start", "Start a stopped stack"),
-        CreateSwitch(parts, "redeploy", "Deploy a stack again, with the newest image that the registry has for each tag"));
+    public static Command Create(SharedArguments shared) => new Command("stack", "Manage stacks").With(
+        DeployCommand.CreateAsStackDeploy(shared),
+        CreateLs(shared),
+        TaskListCommands.CreateStackPs(shared),
+        CreateServices(shared),
+        ComposeConfigCommand.Create(shared),
+        StackHistoryCommands.CreateHistory(shared),
+        StackHistoryCommands.CreateDiff(shared),
+        StackHistoryCommands.CreateRollback(shared),
+        CreateRm(shared),
+        CreateSwitch(shared, "stop", "Stop a stack's containers without removing the stack"),
+        CreateSwitch(shared, "start", "Start a stopped stack"),
+        CreateSwitch(shared, "redeploy", "Deploy a stack again, with the newest image that the registry has for each tag"));
 
-    private static Command CreateLs(SharedArguments parts)
+    private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List stacks").WithListOptions(parts, canWatch: true).WithAction(parts, (session, ct) => session.ListAsync(
+        return SharedArguments.CreateListCommand("List stacks").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
             ApiPathBuilder.Build("stacks"), static () => new ListCommandDefinition<StackItem>(StackTableDefinition.Create(), ApiJsonContext.Default.ListResponseStackItem, ApiJsonContext.Default.WatchEventStackItem), ct));
     }
 
-    private static Command CreateServices(SharedArguments parts)
+    private static Command CreateServices(SharedArguments shared)
     {
-        var stack = parts.CreateStackArgument();
-        return new Command("services", "List the services of a stack").With(stack).WithListOptions(parts, canWatch: true)
-            .WithAction(parts, (session, ct) => session.ListAsync(
-                ApiPathBuilder.Build("stacks", session.Get(stack), "services"),
+        var stack = shared.CreateStackArgument();
+        return new Command("services", "List the services of a stack").With(stack).WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) => context.ListAsync(
+                ApiPathBuilder.Build("stacks", context.Get(stack), "services"),
                 ServiceCommands.DefineList,
                 ct));
     }
 
-    private static Command CreateRm(SharedArguments parts)
+    private static Command CreateRm(SharedArguments shared)
     {
-        var stacks = SharedArguments.ToVariadic(parts.CreateStackArgument("Stack names"));
+        var stacks = SharedArguments.ToVariadic(shared.CreateStackArgument("Stack names"));
         var volumes = new Option<bool>("--volumes") { Description = "Also remove the stack's volumes and their data" };
         var command = new Command("rm", "Remove one or more stacks and all their services, containers and networks, but not their volumes")
-            .With(stacks, volumes, parts.Common.Yes).WithChangeOptions(parts);
+            .With(stacks, volumes, shared.Common.Yes).WithChangeOptions(shared);
         command.Aliases.Add("remove");
         command.Aliases.Add("down");
-        return command.WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(stacks), stack => RemoveAsync(session, stack, session.Get(volumes), ct), ct));
+        return command.WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(stacks), stack => RemoveAsync(context, stack, context.Get(volumes), ct), ct));
     }
 
-    private static async Task<int> RemoveAsync(CommandContext session, string stack, bool withVolumes, CancellationToken ct)
+    private static async Task<int> RemoveAsync(CommandContext context, string stack, bool withVolumes, CancellationToken ct)
     {
         var path = ApiPathBuilder.Build("stacks", stack);
         var withData = ApiPathBuilder.FormatFlag(withVolumes);
-        if (!session.IsDryRun && !session.Get(session.Common.Yes))
+        if (!context.IsDryRun && !context.Get(context.Common.Yes))
         {
-            var preview = await session.Api.CallAsync(
+            var preview = await context.Api.CallAsync(
                 ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", "true"))), ApiJsonContext.Default.StackChangeResponse, ct);
             var question = withVolumes ? $"Remove stack {stack} and the data in its volumes?" : $"Remove stack {stack}?";
-            if (!await ConfirmationPrompt.ConfirmAsync(session, preview, question, ct))
+            if (!await ConfirmationPrompt.ConfirmAsync(context, preview, question, ct))
                 return ExitCode.Error;
         }
 
-        return await new ChangeSubmitter(session).RunAsync(
+        return await new ChangeSubmitter(context).RunAsync(
             dryRun => ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", dryRun))), ct);
     }
 
-    private static Command CreateSwitch(SharedArguments parts, string verb, string description)
+    private static Command CreateSwitch(SharedArguments shared, string verb, string description)
     {
-        var stacks = SharedArguments.ToVariadic(parts.CreateStackArgument("Stack names"));
-        return new Command(verb, description).With(stacks).WithChangeOptions(parts)
-            .WithAction(parts, (session, ct) => PerObjectCommandRunner.RunAsync(session, session.Get(stacks), stack => new ChangeSubmitter(session).RunAsync(
+        var stacks = SharedArguments.ToVariadic(shared.CreateStackArgument("Stack names"));
+        return new Command(verb, description).With(stacks).WithChangeOptions(shared)
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(stacks), stack => new ChangeSubmitter(context).RunAsync(
                 dryRun => ApiRequest.Post(ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack, verb), ("dryRun", dryRun))), ct), ct));
     }
 }

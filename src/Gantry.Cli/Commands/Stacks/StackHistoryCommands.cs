@@ -9,42 +9,42 @@ namespace Gantry.Cli.Commands.Stacks;
 /// <summary><c>gantry stack history</c>, <c>diff</c> and <c>rollback</c>: the earlier revisions of a stack.</summary>
 internal static class StackHistoryCommands
 {
-    public static Command CreateHistory(SharedArguments parts)
+    public static Command CreateHistory(SharedArguments shared)
     {
-        var stack = parts.CreateStackArgument();
-        return new Command("history", "List the deployed revisions of a stack").With(stack).WithListOptions(parts, canWatch: true)
-            .WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("stacks", session.Get(stack), "revisions"), DefineList, ct));
+        var stack = shared.CreateStackArgument();
+        return new Command("history", "List the deployed revisions of a stack").With(stack).WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("stacks", context.Get(stack), "revisions"), DefineList, ct));
     }
 
-    public static Command CreateDiff(SharedArguments parts)
+    public static Command CreateDiff(SharedArguments shared)
     {
-        var stack = parts.CreateStackArgument();
+        var stack = shared.CreateStackArgument();
         var from = new Argument<int?>("FROM") { Description = "Number of the older revision (default: the one before TO)", Arity = ArgumentArity.ZeroOrOne };
         var to = new Argument<int?>("TO") { Description = "Number of the newer revision (default: the current one)", Arity = ArgumentArity.ZeroOrOne };
         return new Command("diff", "Show what changed between two revisions of a stack").With(stack, from, to)
-            .WithAction(parts, async (session, ct) =>
+            .WithAction(shared, async (context, ct) =>
             {
-                var path = ApiPathBuilder.With(ApiPathBuilder.Build("stacks", session.Get(stack), "diff"), ("from", FormatRevision(session.Get(from))), ("to", FormatRevision(session.Get(to))));
-                var difference = await session.Api.GetAsync(path, ApiJsonContext.Default.StackRevisionDifference, ct);
+                var path = ApiPathBuilder.With(ApiPathBuilder.Build("stacks", context.Get(stack), "diff"), ("from", FormatRevision(context.Get(from))), ("to", FormatRevision(context.Get(to))));
+                var difference = await context.Api.GetAsync(path, ApiJsonContext.Default.StackRevisionDifference, ct);
                 foreach (var change in difference.Changes)
-                    session.Printer.WriteLine(change);
+                    context.Printer.WriteLine(change);
                 if (difference.Changes.Count == 0)
-                    session.Printer.WriteNote($"Revisions {difference.From} and {difference.To} of {difference.Stack} do not differ.");
+                    context.Printer.WriteNote($"Revisions {difference.From} and {difference.To} of {difference.Stack} do not differ.");
                 return ExitCode.Ok;
             });
     }
 
-    public static Command CreateRollback(SharedArguments parts)
+    public static Command CreateRollback(SharedArguments shared)
     {
-        var stack = parts.CreateStackArgument();
+        var stack = shared.CreateStackArgument();
         var revision = new Argument<int?>("REVISION") { Description = "Number of the revision to roll back to (default: the last successfully deployed revision before the current one)", Arity = ArgumentArity.ZeroOrOne };
         var runJobs = new Option<bool>("--run-jobs") { Description = "Also run the pre_deploy commands, migrations and other one-time jobs of that revision" };
-        return new Command("rollback", "Roll a stack back to an earlier revision, without canary steps or migrations").With(stack, revision, runJobs).WithChangeOptions(parts)
-            .WithAction(parts, (session, ct) => new ChangeSubmitter(session).RunAsync(
+        return new Command("rollback", "Roll a stack back to an earlier revision, without canary steps or migrations").With(stack, revision, runJobs).WithChangeOptions(shared)
+            .WithAction(shared, (context, ct) => new ChangeSubmitter(context).RunAsync(
                 dryRun => ApiRequest.Post(ApiPathBuilder.With(
-                    ApiPathBuilder.Build("stacks", session.Get(stack), "rollback"),
-                    ("revision", FormatRevision(session.Get(revision))),
-                    ("runJobs", ApiPathBuilder.FormatFlag(session.Get(runJobs))),
+                    ApiPathBuilder.Build("stacks", context.Get(stack), "rollback"),
+                    ("revision", FormatRevision(context.Get(revision))),
+                    ("runJobs", ApiPathBuilder.FormatFlag(context.Get(runJobs))),
                     ("dryRun", dryRun))),
                 ct));
     }

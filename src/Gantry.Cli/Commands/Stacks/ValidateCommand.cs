@@ -6,9 +6,9 @@ namespace Gantry.Cli.Commands.Stacks;
 /// <summary><c>gantry validate</c>: checks compose files as a deploy would, but offline.</summary>
 internal static class ValidateCommand
 {
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
         var files = new StackFileOptions();
         var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
         var command = new Command("validate", "Check compose files for errors. Works without a server");
@@ -18,17 +18,17 @@ internal static class ValidateCommand
             HelpName = "FORM",
             CompletionSources = { "text", "json" },
         };
-        return files.AddTo(command).With(stack, strict, output, parts.Common.Silent)
-            .WithAction(parts, (session, ct) =>
+        return files.AddTo(command).With(stack, strict, output, shared.Common.Silent)
+            .WithAction(shared, (context, ct) =>
             {
-                session.RejectQuietWithOutput(output);
-                var isJson = session.Get(output) switch
+                context.RejectQuietWithOutput(output);
+                var isJson = context.Get(output) switch
                 {
                     null or "text" => false,
                     "json" => true,
                     var other => throw CliException.CreateUsageError($"-o {other}: must be text or json."),
                 };
-                return new OfflineComposeReader(session, files, session.Get(stack)).ValidateAsync(session.Get(strict), isJson, ct);
+                return new OfflineComposeReader(context, files, context.Get(stack)).ValidateAsync(context.Get(strict), isJson, ct);
             });
     }
 }

@@ -9,33 +9,33 @@ namespace Gantry.Cli.Commands.Tasks;
 /// <summary><c>gantry exec SERVICE|TASK CMD…</c></summary>
 internal static class ExecCommand
 {
-    public static Command Create(SharedArguments parts, bool isOfTask)
+    public static Command Create(SharedArguments shared, bool isOfTask)
     {
-        var subject = isOfTask ? parts.CreateTaskArgument() : parts.CreateSubjectArgument("SERVICE|TASK", "Task in which to run the command. For a service, one of its running tasks is used");
+        var subject = isOfTask ? shared.CreateTaskArgument() : shared.CreateSubjectArgument("SERVICE|TASK", "Task in which to run the command. For a service, one of its running tasks is used");
         var words = new Argument<string[]>("CMD") { Description = "Command and arguments", Arity = ArgumentArity.OneOrMore };
         var options = new ExecOptions();
         var command = new Command("exec", "Run a command in a running container, and exit with the exit code of the command");
         return options.AddTo(command).With(subject, words)
-            .WithAction(parts, async (session, ct) =>
+            .WithAction(shared, async (context, ct) =>
             {
-                var request = await options.BuildRequestAsync(session, session.Get(words), ct);
-                var task = await ResolveTaskAsync(session, session.Get(subject), isOfTask, ct);
-                return await new ExecSession(session.Api, session.Environment, request).RunAsync(task, ct);
+                var request = await options.BuildRequestAsync(context, context.Get(words), ct);
+                var task = await ResolveTaskAsync(context, context.Get(subject), isOfTask, ct);
+                return await new ExecSession(context.Api, context.Environment, request).RunAsync(task, ct);
             });
     }
 
-    private static async Task<string> ResolveTaskAsync(CommandContext session, string subject, bool isOfTask, CancellationToken ct)
+    private static async Task<string> ResolveTaskAsync(CommandContext context, string subject, bool isOfTask, CancellationToken ct)
     {
         if (isOfTask)
             return subject;
         ListResponse<TaskItem> tasks;
         try
         {
-            var service = await session.Api.GetAsync(ApiPathBuilder.Build("services", subject), ApiJsonContext.Default.ServiceItem, ct);
-            tasks = await session.Api.GetAsync(
+            var service = await context.Api.GetAsync(ApiPathBuilder.Build("services", subject), ApiJsonContext.Default.ServiceItem, ct);
+            tasks = await context.Api.GetAsync(
                 ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", service.Id.ToString())), ApiJsonContext.Default.ListResponseTaskItem, ct);
         }
-        catch (CliException e) when (e.ExitCode == ExitCode.NotFound)
+        catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
             return subject;
         }

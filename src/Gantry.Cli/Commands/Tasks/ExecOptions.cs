@@ -25,52 +25,52 @@ internal sealed class ExecOptions
     public Command AddTo(Command command) => command.With(_interactive, _tty, _noTty, _detach, _user, _workdir, _env, _envFile);
 
     /// <exception cref="CliException">Two options contradict each other, or a variable has no value.</exception>
-    public async Task<ExecRequest> BuildRequestAsync(CommandContext session, IReadOnlyList<string> words, CancellationToken ct)
+    public async Task<ExecRequest> BuildRequestAsync(CommandContext context, IReadOnlyList<string> words, CancellationToken ct)
     {
-        CheckInput(session);
-        var (isTerminal, isDetached) = (session.Get(_tty), session.Get(_detach));
-        var variables = await ReadVariablesAsync(session, ct);
+        CheckInput(context);
+        var (isTerminal, isDetached) = (context.Get(_tty), context.Get(_detach));
+        var variables = await ReadVariablesAsync(context, ct);
         var size = isTerminal && !isDetached ? Terminal.GetSize(Terminal.StandardOutput) : null;
         return new ExecRequest(
             words,
             isTerminal,
-            ShouldForwardInput(session),
+            ShouldForwardInput(context),
             size?.Rows ?? 0,
             size?.Columns ?? 0,
-            session.Get(_user),
-            session.Get(_workdir),
+            context.Get(_user),
+            context.Get(_workdir),
             variables.Count > 0 ? variables : null,
             isDetached);
     }
 
     // Without this, `exec db psql < dump.sql` would restore nothing and exit with 0.
-    private bool ShouldForwardInput(CommandContext session) => session.IsGiven(_interactive)
-        ? session.Get(_interactive)
-        : !session.Get(_detach) && !session.Get(_tty) && (session.Get(_noTty) || !session.Environment.InIsTerminal);
+    private bool ShouldForwardInput(CommandContext context) => context.IsGiven(_interactive)
+        ? context.Get(_interactive)
+        : !context.Get(_detach) && !context.Get(_tty) && (context.Get(_noTty) || !context.Environment.InIsTerminal);
 
-    private void CheckInput(CommandContext session)
+    private void CheckInput(CommandContext context)
     {
-        if (session.Get(_tty) && session.Get(_noTty))
+        if (context.Get(_tty) && context.Get(_noTty))
             throw CliException.CreateUsageError("-t cannot be used with -T.", "Remove one of them.");
-        if (!session.Get(_interactive))
+        if (!context.Get(_interactive))
             return;
-        if (session.Get(_tty) && !session.Environment.InIsTerminal)
+        if (context.Get(_tty) && !context.Environment.InIsTerminal)
             throw CliException.CreateUsageError("-t needs a terminal, but standard input is not a terminal.", "Remove -t.");
-        if (session.Get(_detach))
+        if (context.Get(_detach))
             throw CliException.CreateUsageError("-d cannot be used with -i.", "Remove one of them.");
     }
 
     /// <summary>Variables from the command line override those from files.</summary>
-    private async Task<IReadOnlyList<string>> ReadVariablesAsync(CommandContext session, CancellationToken ct)
+    private async Task<IReadOnlyList<string>> ReadVariablesAsync(CommandContext context, CancellationToken ct)
     {
         var variables = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var file in session.GetAll(_envFile))
+        foreach (var file in context.GetAll(_envFile))
         {
-            foreach (var (name, value) in await EnvironmentOptionParser.ReadFileAsync(session, file, ct))
+            foreach (var (name, value) in await EnvironmentOptionParser.ReadFileAsync(context, file, ct))
                 variables[name] = value;
         }
 
-        foreach (var (name, value) in session.GetAll(_env).Select(text => EnvironmentOptionParser.Parse(session, "--env", text)))
+        foreach (var (name, value) in context.GetAll(_env).Select(text => EnvironmentOptionParser.Parse(context, "--env", text)))
             variables[name] = value;
         return [.. variables.Select(v => $"{v.Key}={v.Value}")];
     }

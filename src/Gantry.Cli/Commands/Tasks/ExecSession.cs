@@ -29,9 +29,9 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
         {
             return await api.ConnectWebSocketAsync(ApiPathBuilder.Build("tasks", task, "exec"), ApiClient.ExecProtocol, ct);
         }
-        catch (CliException e) when (e.ExitCode == ExitCode.Error)
+        catch (CliException ex) when (ex.ExitCode == ExitCode.Error)
         {
-            throw e.WithExitCode(ExitCode.ExecFailed);
+            throw ex.WithExitCode(ExitCode.ExecFailed);
         }
     }
 
@@ -44,21 +44,21 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
         await outgoing.Writer.WriteAsync(Message.FromControl(new ExecControlMessage(Start: request)), ct);
         using var resized = request.Tty ? PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => SendSize(outgoing.Writer)) : null;
 
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var sending = SendAsync(socket, outgoing.Reader, ending.Token);
-        var typing = request.Stdin ? ReadInputAsync(outgoing.Writer, ending.Token) : Task.CompletedTask;
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var sending = SendAsync(socket, outgoing.Reader, stopCts.Token);
+        var typing = request.Stdin ? ReadInputAsync(outgoing.Writer, stopCts.Token) : Task.CompletedTask;
         try
         {
             return await ReceiveAsync(socket, ct);
         }
-        catch (WebSocketException e)
+        catch (WebSocketException ex)
         {
             throw new CliException(
-                ExitCode.ExecFailed, $"Connection to the command lost: {e.Message}", UnknownEnd, e);
+                ExitCode.ExecFailed, $"Connection to the command lost: {ex.Message}", UnknownEnd, ex);
         }
         finally
         {
-            await ending.CancelAsync();
+            await stopCts.CancelAsync();
             await WaitIgnoringDisconnectAsync(sending);
 
             // A read from a terminal cannot be cancelled: it ends with the process, or with the next key.
@@ -163,7 +163,7 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
         {
             await task;
         }
-        catch (Exception e) when (e is OperationCanceledException or WebSocketException or IOException)
+        catch (Exception ex) when (ex is OperationCanceledException or WebSocketException or IOException)
         {
             // The command has ended, so the remaining input has no receiver.
         }

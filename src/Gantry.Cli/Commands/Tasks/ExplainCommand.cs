@@ -8,29 +8,29 @@ namespace Gantry.Cli.Commands.Tasks;
 /// <summary><c>gantry explain TASK|SERVICE</c></summary>
 internal static class ExplainCommand
 {
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
-        var subject = parts.CreateSubjectArgument("SERVICE|TASK", "Name or ID of a service or task");
+        var subject = shared.CreateSubjectArgument("SERVICE|TASK", "Name or ID of a service or task");
         return new Command("explain", "Explain why a task or service is pending, restarting or unhealthy, and how to fix it")
-            .With(subject, parts.Common.Output, parts.Common.Format)
-            .WithAction(parts, async (session, ct) =>
+            .With(subject, shared.Common.Output, shared.Common.Format)
+            .WithAction(shared, async (context, ct) =>
             {
-                var form = session.GetDocumentFormat();
-                var explanation = await FetchAsync(session, session.Get(subject), ct);
-                session.PrintDocument(form, explanation, explanation.Subject, static () => ApiJsonContext.Default.Explanation, e => ExplanationFormatter.Print(session.Printer, e));
+                var format = context.GetDocumentFormat();
+                var explanation = await FetchAsync(context, context.Get(subject), ct);
+                context.PrintDocument(format, explanation, explanation.Subject, static () => ApiJsonContext.Default.Explanation, e => ExplanationFormatter.Print(context.Printer, e));
                 return ExitCode.Ok;
             });
     }
 
-    private static async Task<Explanation> FetchAsync(CommandContext session, string subject, CancellationToken ct)
+    private static async Task<Explanation> FetchAsync(CommandContext context, string subject, CancellationToken ct)
     {
         try
         {
-            return await session.Api.GetAsync(ApiPathBuilder.Build("services", subject, "explanation"), ApiJsonContext.Default.Explanation, ct);
+            return await context.Api.GetAsync(ApiPathBuilder.Build("services", subject, "explanation"), ApiJsonContext.Default.Explanation, ct);
         }
-        catch (CliException e) when (e.ExitCode == ExitCode.NotFound)
+        catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
-            return await session.Api.GetAsync(ApiPathBuilder.Build("tasks", subject, "explanation"), ApiJsonContext.Default.Explanation, ct);
+            return await context.Api.GetAsync(ApiPathBuilder.Build("tasks", subject, "explanation"), ApiJsonContext.Default.Explanation, ct);
         }
     }
 }

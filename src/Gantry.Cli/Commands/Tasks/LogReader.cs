@@ -10,7 +10,7 @@ namespace Gantry.Cli.Commands.Tasks;
 /// Finds the tasks whose logs were requested, reads them, and prints each line to the same output as its container:
 /// stdout or stderr.
 /// </summary>
-internal sealed class LogReader(CommandContext session, LogQuery query, LogOutputOptions style)
+internal sealed class LogReader(CommandContext context, LogQuery query, LogOutputOptions style)
 {
     private static readonly Colour[] TaskColours = [Colour.Cyan, Colour.Yellow, Colour.Green, Colour.Magenta, Colour.Blue];
 
@@ -51,10 +51,10 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
             return [.. services.Items.Select(s => LogSource.FromService(s))];
         try
         {
-            var service = await session.Api.GetAsync(ApiPathBuilder.Build("services", subject), ApiJsonContext.Default.ServiceItem, ct);
+            var service = await context.Api.GetAsync(ApiPathBuilder.Build("services", subject), ApiJsonContext.Default.ServiceItem, ct);
             return [LogSource.FromService(service)];
         }
-        catch (CliException e) when (e.ExitCode == ExitCode.NotFound)
+        catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
             return [LogSource.FromTask(subject)];
         }
@@ -64,16 +64,16 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
     {
         try
         {
-            return await session.Api.GetAsync(path, ApiJsonContext.Default.ListResponseServiceItem, ct);
+            return await context.Api.GetAsync(path, ApiJsonContext.Default.ListResponseServiceItem, ct);
         }
-        catch (CliException e) when (e.ExitCode == ExitCode.NotFound)
+        catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
             return null;
         }
     }
 
     private IAsyncEnumerable<LogLine> ReadLines(LogSource source, CancellationToken ct) =>
-        session.Api.ReadLinesAsync(query.AddTo(source.Path), ApiJsonContext.Default.LogLine, ct);
+        context.Api.ReadLinesAsync(query.AddTo(source.Path), ApiJsonContext.Default.LogLine, ct);
 
     /// <summary>
     /// Reads one of several sources. If it fails, a line reports that in its place and the others continue, as on the
@@ -84,19 +84,19 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
         await using var lines = ReadLines(source, ct).GetAsyncEnumerator(ct);
         while (true)
         {
-            string? trouble = null;
+            string? problem = null;
             try
             {
                 if (!await lines.MoveNextAsync())
                     yield break;
             }
-            catch (CliException e)
+            catch (CliException ex)
             {
-                trouble = e.Message;
+                problem = ex.Message;
             }
 
-            yield return trouble is null ? lines.Current : new LogLine(source.Name, LogLine.OwnStream, session.Time.GetUtcNow(), trouble);
-            if (trouble is not null)
+            yield return problem is null ? lines.Current : new LogLine(source.Name, LogLine.OwnStream, context.Time.GetUtcNow(), problem);
+            if (problem is not null)
                 yield break;
         }
     }
@@ -149,10 +149,10 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
             }));
             lines.Complete();
         }
-        catch (Exception e)
+        catch (Exception ex)
         {
             // The loop that reads the channel reports it.
-            lines.Complete(e);
+            lines.Complete(ex);
         }
     }
 
@@ -162,13 +162,13 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
         _isAnyMissing |= isMissing;
         _isAnyShown |= !isMissing;
         if (style.IsJson)
-            session.Printer.WriteLine(JsonFormatter.Format(line, ApiJsonContext.Default.LogLine, isIndented: false));
+            context.Printer.WriteLine(JsonFormatter.Format(line, ApiJsonContext.Default.LogLine, isIndented: false));
         else if (isMissing)
-            session.Printer.WriteError(new CliException(ExitCode.Error, $"Some logs of {line.Task} are missing: {line.Text}"));
+            context.Printer.WriteError(new CliException(ExitCode.Error, $"Some logs of {line.Task} are missing: {line.Text}"));
         else
             Write(line, FormatLine(line, isOneTask));
         if (query.Follow)
-            session.Printer.Flush();
+            context.Printer.Flush();
     }
 
     private string FormatLine(LogLine line, bool isOneTask)
@@ -178,19 +178,19 @@ internal sealed class LogReader(CommandContext session, LogQuery query, LogOutpu
         if (isOneTask || !style.ShowsTask)
             return time + text;
         _prefixWidth = Math.Max(_prefixWidth, line.Task.Length);
-        return $"{session.Printer.Colorize(line.Task.PadRight(_prefixWidth), GetColour(line.Task))} | {time}{text}";
+        return $"{context.Printer.Colorize(line.Task.PadRight(_prefixWidth), GetColour(line.Task))} | {time}{text}";
     }
 
     private void Write(LogLine line, string text)
     {
         if (line.Stream != "stderr")
         {
-            session.Printer.WriteLine(text);
+            context.Printer.WriteLine(text);
             return;
         }
 
-        session.Printer.Flush();
-        session.Printer.WriteNote(text);
+        context.Printer.Flush();
+        context.Printer.WriteNote(text);
     }
 
     private Colour GetColour(string task)

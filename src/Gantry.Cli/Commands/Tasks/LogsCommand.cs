@@ -9,14 +9,14 @@ namespace Gantry.Cli.Commands.Tasks;
 /// <summary><c>gantry logs STACK|SERVICE|TASK</c></summary>
 internal static class LogsCommand
 {
-    public static Command Create(SharedArguments parts, bool isOfTask) => Create(parts, isOfTask ? "Show the container logs of a task" : "Show the container logs of a service, a task or a whole stack", parts.CreateLogSourceArgument(), isOfTask, run: null);
+    public static Command Create(SharedArguments shared, bool isOfTask) => Create(shared, isOfTask ? "Show the container logs of a task" : "Show the container logs of a service, a task or a whole stack", shared.CreateLogSourceArgument(), isOfTask, run: null);
 
     /// <summary>Shows one run, as the tasks of others have the same names.</summary>
-    public static Command CreateOfJob(SharedArguments parts) =>
-        Create(parts, "Show the container logs of one run of a job", parts.CreateServiceArgument(), isOfTask: false, new Option<int?>("--run") { Description = "Number of the run to show (default: the last one)", HelpName = "N" });
+    public static Command CreateOfJob(SharedArguments shared) =>
+        Create(shared, "Show the container logs of one run of a job", shared.CreateServiceArgument(), isOfTask: false, new Option<int?>("--run") { Description = "Number of the run to show (default: the last one)", HelpName = "N" });
 
     /// <param name="run">Only for jobs.</param>
-    private static Command Create(SharedArguments parts, string description, Argument<string> subject, bool isOfTask, Option<int?>? run)
+    private static Command Create(SharedArguments shared, string description, Argument<string> subject, bool isOfTask, Option<int?>? run)
     {
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep running and show new output" };
         var since = new Option<string?>("--since") { Description = "Only show lines since this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago", HelpName = "TIME" };
@@ -35,26 +35,26 @@ internal static class LogsCommand
         if (run is not null)
             command.Add(run);
         return command
-            .WithAction(parts, async (session, ct) =>
+            .WithAction(shared, async (context, ct) =>
             {
-                var now = session.Time.GetUtcNow();
+                var now = context.Time.GetUtcNow();
                 var query = new LogQuery(
-                    session.Get(follow),
-                    TimeOptionParser.ParsePointInTime("--since", session.Get(since), now),
-                    TimeOptionParser.ParsePointInTime("--until", session.Get(until), now),
-                    ParseTail(session.Get(tail)));
-                var style = new LogOutputOptions(session.Get(timestamps), !session.Get(noPrefix), session.Get(raw), IsJson(session.Get(output)));
+                    context.Get(follow),
+                    TimeOptionParser.ParsePointInTime("--since", context.Get(since), now),
+                    TimeOptionParser.ParsePointInTime("--until", context.Get(until), now),
+                    ParseTail(context.Get(tail)));
+                var style = new LogOutputOptions(context.Get(timestamps), !context.Get(noPrefix), context.Get(raw), IsJson(context.Get(output)));
                 if (style is { IsJson: true } and ({ ShowsTime: true } or { ShowsTask: false } or { IsRaw: true }))
                     throw CliException.CreateUsageError("-o json always includes the task and the time and prints the line unchanged.", "Remove -t, --no-prefix and --raw.");
                 if (run is not null)
-                    query = query with { Run = session.Get(run) ?? await FindLastRunAsync(session, session.Get(subject), ct) };
-                return await new LogReader(session, query, style).RunAsync(session.Get(subject), isOfTask, ct);
+                    query = query with { Run = context.Get(run) ?? await FindLastRunAsync(context, context.Get(subject), ct) };
+                return await new LogReader(context, query, style).RunAsync(context.Get(subject), isOfTask, ct);
             });
     }
 
-    private static async Task<int?> FindLastRunAsync(CommandContext session, string service, CancellationToken ct)
+    private static async Task<int?> FindLastRunAsync(CommandContext context, string service, CancellationToken ct)
     {
-        var runs = await session.Api.GetAsync(ApiPathBuilder.Build("services", service, "runs"), ApiJsonContext.Default.ListResponseJobRun, ct);
+        var runs = await context.Api.GetAsync(ApiPathBuilder.Build("services", service, "runs"), ApiJsonContext.Default.ListResponseJobRun, ct);
         return runs.Items.LastOrDefault(r => r.StartedAt is not null)?.Number
             ?? throw new CliException(ExitCode.NotFound, $"{service} has not run yet.", $"Run it with: gantry job run {service}");
     }

@@ -6,17 +6,17 @@ namespace Gantry.Cli.Commands.Tasks;
 /// <summary><c>gantry task …</c></summary>
 internal static class TaskCommands
 {
-    public static Command Create(SharedArguments parts) => new Command("task", "Manage tasks. A task is one replica of a service: a container on a node").With(
-        TaskListCommands.CreateTaskLs(parts),
-        CreateInspect(parts),
-        LogsCommand.Create(parts, isOfTask: true),
-        ExecCommand.Create(parts, isOfTask: true));
+    public static Command Create(SharedArguments shared) => new Command("task", "Manage tasks. A task is one replica of a service: a container on a node").With(
+        TaskListCommands.CreateTaskLs(shared),
+        CreateInspect(shared),
+        LogsCommand.Create(shared, isOfTask: true),
+        ExecCommand.Create(shared, isOfTask: true));
 
-    private static Command CreateInspect(SharedArguments parts)
+    private static Command CreateInspect(SharedArguments shared)
     {
-        var tasks = SharedArguments.ToVariadic(parts.CreateTaskArgument());
-        return new Command("inspect", "Show details of one or more tasks").With(tasks).WithInspectOptions(parts)
-            .WithAction(parts, (session, ct) => session.InspectAsync(
-                "tasks", session.Get(tasks), TaskListCommands.DefineList, ApiJsonContext.Default.TaskItem, ct));
+        var tasks = SharedArguments.ToVariadic(shared.CreateTaskArgument());
+        return new Command("inspect", "Show details of one or more tasks").With(tasks).WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) => context.InspectAsync(
+                "tasks", context.Get(tasks), TaskListCommands.DefineList, ApiJsonContext.Default.TaskItem, ct));
     }
 }

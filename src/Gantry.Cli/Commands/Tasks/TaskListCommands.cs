@@ -12,85 +12,85 @@ internal static class TaskListCommands
     private const string Service = "service";
     private const string Node = "node";
 
-    public static Command CreatePs(SharedArguments parts)
+    public static Command CreatePs(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Only show the tasks of this stack, including stopped and failed ones");
-        return Create(parts, "ps", "List tasks", stack, (session, _) => Task.FromResult(new TaskSelector((Stack, session.Get(stack)))));
+        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Only show the tasks of this stack, including stopped and failed ones");
+        return Create(shared, "ps", "List tasks", stack, (context, _) => Task.FromResult(new TaskSelector((Stack, context.Get(stack)))));
     }
 
-    public static Command CreateTaskLs(SharedArguments parts)
+    public static Command CreateTaskLs(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Only show the tasks of this stack, including stopped and failed ones");
-        var command = Create(parts, "ls", "List tasks", stack, (session, _) => Task.FromResult(new TaskSelector((Stack, session.Get(stack)))));
+        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Only show the tasks of this stack, including stopped and failed ones");
+        var command = Create(shared, "ls", "List tasks", stack, (context, _) => Task.FromResult(new TaskSelector((Stack, context.Get(stack)))));
         command.Aliases.Add("list");
         return command;
     }
 
-    public static Command CreateStackPs(SharedArguments parts)
+    public static Command CreateStackPs(SharedArguments shared)
     {
-        var stack = parts.CreateStackArgument();
-        return Create(parts, "ps", "List the tasks of a stack, including stopped and failed ones", stack, (session, _) => Task.FromResult(new TaskSelector((Stack, session.Get(stack)))));
+        var stack = shared.CreateStackArgument();
+        return Create(shared, "ps", "List the tasks of a stack, including stopped and failed ones", stack, (context, _) => Task.FromResult(new TaskSelector((Stack, context.Get(stack)))));
     }
 
-    public static Command CreateServicePs(SharedArguments parts)
+    public static Command CreateServicePs(SharedArguments shared)
     {
-        var services = SharedArguments.ToVariadic(parts.CreateServiceArgument());
-        return Create(parts, "ps", "List the tasks of one or more services, including stopped and failed ones", services, (session, ct) => SelectByServicesAsync(session, session.Get(services), ct));
+        var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
+        return Create(shared, "ps", "List the tasks of one or more services, including stopped and failed ones", services, (context, ct) => SelectByServicesAsync(context, context.Get(services), ct));
     }
 
-    public static Command CreateNodePs(SharedArguments parts)
+    public static Command CreateNodePs(SharedArguments shared)
     {
         var nodes = new Argument<string[]>("NODE") { Description = "Node names or IDs, or self (the default) for the node you are connected to", Arity = ArgumentArity.ZeroOrMore };
-        nodes.CompletionSources.AddRange(parts.CreateNodeArgument().CompletionSources);
-        return Create(parts, "ps", "List the tasks on one or more nodes, including stopped and failed ones", nodes, (session, ct) => OnNodesAsync(session, session.Get(nodes), ct), isOfNodes: true);
+        nodes.CompletionSources.AddRange(shared.CreateNodeArgument().CompletionSources);
+        return Create(shared, "ps", "List the tasks on one or more nodes, including stopped and failed ones", nodes, (context, ct) => OnNodesAsync(context, context.Get(nodes), ct), isOfNodes: true);
     }
 
     public static ListCommandDefinition<TaskItem> DefineList() => new(TaskTableDefinition.Create(), ApiJsonContext.Default.ListResponseTaskItem, ApiJsonContext.Default.WatchEventTaskItem);
 
     private static Command Create(
-        SharedArguments parts,
+        SharedArguments shared,
         string name,
         string description,
         Argument subject,
         Func<CommandContext, CancellationToken, Task<TaskSelector>> choose,
         bool isOfNodes = false)
     {
-        var node = parts.CreateNodeFilter("Only show tasks on this node: name, ID, or self for the node you are connected to");
+        var node = shared.CreateNodeFilter("Only show tasks on this node: name, ID, or self for the node you are connected to");
         var all = new Option<bool>("--all", "-a") { Description = "Also show stopped and failed tasks, even those of replicas that no longer exist" };
         var noResolve = new Option<bool>("--no-resolve") { Description = "Show IDs of services and nodes instead of names" };
         var command = isOfNodes
             ? new Command(name, description).With(subject, all, noResolve)
             : new Command(name, description).With(subject, node, all, noResolve);
-        return command.WithListOptions(parts, canWatch: true)
-            .WithAction(parts, async (session, ct) =>
+        return command.WithListOptions(shared, canWatch: true)
+            .WithAction(shared, async (context, ct) =>
             {
-                if (session.Get(noResolve) && session.Get(session.Common.Watch))
+                if (context.Get(noResolve) && context.Get(context.Common.Watch))
                     throw CliException.CreateUsageError("--watch cannot be used with --no-resolve.", "Remove one of these options, or use -o json to see the service IDs.");
-                var choice = await choose(session, ct);
+                var choice = await choose(context, ct);
                 if (choice is { Query.Value: null, ExitCode: not ExitCode.Ok, Scope: null })
                     return choice.ExitCode;
-                var host = !isOfNodes && session.Get(node) is { } asked ? await NodeNameResolver.ResolveAsync(session, asked, ct) : null;
+                var host = !isOfNodes && context.Get(node) is { } requested ? await NodeNameResolver.ResolveAsync(context, requested, ct) : null;
                 var path = ApiPathBuilder.With(
                     ApiPathBuilder.Build("tasks"),
                     choice.Query,
                     ("node", host),
-                    ("previous", ApiPathBuilder.FormatFlag(choice.IsNamed && !session.Get(all))),
-                    ("all", ApiPathBuilder.FormatFlag(session.Get(all))));
-                var ids = session.Get(noResolve) ? await NodeNameResolver.FetchIdsAsync(session, ct) : null;
-                var code = await ShowAsync(session, path, choice, ids, ct);
+                    ("previous", ApiPathBuilder.FormatFlag(choice.IsNamed && !context.Get(all))),
+                    ("all", ApiPathBuilder.FormatFlag(context.Get(all))));
+                var ids = context.Get(noResolve) ? await NodeNameResolver.FetchIdsAsync(context, ct) : null;
+                var code = await ShowAsync(context, path, choice, ids, ct);
                 return code == ExitCode.Ok ? choice.ExitCode : code;
             });
     }
 
     /// <param name="nodeIds">Ids by node name, to show instead of names; null shows names.</param>
     private static Task<int> ShowAsync(
-        CommandContext session, string path, TaskSelector choice, IReadOnlyDictionary<string, string>? nodeIds, CancellationToken ct)
+        CommandContext context, string path, TaskSelector choice, IReadOnlyDictionary<string, string>? nodeIds, CancellationToken ct)
     {
         var owner = choice.Query is (Stack, { } stack) ? ApiPathBuilder.Build("stacks", stack) : null;
         var isAsSent = owner is null && choice.Scope is null && nodeIds is null;
-        return isAsSent || session.Get(session.Common.Watch)
-            ? session.ListAsync(path, DefineSelectedList, ct)
-            : session.ListInStackAsync(path, owner, DefineSelectedList, ct);
+        return isAsSent || context.Get(context.Common.Watch)
+            ? context.ListAsync(path, DefineSelectedList, ct)
+            : context.ListInStackAsync(path, owner, DefineSelectedList, ct);
 
         ListCommandDefinition<TaskItem> DefineSelectedList() => DefineList() with
         {
@@ -102,14 +102,14 @@ internal static class TaskListCommands
     /// Selects the tasks of services. A single service is requested by name; several are looked up first, so that each
     /// missing one is reported.
     /// </summary>
-    private static async Task<TaskSelector> SelectByServicesAsync(CommandContext session, string[] names, CancellationToken ct)
+    private static async Task<TaskSelector> SelectByServicesAsync(CommandContext context, string[] names, CancellationToken ct)
     {
         if (names.Length == 1)
             return new TaskSelector((Service, names[0]));
         var found = new HashSet<string>();
-        var code = await PerObjectCommandRunner.RunAsync(session, names, async name =>
+        var code = await PerObjectCommandRunner.RunAsync(context, names, async name =>
         {
-            var service = await session.Api.GetAsync(ApiPathBuilder.Build("services", name), ApiJsonContext.Default.ServiceItem, ct);
+            var service = await context.Api.GetAsync(ApiPathBuilder.Build("services", name), ApiJsonContext.Default.ServiceItem, ct);
             found.Add(service.Id.ToString());
             return ExitCode.Ok;
         }, ct);
@@ -117,15 +117,15 @@ internal static class TaskListCommands
     }
 
     /// <summary>Like <see cref="SelectByServicesAsync"/>, for nodes.</summary>
-    private static async Task<TaskSelector> OnNodesAsync(CommandContext session, string[] names, CancellationToken ct)
+    private static async Task<TaskSelector> OnNodesAsync(CommandContext context, string[] names, CancellationToken ct)
     {
         if (names.Length <= 1)
-            return new TaskSelector((Node, await NodeNameResolver.ResolveAsync(session, names.FirstOrDefault() ?? NodeNameResolver.Self, ct)));
+            return new TaskSelector((Node, await NodeNameResolver.ResolveAsync(context, names.FirstOrDefault() ?? NodeNameResolver.Self, ct)));
         var found = new HashSet<string>();
-        var code = await PerObjectCommandRunner.RunAsync(session, names, async name =>
+        var code = await PerObjectCommandRunner.RunAsync(context, names, async name =>
         {
-            var id = await NodeNameResolver.ResolveAsync(session, name, ct);
-            found.Add((await session.Api.GetAsync(ApiPathBuilder.Build("nodes", id), ApiJsonContext.Default.NodeItem, ct)).Name);
+            var id = await NodeNameResolver.ResolveAsync(context, name, ct);
+            found.Add((await context.Api.GetAsync(ApiPathBuilder.Build("nodes", id), ApiJsonContext.Default.NodeItem, ct)).Name);
             return ExitCode.Ok;
         }, ct);
         return new TaskSelector((Node, null), found.Count == 0 ? null : task => task.Node is { } node && found.Contains(node), code);

@@ -12,5 +12,5 @@ internal static class ResourceUsageCellFormatter
     /// <summary>
     /// Scales the chart to its highest value, but to at least a tenth of a core, so that noise stays flat.
     /// </summary>
-    public static string FormatTrend(IReadOnlyList<double?> cores) => Sparkline.Render(cores, least: 0.1);
+    public static string FormatTrend(IReadOnlyList<double?> cores) => Sparkline.Render(cores, min: 0.1);
 }

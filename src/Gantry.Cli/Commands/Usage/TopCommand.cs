@@ -10,18 +10,18 @@ internal static class TopCommand
 {
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
 
-    public static Command Create(SharedArguments parts)
+    public static Command Create(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(parts.CreateStackArgument(), "Only show tasks of this stack");
-        var service = parts.CreateServiceFilter("Only show tasks of this service");
-        return new Command("top", "Show the resource usage of tasks").With(stack, service).WithListOptions(parts, canWatch: true)
-            .WithAction(parts, (session, ct) => PollingListPrinter.RunAsync(
-                session,
+        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Only show tasks of this stack");
+        var service = shared.CreateServiceFilter("Only show tasks of this service");
+        return new Command("top", "Show the resource usage of tasks").With(stack, service).WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) => PollingListPrinter.RunAsync(
+                context,
                 TaskUsageTableDefinition.Create(),
-                session.Get(session.Common.Watch) ? RefreshInterval : null,
-                stop => session.Api.GetAsync(
-                    ApiPathBuilder.With(ApiPathBuilder.Build("usage", "tasks"), ("stack", session.Get(stack)), ("service", session.Get(service))), ApiJsonContext.Default.ListResponseTaskResourceUsage, stop),
-                usage => PrintMissing(session.Printer, usage),
+                context.Get(context.Common.Watch) ? RefreshInterval : null,
+                stop => context.Api.GetAsync(
+                    ApiPathBuilder.With(ApiPathBuilder.Build("usage", "tasks"), ("stack", context.Get(stack)), ("service", context.Get(service))), ApiJsonContext.Default.ListResponseTaskResourceUsage, stop),
+                usage => PrintMissing(context.Printer, usage),
                 ct));
     }
 

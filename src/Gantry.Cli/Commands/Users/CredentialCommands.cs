@@ -11,38 +11,38 @@ namespace Gantry.Cli.Commands.Users;
 /// </summary>
 internal static class CredentialCommands
 {
-    public static Command Create(SharedArguments parts) =>
-        new Command("token", "Manage API tokens and sessions").With(CreateCreate(parts, CredentialKind.Token, "Create an API token and print it. The token is only shown once"), CreateLs(parts), CreateRevoke(parts));
+    public static Command Create(SharedArguments shared) =>
+        new Command("token", "Manage API tokens and sessions").With(CreateCreate(shared, CredentialKind.Token, "Create an API token and print it. The token is only shown once"), CreateLs(shared), CreateRevoke(shared));
 
-    public static Command CreateKey(SharedArguments parts) =>
+    public static Command CreateKey(SharedArguments shared) =>
         new Command("key", "Manage access keys. They sign API requests, so the key itself is never sent").With(
-            CreateCreate(parts, CredentialKind.AccessKey, "Create an access key and print it. The key is only shown once. Use it like an API token"), CreateLs(parts), CreateRevoke(parts));
+            CreateCreate(shared, CredentialKind.AccessKey, "Create an access key and print it. The key is only shown once. Use it like an API token"), CreateLs(shared), CreateRevoke(shared));
 
-    private static Command CreateCreate(SharedArguments parts, CredentialKind kind, string description)
+    private static Command CreateCreate(SharedArguments shared, CredentialKind kind, string description)
     {
         var name = new Argument<string>("NAME") { Description = "Name that describes the purpose, for example ci" };
         var user = new Option<string?>("--user") { Description = "Create the credential for this user (default: you)", HelpName = "USER" };
         var roles = UserCommands.CreateRoleOption("Limit the permissions to these roles (default: all roles of the user)");
         var ttl = new Option<string?>("--ttl") { Description = "Lifetime, 1m to 730d (default 90d)", HelpName = "DURATION" };
-        return new Command("create", description).With(name, user, roles, ttl, parts.Common.DryRun).WithAction(parts, async (session, ct) =>
+        return new Command("create", description).With(name, user, roles, ttl, shared.Common.DryRun).WithAction(shared, async (context, ct) =>
         {
-            var life = session.Get(ttl) is { } text ? (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds) : CreateCredentialRequest.DefaultLifetimeSeconds;
-            var request = new CreateCredentialRequest(kind, session.Get(name), session.Get(user), UserCommands.ParseRoles(session.GetAll(roles)), life);
-            var made = await session.Api.CallAsync(ApiRequest.Post(session.BuildChangePath("credentials"), request, ApiJsonContext.Default.CreateCredentialRequest), ApiJsonContext.Default.NewCredential, ct);
-            session.Printer.WriteLine(session.IsDryRun ? $"Would create {made.Credential.Name} for {made.Credential.User}, valid until {made.Credential.ExpiresAt:u}." : made.Text);
+            var lifetime = context.Get(ttl) is { } text ? (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds) : CreateCredentialRequest.DefaultLifetimeSeconds;
+            var request = new CreateCredentialRequest(kind, context.Get(name), context.Get(user), UserCommands.ParseRoles(context.GetAll(roles)), lifetime);
+            var created = await context.Api.CallAsync(ApiRequest.Post(context.BuildChangePath("credentials"), request, ApiJsonContext.Default.CreateCredentialRequest), ApiJsonContext.Default.NewCredential, ct);
+            context.Printer.WriteLine(context.IsDryRun ? $"Would create {created.Credential.Name} for {created.Credential.User}, valid until {created.Credential.ExpiresAt:u}." : created.Text);
             return ExitCode.Ok;
         });
     }
 
-    private static Command CreateLs(SharedArguments parts) => SharedArguments.CreateListCommand("List your credentials: API tokens (sent with requests), access keys (sign requests) and browser sessions. Administrators see those of all users").WithListOptions(parts, canWatch: true)
-        .WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("credentials"), DefineTokenList, ct));
+    private static Command CreateLs(SharedArguments shared) => SharedArguments.CreateListCommand("List your credentials: API tokens (sent with requests), access keys (sign requests) and browser sessions. Administrators see those of all users").WithListOptions(shared, canWatch: true)
+        .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("credentials"), DefineTokenList, ct));
 
-    private static Command CreateRevoke(SharedArguments parts)
+    private static Command CreateRevoke(SharedArguments shared)
     {
         var tokens = new Argument<string[]>("TOKEN") { Description = "ID, unique ID prefix or name of a token, key or session", Arity = ArgumentArity.OneOrMore };
-        var command = new Command("revoke", "Revoke one or more API tokens, access keys or sessions. Open connections that use them are closed within seconds").With(tokens, parts.Common.DryRun);
+        var command = new Command("revoke", "Revoke one or more API tokens, access keys or sessions. Open connections that use them are closed within seconds").With(tokens, shared.Common.DryRun);
         command.Aliases.Add("rm");
-        return command.WithAction(parts, (session, ct) => PerObjectCommandRunner.DeleteAsync(session, "credentials", session.Get(tokens), token => $"Would revoke {token}.", ct));
+        return command.WithAction(shared, (context, ct) => PerObjectCommandRunner.DeleteAsync(context, "credentials", context.Get(tokens), token => $"Would revoke {token}.", ct));
     }
 
     private static ListCommandDefinition<UserCredentialItem> DefineTokenList() => new(

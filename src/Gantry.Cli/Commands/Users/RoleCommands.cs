@@ -9,33 +9,33 @@ namespace Gantry.Cli.Commands.Users;
 /// <summary><c>gantry role …</c>: what roles permit. Users get them with <c>gantry user</c> and <c>gantry group</c>.</summary>
 internal static class RoleCommands
 {
-    public static Command Create(SharedArguments parts) => new Command("role", "Show the roles, what they permit, and which users have them").With(CreateLs(parts), CreateInspect(parts));
+    public static Command Create(SharedArguments shared) => new Command("role", "Show the roles, what they permit, and which users have them").With(CreateLs(shared), CreateInspect(shared));
 
-    private static Command CreateLs(SharedArguments parts) => SharedArguments.CreateListCommand("List roles and the users who have them").WithListOptions(parts)
-        .WithAction(parts, (session, ct) => session.ListAsync(ApiPathBuilder.Build("roles"), DefineRoleList, ct));
+    private static Command CreateLs(SharedArguments shared) => SharedArguments.CreateListCommand("List roles and the users who have them").WithListOptions(shared)
+        .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("roles"), DefineRoleList, ct));
 
-    private static Command CreateInspect(SharedArguments parts)
+    private static Command CreateInspect(SharedArguments shared)
     {
         var name = new Argument<string>("ROLE") { Description = "Role: viewer, deployer, operator or admin", CompletionSources = { "viewer", "deployer", "operator", "admin" } };
-        return new Command("inspect", "Show all permissions of a role").With(name, parts.Common.Output, parts.Common.Format).WithAction(parts, async (session, ct) =>
+        return new Command("inspect", "Show all permissions of a role").With(name, shared.Common.Output, shared.Common.Format).WithAction(shared, async (context, ct) =>
         {
-            var form = session.GetDocumentFormat();
-            var role = await session.Api.GetAsync(ApiPathBuilder.Build("roles", session.Get(name)), ApiJsonContext.Default.UserRoleItem, ct);
-            session.PrintDocument(form, role, RoleGrant.FormatRole(role.Name), static () => ApiJsonContext.Default.UserRoleItem, r => Print(session, r));
+            var format = context.GetDocumentFormat();
+            var role = await context.Api.GetAsync(ApiPathBuilder.Build("roles", context.Get(name)), ApiJsonContext.Default.UserRoleItem, ct);
+            context.PrintDocument(format, role, RoleGrant.FormatRole(role.Name), static () => ApiJsonContext.Default.UserRoleItem, r => Print(context, r));
             return ExitCode.Ok;
         });
     }
 
-    private static void Print(CommandContext session, UserRoleItem role)
+    private static void Print(CommandContext context, UserRoleItem role)
     {
-        session.Printer.WriteLine($"role {RoleGrant.FormatRole(role.Name)}");
-        session.Printer.WriteLine($"assigned to {(role.Holders.Count == 0 ? "nobody" : FormatHolders(role))}");
-        session.Printer.WriteLine();
+        context.Printer.WriteLine($"role {RoleGrant.FormatRole(role.Name)}");
+        context.Printer.WriteLine($"assigned to {(role.Holders.Count == 0 ? "nobody" : FormatHolders(role))}");
+        context.Printer.WriteLine();
         var table = new TextTable(["ROUTE", "SINCE", "ACTION"]);
         foreach (var action in role.Actions)
             table.Add([action.Route, RoleGrant.FormatRole(action.Since), action.Summary]);
         foreach (var line in table.FormatLines())
-            session.Printer.WriteLine(line);
+            context.Printer.WriteLine(line);
     }
 
     private static string FormatHolders(UserRoleItem role) => string.Join(", ", role.Holders.Select(h =>

@@ -8,17 +8,17 @@ namespace Gantry.Cli.Commands.Volumes;
 /// <summary><c>gantry volume …</c></summary>
 internal static class VolumeCommands
 {
-    public static Command Create(SharedArguments parts) =>
+    public static Command Create(SharedArguments shared) =>
         new Command("volume", "Manage volumes").With(
-            CreateLs(parts),
-            CreateInspect(parts),
-            VolumeBackupCommands.CreateBackup(parts),
-            VolumeBackupCommands.CreateRestore(parts),
-            VolumeMoveCommand.Create(parts),
-            VolumeHomeCommands.CreateUse(parts),
-            VolumeHomeCommands.CreateReset(parts),
-            VolumeRemovalCommands.CreateRm(parts),
-            VolumeRemovalCommands.CreatePrune(parts));
+            CreateLs(shared),
+            CreateInspect(shared),
+            VolumeBackupCommands.CreateBackup(shared),
+            VolumeBackupCommands.CreateRestore(shared),
+            VolumeMoveCommand.Create(shared),
+            VolumeHomeCommands.CreateUse(shared),
+            VolumeHomeCommands.CreateReset(shared),
+            VolumeRemovalCommands.CreateRm(shared),
+            VolumeRemovalCommands.CreatePrune(shared));
 
     /// <param name="isMeasured">With sizes.</param>
     private static ListCommandDefinition<VolumeItem> DefineList(bool isMeasured) => new(
@@ -52,50 +52,50 @@ internal static class VolumeCommands
             : nodes;
     }
 
-    private static Command CreateLs(SharedArguments parts)
+    private static Command CreateLs(SharedArguments shared)
     {
         var size = CreateSizeOption();
-        return SharedArguments.CreateListCommand("List volumes").WithListOptions(parts, canWatch: true).With(size).WithAction(parts, (session, ct) => session.Get(size)
-            ? ListSizesAsync(session, ct)
-            : session.ListAsync(ApiPathBuilder.Build("volumes"), () => DefineList(isMeasured: false), ct));
+        return SharedArguments.CreateListCommand("List volumes").WithListOptions(shared, canWatch: true).With(size).WithAction(shared, (context, ct) => context.Get(size)
+            ? ListSizesAsync(context, ct)
+            : context.ListAsync(ApiPathBuilder.Build("volumes"), () => DefineList(isMeasured: false), ct));
     }
 
-    private static async Task<int> ListSizesAsync(CommandContext session, CancellationToken ct)
+    private static async Task<int> ListSizesAsync(CommandContext context, CancellationToken ct)
     {
-        var (shape, type, _) = DefineList(isMeasured: true);
-        var view = session.CreateListPrinter(shape);
-        var withSize = await MeasureAsync(session, ct);
-        var list = await session.Api.GetAsync(ApiPathBuilder.Build("volumes"), type, ct);
-        view.Print(list with { Items = [.. list.Items.Select(withSize)] });
+        var (table, type, _) = DefineList(isMeasured: true);
+        var listPrinter = context.CreateListPrinter(table);
+        var withSize = await MeasureAsync(context, ct);
+        var list = await context.Api.GetAsync(ApiPathBuilder.Build("volumes"), type, ct);
+        listPrinter.Print(list with { Items = [.. list.Items.Select(withSize)] });
         return ExitCode.Ok;
     }
 
-    private static async Task<int> InspectSizesAsync(CommandContext session, IReadOnlyList<string> names, CancellationToken ct)
+    private static async Task<int> InspectSizesAsync(CommandContext context, IReadOnlyList<string> names, CancellationToken ct)
     {
-        var view = session.CreateListPrinter(DefineList(isMeasured: true).Shape, new OutputFormat.Json());
-        var withSize = await MeasureAsync(session, ct);
-        return await PerObjectCommandRunner.RunAsync(session, names, async name =>
+        var listPrinter = context.CreateListPrinter(DefineList(isMeasured: true).Shape, new OutputFormat.Json());
+        var withSize = await MeasureAsync(context, ct);
+        return await PerObjectCommandRunner.RunAsync(context, names, async name =>
         {
-            view.PrintOne(withSize(await session.Api.GetAsync(ApiPathBuilder.Build("volumes", name), ApiJsonContext.Default.VolumeItem, ct)));
+            listPrinter.PrintOne(withSize(await context.Api.GetAsync(ApiPathBuilder.Build("volumes", name), ApiJsonContext.Default.VolumeItem, ct)));
             return ExitCode.Ok;
         }, ct);
     }
 
     /// <returns>Adds the size on all nodes to a volume.</returns>
-    private static async Task<Func<VolumeItem, VolumeItem>> MeasureAsync(CommandContext session, CancellationToken ct)
+    private static async Task<Func<VolumeItem, VolumeItem>> MeasureAsync(CommandContext context, CancellationToken ct)
     {
-        if (session.Get(session.Common.Watch))
+        if (context.Get(context.Common.Watch))
             throw CliException.CreateUsageError("--size measures the volumes once and cannot be used with --watch.");
-        var uses = (await VolumeRemovalCommands.UsesAsync(session, isMeasured: true, ct)).Where(u => u.Bytes >= 0).ToLookup(u => u.Name, u => u.Bytes);
+        var uses = (await VolumeRemovalCommands.UsesAsync(context, isMeasured: true, ct)).Where(u => u.Bytes >= 0).ToLookup(u => u.Name, u => u.Bytes);
         return volume => volume with { Bytes = uses.Contains(volume.Name) ? uses[volume.Name].Sum() : null };
     }
 
     private static Option<bool> CreateSizeOption() => new("--size", "-s") { Description = "Show sizes. Docker has to read all files in the volumes for this, which can take minutes" };
 
-    private static Command CreateInspect(SharedArguments parts)
+    private static Command CreateInspect(SharedArguments shared)
     {
-        var (volumes, size) = (SharedArguments.ToVariadic(parts.CreateVolumeArgument()), CreateSizeOption());
-        return new Command("inspect", "Show details of one or more volumes").With(volumes, size).WithInspectOptions(parts)
-            .WithAction(parts, (session, ct) => session.Get(size) ? InspectSizesAsync(session, session.Get(volumes), ct) : session.InspectAsync("volumes", session.Get(volumes), () => DefineList(isMeasured: false), ApiJsonContext.Default.VolumeItem, ct));
+        var (volumes, size) = (SharedArguments.ToVariadic(shared.CreateVolumeArgument()), CreateSizeOption());
+        return new Command("inspect", "Show details of one or more volumes").With(volumes, size).WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) => context.Get(size) ? InspectSizesAsync(context, context.Get(volumes), ct) : context.InspectAsync("volumes", context.Get(volumes), () => DefineList(isMeasured: false), ApiJsonContext.Default.VolumeItem, ct));
     }
 }

@@ -8,64 +8,64 @@ namespace Gantry.Cli.Commands.Volumes;
 /// <summary><c>gantry volume use</c> and <c>gantry volume reset</c></summary>
 internal static class VolumeHomeCommands
 {
-    public static Command CreateUse(SharedArguments parts)
+    public static Command CreateUse(SharedArguments shared)
     {
-        var volume = parts.CreateVolumeArgument();
-        var node = parts.CreateNodeFilter("Node whose copy becomes the current one");
-        var from = parts.CreateNodeOption("--from", "Node whose copy it replaces, if the volume has separate data on several nodes");
+        var volume = shared.CreateVolumeArgument();
+        var node = shared.CreateNodeFilter("Node whose copy becomes the current one");
+        var from = shared.CreateNodeOption("--from", "Node whose copy it replaces, if the volume has separate data on several nodes");
         var command = new Command("use", "Make the copy of a volume on one node the current one, without copying any data. Its services restart on that node");
-        return command.With(volume, node, from, parts.Common.Yes, parts.Common.DryRun).WithAction(parts, (session, ct) =>
+        return command.With(volume, node, from, shared.Common.Yes, shared.Common.DryRun).WithAction(shared, (context, ct) =>
         {
-            var name = session.Get(volume);
-            var request = new VolumeUseRequest(session.Get(node) ?? throw CliException.CreateUsageError("Specify the node whose copy to use with --node."), session.Get(from));
+            var name = context.Get(volume);
+            var request = new VolumeUseRequest(context.Get(node) ?? throw CliException.CreateUsageError("Specify the node whose copy to use with --node."), context.Get(from));
             return ChangeAsync(
-                session,
+                context,
                 dryRun => CreateUseRequest(name, request, dryRun),
                 $"Use the copy of volume {name} on {request.Node}? Services will not see changes that only other copies have.",
-                $"Volume {name} {(session.IsDryRun ? "would use" : "now uses")} the copy on {request.Node}.",
-                new VolumeServiceMonitor(session, name, request.Node),
+                $"Volume {name} {(context.IsDryRun ? "would use" : "now uses")} the copy on {request.Node}.",
+                new VolumeServiceMonitor(context, name, request.Node),
                 ct);
         });
     }
 
-    public static Command CreateReset(SharedArguments parts)
+    public static Command CreateReset(SharedArguments shared)
     {
-        var volume = parts.CreateVolumeArgument();
-        var node = parts.CreateNodeFilter("Only give up the data of this node, if the volume has separate data on several nodes");
+        var volume = shared.CreateVolumeArgument();
+        var node = shared.CreateNodeFilter("Only give up the data of this node, if the volume has separate data on several nodes");
         var command = new Command("reset", "Give up the lost data of a volume, so that its services start with an empty one. Remaining copies are kept as stale copies");
-        return command.With(volume, node, parts.Common.Yes, parts.Common.DryRun).WithAction(parts, (session, ct) =>
+        return command.With(volume, node, shared.Common.Yes, shared.Common.DryRun).WithAction(shared, (context, ct) =>
         {
-            var name = session.Get(volume);
+            var name = context.Get(volume);
             return ChangeAsync(
-                session,
-                dryRun => ApiRequest.Post(GetPath(name, "reset", dryRun), new VolumeResetRequest(session.Get(node)), ApiJsonContext.Default.VolumeResetRequest),
+                context,
+                dryRun => ApiRequest.Post(GetPath(name, "reset", dryRun), new VolumeResetRequest(context.Get(node)), ApiJsonContext.Default.VolumeResetRequest),
                 $"Start the services of volume {name} without its data?",
-                $"Volume {name} {(session.IsDryRun ? "would be" : "was")} reset: the replicas that lost their data start with an empty volume.",
+                $"Volume {name} {(context.IsDryRun ? "would be" : "was")} reset: the replicas that lost their data start with an empty volume.",
                 monitor: null,
                 ct);
         });
     }
 
     /// <summary>Makes a node's copy the current one, without asking.</summary>
-    public static Task UseAsync(CommandContext session, string volume, string node, CancellationToken ct) =>
-        session.Api.SendAsync(CreateUseRequest(volume, new VolumeUseRequest(node), isDryRun: false), ct);
+    public static Task UseAsync(CommandContext context, string volume, string node, CancellationToken ct) =>
+        context.Api.SendAsync(CreateUseRequest(volume, new VolumeUseRequest(node), isDryRun: false), ct);
 
     /// <summary>Asks on the terminal which copy to use, for each volume of a plan that has several.</summary>
     /// <returns>False if the user has not chosen.</returns>
-    public static async Task<bool> ChooseCopiesAsync(CommandContext session, StackChangeResponse preview, CancellationToken ct)
+    public static async Task<bool> ChooseCopiesAsync(CommandContext context, StackChangeResponse preview, CancellationToken ct)
     {
         foreach (var volume in preview.Plan.Volumes.Where(v => v.Candidates.Count > 0))
         {
-            session.Printer.WriteLine(preview.Warnings.FirstOrDefault(w => w.StartsWith($"Volume {volume.Name} exists", StringComparison.Ordinal))?.Split(" Choose one")[0] ?? volume.Note ?? "");
-            session.Printer.WriteRaw($"Which node's copy of {volume.Name} should be used? [{string.Join('/', volume.Candidates)}] ");
-            session.Printer.Flush();
-            if ((await session.Printer.ReadLineAsync(ct))?.Trim() is not { } node || !volume.Candidates.Contains(node))
+            context.Printer.WriteLine(preview.Warnings.FirstOrDefault(w => w.StartsWith($"Volume {volume.Name} exists", StringComparison.Ordinal))?.Split(" Choose one")[0] ?? volume.Note ?? "");
+            context.Printer.WriteRaw($"Which node's copy of {volume.Name} should be used? [{string.Join('/', volume.Candidates)}] ");
+            context.Printer.Flush();
+            if ((await context.Printer.ReadLineAsync(ct))?.Trim() is not { } node || !volume.Candidates.Contains(node))
             {
-                session.Printer.WriteNote("Cancelled. The stack was not deployed.");
+                context.Printer.WriteNote("Cancelled. The stack was not deployed.");
                 return false;
             }
 
-            await UseAsync(session, volume.Name, node, ct);
+            await UseAsync(context, volume.Name, node, ct);
         }
 
         return true;
@@ -79,20 +79,20 @@ internal static class VolumeHomeCommands
 
     /// <param name="createRequest">Its argument says whether the request is a dry run.</param>
     private static async Task<int> ChangeAsync(
-        CommandContext session, Func<bool, ApiRequest> createRequest, string question, string result, VolumeServiceMonitor? monitor, CancellationToken ct)
+        CommandContext context, Func<bool, ApiRequest> createRequest, string question, string result, VolumeServiceMonitor? monitor, CancellationToken ct)
     {
         // Run a dry run first, so that errors appear before the confirmation prompt.
-        await session.Api.SendAsync(createRequest(true), ct);
-        if (!session.IsDryRun)
+        await context.Api.SendAsync(createRequest(true), ct);
+        if (!context.IsDryRun)
         {
-            if (!session.Get(session.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(session, preview: null, question, ct))
+            if (!context.Get(context.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct))
                 return ExitCode.Error;
-            await session.Api.SendAsync(createRequest(false), ct);
+            await context.Api.SendAsync(createRequest(false), ct);
             if (monitor is not null)
                 await monitor.WaitAsync(ct);
         }
 
-        session.Printer.WriteLine(result);
+        context.Printer.WriteLine(result);
         return ExitCode.Ok;
     }
 }

@@ -6,7 +6,7 @@ using Gantry.Model.Volumes;
 namespace Gantry.Cli.Commands.Volumes;
 
 /// <summary>Shows the progress of a volume move until it has ended: as a bar on a terminal, otherwise one line for each phase.</summary>
-internal sealed class VolumeMoveMonitor(CommandContext session, string volume, VolumeMoveItem move)
+internal sealed class VolumeMoveMonitor(CommandContext context, string volume, VolumeMoveItem move)
 {
     private const int BarWidth = 30;
 
@@ -27,14 +27,14 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
             var item = await WaitForEndAsync(ct);
             if (item.Move is not { Phase: VolumeMovePhase.Succeeded, Message: { } message })
                 throw new CliException(ExitCode.Error, item.Move?.Message ?? "", $"To try again: gantry volume move {volume} --to {move.To}");
-            session.Printer.WriteLine(message);
-            session.Printer.Flush();
-            await new VolumeServiceMonitor(session, volume, move.To).WaitAsync(ct);
+            context.Printer.WriteLine(message);
+            context.Printer.Flush();
+            await new VolumeServiceMonitor(context, volume, move.To).WaitAsync(ct);
             return ExitCode.Ok;
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            session.Printer.WriteNote($"The move continues. Follow it with: gantry volume move {volume} --to {move.To}; cancel it with: gantry volume move {volume} --cancel");
+            context.Printer.WriteNote($"The move continues. Follow it with: gantry volume move {volume} --to {move.To}; cancel it with: gantry volume move {volume} --cancel");
             return ExitCode.Interrupted;
         }
     }
@@ -51,28 +51,28 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
                 if (current.Message is not null)
                     return item;
                 Show(current);
-                await Task.Delay(PollInterval, session.Time, ct);
+                await Task.Delay(PollInterval, context.Time, ct);
             }
         }
         finally
         {
             if (_hasBar)
-                session.Printer.WriteLine();
+                context.Printer.WriteLine();
         }
     }
 
     // A restarted server reports how the move has ended.
     private async Task<VolumeItem> GetVolumeAsync(CancellationToken ct)
     {
-        for (var started = session.Time.GetTimestamp(); ; await Task.Delay(PollInterval, session.Time, ct))
+        for (var started = context.Time.GetTimestamp(); ; await Task.Delay(PollInterval, context.Time, ct))
         {
             try
             {
-                return await session.Api.GetAsync(ApiPathBuilder.Build("volumes", volume), ApiJsonContext.Default.VolumeItem, ct);
+                return await context.Api.GetAsync(ApiPathBuilder.Build("volumes", volume), ApiJsonContext.Default.VolumeItem, ct);
             }
             catch (CliException ex) when (ex.ExitCode == ExitCode.Unreachable)
             {
-                if (session.Time.GetElapsedTime(started) > Timeout)
+                if (context.Time.GetElapsedTime(started) > Timeout)
                     throw new CliException(ExitCode.Unreachable, $"The server became unreachable during the move of volume {volume}. No data was deleted.", $"When it is back, see which node has the data with: gantry volume inspect {volume}", ex);
             }
         }
@@ -82,19 +82,19 @@ internal sealed class VolumeMoveMonitor(CommandContext session, string volume, V
     {
         if (current.Phase != _shownPhase && Describe(current.Phase) is { } text)
         {
-            session.Printer.WriteLine(_hasBar ? $"\n{text}" : text);
+            context.Printer.WriteLine(_hasBar ? $"\n{text}" : text);
             (_shownPhase, _hasBar) = (current.Phase, false);
         }
 
-        if (session.Printer.IsTerminal && current is { Phase: VolumeMovePhase.Copying, TotalBytes: > 0 })
+        if (context.Printer.IsTerminal && current is { Phase: VolumeMovePhase.Copying, TotalBytes: > 0 })
         {
             var copied = Math.Min(current.CopiedBytes, current.TotalBytes);
             var bar = new string('=', (int)(BarWidth * copied / current.TotalBytes)).PadRight(BarWidth);
-            session.Printer.WriteRaw($"\r[{bar}] {ByteSizeFormatter.Format(copied)} of {ByteSizeFormatter.Format(current.TotalBytes)}   ");
+            context.Printer.WriteRaw($"\r[{bar}] {ByteSizeFormatter.Format(copied)} of {ByteSizeFormatter.Format(current.TotalBytes)}   ");
             _hasBar = true;
         }
 
-        session.Printer.Flush();
+        context.Printer.Flush();
     }
 
     private static string? Describe(VolumeMovePhase phase) =>

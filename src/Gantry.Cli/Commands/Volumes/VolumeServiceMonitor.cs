@@ -7,7 +7,7 @@ namespace Gantry.Cli.Commands.Volumes;
 
 /// <summary>Waits until the services of a volume have stopped on its previous data, and are ready on the current data.</summary>
 /// <param name="node">The node that has the current data.</param>
-internal sealed class VolumeServiceMonitor(CommandContext session, string volume, string node)
+internal sealed class VolumeServiceMonitor(CommandContext context, string volume, string node)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
@@ -17,14 +17,14 @@ internal sealed class VolumeServiceMonitor(CommandContext session, string volume
     /// <exception cref="CliException">A service is not ready in time.</exception>
     public async Task WaitAsync(CancellationToken ct)
     {
-        var started = session.Time.GetTimestamp();
-        var volumes = await session.Api.GetAsync(ApiPathBuilder.Build("volumes"), ApiJsonContext.Default.ListResponseVolumeItem, ct);
+        var started = context.Time.GetTimestamp();
+        var volumes = await context.Api.GetAsync(ApiPathBuilder.Build("volumes"), ApiJsonContext.Default.ListResponseVolumeItem, ct);
         foreach (var service in volumes.Items.Where(item => item.Name == volume).SelectMany(item => item.UsedBy))
         {
             // The server needs a moment between two steps, such as the end of a task and the placement of the next.
             for (var idlePolls = 0; idlePolls < 2; idlePolls = await IsRestartingAsync(service, ct) ? 0 : idlePolls + 1)
             {
-                if (session.Time.GetElapsedTime(started) > Timeout)
+                if (context.Time.GetElapsedTime(started) > Timeout)
                 {
                     throw new CliException(
                         ExitCode.TimedOut,
@@ -32,11 +32,11 @@ internal sealed class VolumeServiceMonitor(CommandContext session, string volume
                         $"To see why: gantry explain {service}");
                 }
 
-                await Task.Delay(PollInterval, session.Time, ct);
+                await Task.Delay(PollInterval, context.Time, ct);
             }
 
             if ((await GetTasksAsync(service, ct)).Any(task => task is { Node: null, Desired: <= DesiredTaskState.Running }))
-                session.Printer.WriteWarning($"Service {service} has a task that is not running. To see why: gantry explain {service}");
+                context.Printer.WriteWarning($"Service {service} has a task that is not running. To see why: gantry explain {service}");
         }
     }
 
@@ -48,7 +48,7 @@ internal sealed class VolumeServiceMonitor(CommandContext session, string volume
     private async Task<IEnumerable<TaskItem>> GetTasksAsync(string service, CancellationToken ct)
     {
         var path = ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", service), ("all", "true"));
-        var tasks = await session.Api.GetAsync(path, ApiJsonContext.Default.ListResponseTaskItem, ct);
+        var tasks = await context.Api.GetAsync(path, ApiJsonContext.Default.ListResponseTaskItem, ct);
         return tasks.Items.Where(task => task is { Observed.State: <= TaskState.Running, LostAt: null });
     }
 }

@@ -49,10 +49,10 @@ internal static class DeploymentStateFormatter
     /// <summary><c>shop_web scaled to 3 in 4.2s</c>, <c>shop: removal failed after 3.0s</c></summary>
     public static string FormatOutcome(Deployment deployment)
     {
-        var took = deployment.FinishedAt is { } finished ? AgeFormatter.FormatShort(finished - deployment.CreatedAt) : null;
+        var elapsed = deployment.FinishedAt is { } finished ? AgeFormatter.FormatShort(finished - deployment.CreatedAt) : null;
         return deployment.State == DeploymentState.Succeeded
-            ? $"{FormatSubject(deployment)} {FormatCompletion(deployment)}{(took is null ? "" : $" in {took}")}"
-            : $"{FormatSubject(deployment)}: {GetNoun(deployment.Kind)} {FormatState(deployment.State)}{(took is null ? "" : $" after {took}")}";
+            ? $"{FormatSubject(deployment)} {FormatCompletion(deployment)}{(elapsed is null ? "" : $" in {elapsed}")}"
+            : $"{FormatSubject(deployment)}: {GetNoun(deployment.Kind)} {FormatState(deployment.State)}{(elapsed is null ? "" : $" after {elapsed}")}";
     }
 
     /// <summary>Name of the stack or service that it changes.</summary>

@@ -95,8 +95,8 @@ internal sealed class TerminalProgress(Printer printer) : IProgressView
     {
         if (before.Length >= width)
             return before[..width];
-        var room = width - before.Length;
-        var cut = text.Length <= room ? text : text[..(room - 1)] + "…";
+        var capacity = width - before.Length;
+        var cut = text.Length <= capacity ? text : text[..(capacity - 1)] + "…";
         return before + (colour is { } painted ? printer.Colorize(cut, painted) : cut);
     }
 }

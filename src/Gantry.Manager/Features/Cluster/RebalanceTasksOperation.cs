@@ -20,8 +20,8 @@ internal sealed class RebalanceTasksOperation(StateStore store, TimeProvider tim
 
     internal static ObjectChangeOutcome<RebalancePlan> Apply(Transaction tx, RebalanceRequest request, ClusterEtagPrecondition condition, Actor actor, DateTimeOffset now)
     {
-        if (condition.Check(tx.State) is { } stale)
-            return new ObjectChangeOutcome<RebalancePlan>.PreconditionFailed(stale);
+        if (condition.Check(tx.State) is { } conflict)
+            return new ObjectChangeOutcome<RebalancePlan>.PreconditionFailed(conflict);
         if (request.Moves is < 1 or > MaxMoves || request.PerService is < 1 or > MaxMoves)
             return new ObjectChangeOutcome<RebalancePlan>.Rejected($"The number of tasks to move, in total and per service, must be from 1 to {MaxMoves}.");
 

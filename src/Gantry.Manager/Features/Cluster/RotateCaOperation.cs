@@ -17,8 +17,8 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
 
     private ObjectChangeOutcome<ClusterSettings> Apply(Transaction tx, CaRotateRequest request, ClusterEtagPrecondition condition, Actor actor)
     {
-        if (condition.Check(tx.State) is { } stale)
-            return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(stale);
+        if (condition.Check(tx.State) is { } conflict)
+            return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(conflict);
         return request.Finish ? Finish(tx, actor) : Begin(tx, actor);
     }
 

@@ -12,21 +12,21 @@ internal sealed class ServerStatusRoutes(ControlApiDependencies api, DecryptionC
 
     private async Task<ServerStatus> ReadAsync(CancellationToken ct)
     {
-        var (facts, state) = (api.System, api.Store.Current);
-        var node = facts.NodeId() is { } id ? state.Find(id) : null;
+        var (runtimeStatus, state) = (api.System, api.Store.Current);
+        var node = runtimeStatus.NodeId() is { } id ? state.Find(id) : null;
 
         // Not among the checks of /ready, which anybody may read: the problem names secrets and users.
-        List<ServerSelfCheckResult> checks = [.. await facts.Checks(ct)];
+        List<ServerSelfCheckResult> checks = [.. await runtimeStatus.Checks(ct)];
         if (decryption.FindProblem(state) is { } problem)
             checks.Add(new ServerSelfCheckResult("encryption", problem));
         return new ServerStatus(
-            facts.Version,
+            runtimeStatus.Version,
             state.Settings.ClusterId.ToString(),
             node?.Name ?? "",
             state.Revision.ToString(),
-            facts.StartedAt,
+            runtimeStatus.StartedAt,
             node?.Facts.EngineVersion ?? "",
-            facts.StoreBackend,
+            runtimeStatus.StoreBackend,
             checks);
     }
 }

@@ -24,10 +24,10 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
     internal static ObjectChangeOutcome<ClusterSettings> Apply(
         Transaction tx, ClusterUpdateRequest request, ClusterEtagPrecondition condition, Actor actor, DateTimeOffset now)
     {
-        if (condition.Check(tx.State) is { } stale)
-            return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(stale);
-        if (Validate(tx.State, request) is { } wrong)
-            return new ObjectChangeOutcome<ClusterSettings>.Rejected(wrong);
+        if (condition.Check(tx.State) is { } conflict)
+            return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(conflict);
+        if (Validate(tx.State, request) is { } invalid)
+            return new ObjectChangeOutcome<ClusterSettings>.Rejected(invalid);
 
         var settings = tx.State.Settings;
         var liveness = MergeHeartbeatSettings(settings, request);
@@ -61,7 +61,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             return "The strategy must be spread, binpack, roundrobin or epvm.";
         if (request.AddressPool is { } pool && SubnetPool.ValidatePool(pool, state.Nodes) is { } unusable)
             return unusable;
-        if (request.NodeCertificateLife is { } life && (life < MinLifetime || life > MaxLifetime))
+        if (request.NodeCertificateLife is { } lifetime && (lifetime < MinLifetime || lifetime > MaxLifetime))
             return "The lifetime of node certificates must be from 1 hour to 825 days.";
         if (request.ImageRateMbits < 0)
             return "The image transfer rate must be a number of Mbit/s, or 0 for no limit.";

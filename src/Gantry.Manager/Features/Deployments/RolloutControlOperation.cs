@@ -18,8 +18,8 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
     {
         if (tx.State.Find(id) is not { } deployment)
             return new ObjectChangeOutcome<Deployment>.NotFound($"Deployment '{id}' no longer exists. List deployments with 'gantry deployment ls'.");
-        if (condition.Check(deployment.Stack, tx.State.FindStack(deployment.Stack)) is { } stale)
-            return new ObjectChangeOutcome<Deployment>.PreconditionFailed(stale);
+        if (condition.Check(deployment.Stack, tx.State.FindStack(deployment.Stack)) is { } conflict)
+            return new ObjectChangeOutcome<Deployment>.PreconditionFailed(conflict);
         if (deployment.State != DeploymentState.Running)
             return new ObjectChangeOutcome<Deployment>.Rejected($"Deployment {id.Value.Shown} of {deployment.Stack} has already {Format(deployment.State)}. To return to an earlier version: gantry stack rollback {deployment.Stack}");
 

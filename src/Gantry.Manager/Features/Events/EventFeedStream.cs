@@ -18,25 +18,25 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
         // For events, since may also be a time, which only applies to the list.
         var after = http.LastEvent ?? (ClusterRevision.TryParse(http.GetQueryText("since"), out var since) ? since : null);
         var isResumed = after is not null;
-        var at = after ?? store.Current.Revision;
+        var revision = after ?? store.Current.Revision;
         if (isResumed)
-            store.GetChangesAfter(at);
+            store.GetChangesAfter(revision);
 
         events.Begin();
         if (!isResumed)
-            await events.SendListAsync(at, new ListResponse<EventItem>(await ReadAsync(store, query, ct), at.ToString()), ApiJsonContext.Default.ListResponseEventItem, ct);
+            await events.SendListAsync(revision, new ListResponse<EventItem>(await ReadAsync(store, query, ct), revision.ToString()), ApiJsonContext.Default.ListResponseEventItem, ct);
         await events.FlushAsync(ct);
         while (true)
         {
-            foreach (var set in store.GetChangesAfter(at))
+            foreach (var set in store.GetChangesAfter(revision))
             {
                 await SendAsync(events, set, ct);
-                at = set.Revision;
+                revision = set.Revision;
             }
 
             await events.FlushAsync(ct);
-            if (!await store.TryWaitForChangeAsync(at, KeepAliveInterval, time, ct))
-                await events.SendKeepAliveAsync(at, ct);
+            if (!await store.TryWaitForChangeAsync(revision, KeepAliveInterval, time, ct))
+                await events.SendKeepAliveAsync(revision, ct);
         }
     }
 

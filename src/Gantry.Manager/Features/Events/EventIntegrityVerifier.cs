@@ -5,12 +5,12 @@ using Gantry.Model.Events;
 namespace Gantry.Manager.Features.Events;
 
 /// <summary>Compares the stored events with their seals.</summary>
-internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner key)
+internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner signer)
 {
     public async Task<EventIntegrityReport> RunAsync(CancellationToken ct)
     {
         // A seal is stored before the checkpoint is updated, so read the checkpoint first.
-        var newest = key.Newest;
+        var newest = signer.Newest;
         var state = store.Current;
         var found = new EventLogTamperingCollector(state.Revision.Epoch);
         EventSeal? last = null;
@@ -19,7 +19,7 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner k
             // Retention removes a seal before its events: if it is still there, so were they when they were read.
             var rows = await store.ReadEventRowsAsync(seal.After, seal.Until, int.MaxValue, ct);
             var isStored = store.Current.GetModifiedRevision(StoredObjectKey.FromObject(seal)) is not null;
-            if (isStored && key.IsSound(seal))
+            if (isStored && signer.IsSound(seal))
             {
                 if (!IsContiguous(last, seal))
                     found.AddMissing();
@@ -40,8 +40,8 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner k
 
     /// <summary>Whether no event is missing between two seals, or before the oldest one.</summary>
     private bool IsContiguous(EventSeal? last, EventSeal seal) => seal.LostUntil is null && (last is null
-        ? key.IsStart(seal)
-        : seal.After == last.Until && (seal.Previous.AsSpan().SequenceEqual(last.Mac) || !key.IsSound(last)));
+        ? signer.IsStart(seal)
+        : seal.After == last.Until && (seal.Previous.AsSpan().SequenceEqual(last.Mac) || !signer.IsSound(last)));
 
     private void Compare(EventSeal seal, IReadOnlyList<EventBatchRow> rows, EventLogTamperingCollector found)
     {
@@ -53,7 +53,7 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner k
 
             if (next == rows.Count || rows[next].Revision > revision)
                 found.AddMissing();
-            else if (rows[next++] is var row && key.ComputeMark(seal, row).AsSpan().SequenceEqual(mark))
+            else if (rows[next++] is var row && signer.ComputeMark(seal, row).AsSpan().SequenceEqual(mark))
                 found.Add(row);
             else
                 found.Add(row, EventLogTamperingKind.Changed);

@@ -80,9 +80,9 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
 /// <param name="Types">Prefixes of the event type; any of them may match.</param>
 internal sealed record EventFilter(string? Stack, string? Service, IReadOnlyList<string>? Types, Caller Caller)
 {
-    public bool Matches(ClusterEvent happened) =>
-        Caller.CanSee(happened.Stack) &&
-        (Stack is null || happened.Stack == Stack) &&
-        (Service is null || happened.Service == Service || $"{happened.Stack}_{happened.Service}" == Service) &&
-        (Types is null or [] || Types.Any(t => happened.Type.StartsWith(t, StringComparison.OrdinalIgnoreCase)));
+    public bool Matches(ClusterEvent clusterEvent) =>
+        Caller.CanSee(clusterEvent.Stack) &&
+        (Stack is null || clusterEvent.Stack == Stack) &&
+        (Service is null || clusterEvent.Service == Service || $"{clusterEvent.Stack}_{clusterEvent.Service}" == Service) &&
+        (Types is null or [] || Types.Any(t => clusterEvent.Type.StartsWith(t, StringComparison.OrdinalIgnoreCase)));
 }

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Features.Events;
 
 /// <summary>Seals new events, and removes old ones together with their seals. Writes nothing when nothing happens.</summary>
-internal sealed class EventSealer(StateStore store, EventSealSigner key, TimeProvider time, ILogger<EventSealer> log) : LeaderLoop(time, log)
+internal sealed class EventSealer(StateStore store, EventSealSigner signer, TimeProvider time, ILogger<EventSealer> log) : LeaderLoop(time, log)
 {
     /// <summary>
     /// Events younger than this can be changed unnoticed by somebody who can write the store. Each seal is one more commit,
@@ -25,10 +25,10 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
             for (long removed = 0; ;)
             {
                 await Task.Delay(SealInterval, _time, leadership);
-                var seen = store.Current.Revision;
+                var seenRevision = store.Current.Revision;
                 await SealAsync(leadership);
                 removed = await RemoveExpiredAsync(removed, leadership);
-                await store.TryWaitForChangeAsync(seen, MaxInterval, _time, leadership);
+                await store.TryWaitForChangeAsync(seenRevision, MaxInterval, _time, leadership);
             }
         }
         catch (OperationCanceledException) when (leadership.IsCancellationRequested)
@@ -52,12 +52,12 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
         // Commits become durable in the order of their revisions: no event of an earlier one can follow.
         var state = store.Current;
         var (last, now) = (state.EventSeals.LastOrDefault(), _time.GetUtcNow());
-        var room = EventSealChain.GetNextCapacity(last, now, key);
-        var rows = await store.ReadEventRowsAsync(last?.Until ?? 0, state.Revision.Number, room, ct);
+        var capacity = EventSealChain.GetNextCapacity(last, now, signer);
+        var rows = await store.ReadEventRowsAsync(last?.Until ?? 0, state.Revision.Number, capacity, ct);
         if (rows.Count == 0)
             return false;
 
-        var seal = EventSealChain.Seal(last, rows, rows.Count < room ? state.Revision.Number : rows[^1].Revision, now, key);
+        var seal = EventSealChain.Seal(last, rows, rows.Count < capacity ? state.Revision.Number : rows[^1].Revision, now, signer);
         var isPut = await store.UpdateAsync(
             tx =>
             {
@@ -71,11 +71,11 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
         try
         {
             if (isPut)
-                key.RecordLatest(seal);
+                signer.RecordLatest(seal);
         }
-        catch (IOException failed)
+        catch (IOException ex)
         {
-            throw new StoreUnavailableException(StoreFailureReason.Io, $"Cannot write to the directory of the encryption keys: {failed.Message}", failed);
+            throw new StoreUnavailableException(StoreFailureReason.Io, $"Cannot write to the directory of the encryption keys: {ex.Message}", ex);
         }
 
         return true;
@@ -91,10 +91,10 @@ internal sealed class EventSealer(StateStore store, EventSealSigner key, TimePro
             tx =>
             {
                 var seals = tx.State.EventSeals.ToList();
-                if (EventSealChain.CountExpired(seals, _time.GetUtcNow(), key) is > 0 and var expired)
+                if (EventSealChain.CountExpired(seals, _time.GetUtcNow(), signer) is > 0 and var expired)
                 {
                     seals.Take(expired).ToList().ForEach(tx.Remove);
-                    tx.Put(EventSealChain.GetOldestRetained(seals, expired, key));
+                    tx.Put(EventSealChain.GetOldestRetained(seals, expired, signer));
                 }
 
                 return tx.State.EventSeals.FirstOrDefault()?.After ?? 0;

@@ -12,7 +12,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Features.Images;
 
 /// <summary>Asks registries, through a worker, which digests image tags currently point to.</summary>
-internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets, WorkerStreamOpener streams, TimeProvider time)
+internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher cipher, WorkerStreamOpener streams, TimeProvider time)
 {
     /// <summary>
     /// Maximum concurrent look-ups. Each takes one or two requests to a registry; more at once could look like an
@@ -29,18 +29,18 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
     /// <param name="logins">Logins sent with the request; for other hosts those stored in the cluster are used.</param>
     public async Task<ResolvedImages> FindAsync(IEnumerable<string> images, IReadOnlyList<RegistryLogin> logins, CancellationToken ct)
     {
-        var asked = images.Distinct().Order(StringComparer.Ordinal).ToList();
-        if (asked.Count == 0)
+        var requested = images.Distinct().Order(StringComparer.Ordinal).ToList();
+        if (requested.Count == 0)
             return ResolvedImages.None;
 
-        using var patience = new CancellationTokenSource(LookupTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
-        using var turns = new SemaphoreSlim(MaxConcurrency);
-        var answers = await Task.WhenAll(asked.Select(ResolveThrottledAsync));
+        using var timeoutCts = new CancellationTokenSource(LookupTimeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        using var semaphore = new SemaphoreSlim(MaxConcurrency);
+        var results = await Task.WhenAll(requested.Select(ResolveThrottledAsync));
 
         var digests = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var warnings = new List<string>();
-        foreach (var (image, answer) in asked.Zip(answers))
+        foreach (var (image, answer) in requested.Zip(results))
         {
             if (answer.Digest is { } digest)
                 digests[image] = digest;
@@ -54,14 +54,14 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
         {
             try
             {
-                await turns.WaitAsync(either.Token);
+                await semaphore.WaitAsync(linkedCts.Token);
                 try
                 {
-                    return await ResolveAsync(image, logins, either.Token);
+                    return await ResolveAsync(image, logins, linkedCts.Token);
                 }
                 finally
                 {
-                    turns.Release();
+                    semaphore.Release();
                 }
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
@@ -78,16 +78,16 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher secrets,
             return new ResolvedImage(Digest: null, "No node is ready to query the registry. Run 'gantry node ls' to see why.");
 
         var host = ImageReferenceParser.GetRegistryHost(image);
-        var login = logins.FirstOrDefault(l => l.Host == host) ?? EncryptedRegistryLoginReader.Find(store.Current, host, secrets);
+        var login = logins.FirstOrDefault(l => l.Host == host) ?? EncryptedRegistryLoginReader.Find(store.Current, host, cipher);
         try
         {
-            var answer = await streams.ReadAsync(
+            var response = await streams.ReadAsync(
                 node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ResolveImage) { Image = image, Login = login }, MaxResponseBytes, ct);
-            return answer.Length > 0 ? JsonWithoutDefaults.Read<ResolvedImage>(answer.Span) : CreateNoResponseResult(node);
+            return response.Length > 0 ? JsonWithoutDefaults.Read<ResolvedImage>(response.Span) : CreateNoResponseResult(node);
         }
-        catch (Exception failure) when (failure is WorkerConnectionException or IOException or JsonException)
+        catch (Exception ex) when (ex is WorkerConnectionException or IOException or JsonException)
         {
-            return new ResolvedImage(Digest: null, $"Node {node.Name} could not query the registry: {failure.Message}");
+            return new ResolvedImage(Digest: null, $"Node {node.Name} could not query the registry: {ex.Message}");
         }
     }
 

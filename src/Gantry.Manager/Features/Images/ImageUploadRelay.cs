@@ -17,9 +17,9 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
     {
         if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(ImageOffer.Protocol))
             throw ApiProblemFactory.CreateInvalidRequest($"Images are sent over a WebSocket with sub-protocol {ImageOffer.Protocol}: use 'gantry image push'.");
-        var asked = http.GetQueryText("name");
-        var unnamed = asked is null ? null : http.Caller.CheckImageName(asked);
-        var name = unnamed is null ? asked : null;
+        var requested = http.GetQueryText("name");
+        var unnamed = requested is null ? null : http.Caller.CheckImageName(requested);
+        var name = unnamed is null ? requested : null;
         var node = http.GetQueryText("node") is { } wanted ? api.Store.Current.ResolveNode(wanted) : Choose(api.Store.Current, http.GetQueryText("id"));
         await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveImage) { Image = name }, ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(ImageOffer.Protocol);
@@ -27,10 +27,10 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
         await ClientUploadRelay.RelayAsync(client, worker, async clientLeft =>
         {
             await client.WriteMessageAsync(await worker.ReadMessageAsync<ImageOfferResponse>(clientLeft), ct);
-            var receipt = await worker.ReadMessageAsync<ImageTransferResult>(clientLeft);
-            if (receipt.Problem is null)
-                await WaitUntilListedAsync(node.Id, name ?? receipt.Id, receipt.Id, ct);
-            await client.WriteMessageAsync(receipt with { Node = node.Name, Warning = unnamed }, ct);
+            var result = await worker.ReadMessageAsync<ImageTransferResult>(clientLeft);
+            if (result.Problem is null)
+                await WaitUntilListedAsync(node.Id, name ?? result.Id, result.Id, ct);
+            await client.WriteMessageAsync(result with { Node = node.Name, Warning = unnamed }, ct);
         }, api.Time, ct);
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
@@ -48,9 +48,9 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
     // Other nodes find it only then, and a deploy may follow at once.
     private async Task WaitUntilListedAsync(NodeId node, string image, string id, CancellationToken ct)
     {
-        using var patience = new CancellationTokenSource(ListingTimeout, api.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
-        while (api.Store.Current is var state && state.FindImageInventory(node)?.Find(image)?.Id != id && !patience.IsCancellationRequested)
-            await api.Store.WaitForChangeAsync(state.Revision, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        using var timeoutCts = new CancellationTokenSource(ListingTimeout, api.Time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        while (api.Store.Current is var state && state.FindImageInventory(node)?.Find(image)?.Id != id && !timeoutCts.IsCancellationRequested)
+            await api.Store.WaitForChangeAsync(state.Revision, linkedCts.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 }

@@ -32,17 +32,17 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
 
     /// <summary>Obtains a certificate for one host.</summary>
     /// <param name="way"><see cref="HttpChallenge"/> or <see cref="TlsAlpnChallenge"/>.</param>
-    /// <param name="prove">Makes the answer to a token available at the host.</param>
+    /// <param name="publishChallenge">Makes the answer to a token available at the host.</param>
     /// <param name="request">The signing request, DER.</param>
     /// <returns>The certificate and its intermediates, PEM.</returns>
     /// <exception cref="AcmeException">The server refused.</exception>
     /// <exception cref="HttpRequestException">The server cannot be reached.</exception>
-    public async Task<string> ObtainAsync(string host, string? email, string way, Func<string, Task> prove, byte[] request, CancellationToken ct)
+    public async Task<string> ObtainAsync(string host, string? email, string way, Func<string, Task> publishChallenge, byte[] request, CancellationToken ct)
     {
         await OpenAccountAsync(email, ct);
         var (order, address) = await PostAsync(await GetEndpointAsync("newOrder", ct), new JsonObject { ["identifiers"] = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host }) }, ct);
         foreach (var authorization in GetStrings(order["authorizations"]))
-            await AuthorizeAsync(authorization, way, prove, ct);
+            await AuthorizeAsync(authorization, way, publishChallenge, ct);
         await PostAsync(GetRequiredString(order, "finalize"), new JsonObject { ["csr"] = Base64Url.EncodeToString(request) }, ct);
         var issued = await WaitForStatusAsync(address ?? throw new AcmeException("The ACME server returned no URL for the order."), "valid", ct);
         return await DownloadAsync(GetRequiredString(issued, "certificate"), ct);
@@ -56,27 +56,27 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         (_, _account) = await PostAsync(await GetEndpointAsync("newAccount", ct), new JsonObject { ["termsOfServiceAgreed"] = true, ["contact"] = contact }, ct);
     }
 
-    private async Task AuthorizeAsync(string address, string way, Func<string, Task> prove, CancellationToken ct)
+    private async Task AuthorizeAsync(string address, string way, Func<string, Task> publishChallenge, CancellationToken ct)
     {
         var (authorization, _) = await PostAsync(address, null, ct);
         if (GetRequiredString(authorization, "status") == "valid")
             return;
         var challenge = authorization["challenges"]?.AsArray().FirstOrDefault(c => c?["type"]?.ToString() == way)
             ?? throw new AcmeException($"The ACME server does not offer the challenge {way} for this host.") { IsUnproven = true };
-        await prove(GetRequiredString(challenge, "token"));
+        await publishChallenge(GetRequiredString(challenge, "token"));
         await PostAsync(GetRequiredString(challenge, "url"), [], ct);
         await WaitForStatusAsync(address, "valid", ct, isProof: true);
     }
 
     /// <summary>Waits until an order or authorization has a state.</summary>
-    private async Task<JsonNode> WaitForStatusAsync(string address, string wanted, CancellationToken ct, bool isProof = false)
+    private async Task<JsonNode> WaitForStatusAsync(string address, string expected, CancellationToken ct, bool isProof = false)
     {
         var since = time.GetTimestamp();
         while (true)
         {
             var (found, _) = await PostAsync(address, null, ct);
             var status = GetRequiredString(found, "status");
-            if (status == wanted)
+            if (status == expected)
                 return found;
             if (status is "invalid" or "deactivated" or "expired" or "revoked" || time.GetElapsedTime(since) > PollTimeout)
                 throw new AcmeException(FindErrorDetail(found) ?? $"The ACME server did not complete the request: the status is {status}.") { IsUnproven = isProof };

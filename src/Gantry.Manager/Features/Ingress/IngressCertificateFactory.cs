@@ -14,40 +14,40 @@ internal static class IngressCertificateFactory
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(90);
 
     /// <summary>A CA for the cluster's own certificates.</summary>
-    public static StoredIngressCertificate CreateAuthority(DataKeyCipher box, DateTimeOffset now)
+    public static StoredIngressCertificate CreateAuthority(DataKeyCipher cipher, DateTimeOffset now)
     {
-        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Gantry ingress CA", pair, HashAlgorithmName.SHA256);
+        using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=Gantry ingress CA", keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
-        using var made = request.CreateSelfSigned(now - ClusterCertificateAuthority.BackdateMargin, now + AuthorityLifetime);
-        return Read(new StoredIngressCertificate(GeneratedIngressCertificateNames.Authority, IngressCertificateSource.Authority, now), made.ExportCertificatePem(), pair.ExportPkcs8PrivateKeyPem(), box);
+        using var created = request.CreateSelfSigned(now - ClusterCertificateAuthority.BackdateMargin, now + AuthorityLifetime);
+        return Read(new StoredIngressCertificate(GeneratedIngressCertificateNames.Authority, IngressCertificateSource.Authority, now), created.ExportCertificatePem(), keyPair.ExportPkcs8PrivateKeyPem(), cipher);
     }
 
     /// <summary>A certificate signed by that CA, for the next version of one that may exist.</summary>
-    public static StoredIngressCertificate Sign(StoredIngressCertificate before, string host, StoredIngressCertificate authority, DataKeyCipher box, DateTimeOffset now)
+    public static StoredIngressCertificate Sign(StoredIngressCertificate before, string host, StoredIngressCertificate authority, DataKeyCipher cipher, DateTimeOffset now)
     {
-        using var issuer = X509Certificate2.CreateFromPem(authority.Chain, Encoding.ASCII.GetString(box.Open(authority.SealedKey)));
-        using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = CreateRequest(host, pair);
+        using var issuer = X509Certificate2.CreateFromPem(authority.Chain, Encoding.ASCII.GetString(cipher.Open(authority.SealedKey)));
+        using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = CreateRequest(host, keyPair);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ServerAuthOid)], false));
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
         var until = now + Lifetime < authority.ValidUntil ? now + Lifetime : authority.ValidUntil;
         using var signed = request.Create(issuer, now - ClusterCertificateAuthority.BackdateMargin, until, RandomNumberGenerator.GetBytes(16));
-        return Read(before, signed.ExportCertificatePem(), pair.ExportPkcs8PrivateKeyPem(), box) with { UpdatedAt = now };
+        return Read(before, signed.ExportCertificatePem(), keyPair.ExportPkcs8PrivateKeyPem(), cipher) with { UpdatedAt = now };
     }
 
     /// <summary>A request for a certificate with one name.</summary>
-    public static CertificateRequest CreateRequest(string host, ECDsa pair)
+    public static CertificateRequest CreateRequest(string host, ECDsa keyPair)
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(host);
 
         // The name stands in the extension: a common name may have 64 letters at most.
-        var request = new CertificateRequest(new X500DistinguishedName(""), pair, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(new X500DistinguishedName(""), keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(names.Build(critical: true));
         return request;
     }
@@ -57,7 +57,7 @@ internal static class IngressCertificateFactory
     /// <param name="key">Unencrypted, PEM.</param>
     /// <exception cref="CryptographicException">They are not PEM, or do not belong together.</exception>
     /// <exception cref="ArgumentException">As above.</exception>
-    public static StoredIngressCertificate Read(StoredIngressCertificate before, string chain, string key, DataKeyCipher box)
+    public static StoredIngressCertificate Read(StoredIngressCertificate before, string chain, string key, DataKeyCipher cipher)
     {
         using var certificate = X509Certificate2.CreateFromPem(chain, key);
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(e => e.EnumerateDnsNames()).Select(n => n.ToLowerInvariant());
@@ -66,7 +66,7 @@ internal static class IngressCertificateFactory
             Version = before.Version + 1,
             Hosts = [.. names.Distinct()],
             Chain = chain,
-            SealedKey = box.Seal(Encoding.ASCII.GetBytes(key)),
+            SealedKey = cipher.Seal(Encoding.ASCII.GetBytes(key)),
             ValidFrom = new DateTimeOffset(certificate.NotBefore.ToUniversalTime()),
             ValidUntil = new DateTimeOffset(certificate.NotAfter.ToUniversalTime()),
             Challenges = [],

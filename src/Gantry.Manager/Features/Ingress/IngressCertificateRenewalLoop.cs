@@ -15,7 +15,7 @@ namespace Gantry.Manager.Features.Ingress;
 /// Obtains and renews the certificates that routes need, once for the whole cluster: from an ACME server, or signed by the
 /// cluster's own CA.
 /// </summary>
-internal sealed partial class IngressCertificateRenewalLoop(StateStore store, DataKeyCipher box, AcmeSettings acme, TimeProvider time, ILogger<IngressCertificateRenewalLoop> log) : LeaderLoop(time, log)
+internal sealed partial class IngressCertificateRenewalLoop(StateStore store, DataKeyCipher cipher, AcmeSettings acme, TimeProvider time, ILogger<IngressCertificateRenewalLoop> log) : LeaderLoop(time, log)
 {
     private const int HttpPort = 80;
     private const int HttpsPort = 443;
@@ -42,11 +42,11 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
             while (!leadership.IsCancellationRequested)
             {
                 var state = store.Current;
-                if (!box.IsLocked)
+                if (!cipher.IsLocked)
                 {
                     var due = RequiredIngressCertificateFinder.FindDue(state, _time.GetUtcNow());
-                    foreach (var need in due.Where(n => n.Source == IngressCertificateSource.Internal))
-                        await SignAsync(need, leadership);
+                    foreach (var required in due.Where(n => n.Source == IngressCertificateSource.Internal))
+                        await SignAsync(required, leadership);
                     if (obtaining.IsCompleted)
                     {
                         await obtaining;
@@ -69,49 +69,49 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
     /// <summary>Waits for a change of the store, for the end of an attempt that runs, and no longer than <see cref="MaxInterval"/>.</summary>
     private async Task WaitForChangeAsync(Snapshot state, Task obtaining, CancellationToken ct)
     {
-        using var longest = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        longest.CancelAfter(MaxInterval);
-        var changed = store.WaitForChangeAsync(state.Revision, longest.Token);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeoutCts.CancelAfter(MaxInterval);
+        var changed = store.WaitForChangeAsync(state.Revision, timeoutCts.Token);
         await (obtaining.IsCompleted ? changed : Task.WhenAny(changed, obtaining)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await longest.CancelAsync();
+        await timeoutCts.CancelAsync();
     }
 
-    private async Task SignAsync(RequiredIngressCertificate need, CancellationToken ct) => await store.UpdateAsync(
+    private async Task SignAsync(RequiredIngressCertificate required, CancellationToken ct) => await store.UpdateAsync(
         tx =>
         {
             var now = _time.GetUtcNow();
             if (tx.State.FindCertificate(GeneratedIngressCertificateNames.Authority) is not { } authority || authority.ValidUntil <= now)
             {
-                authority = IngressCertificateFactory.CreateAuthority(box, now);
+                authority = IngressCertificateFactory.CreateAuthority(cipher, now);
                 tx.Put(authority);
             }
 
-            tx.Put(IngressCertificateFactory.Sign(tx.State.FindCertificate(need.Name) ?? new StoredIngressCertificate(need.Name, need.Source, now), need.Host, authority, box, now));
+            tx.Put(IngressCertificateFactory.Sign(tx.State.FindCertificate(required.Name) ?? new StoredIngressCertificate(required.Name, required.Source, now), required.Host, authority, cipher, now));
         },
         ct);
 
-    private async Task ObtainAsync(RequiredIngressCertificate need, CancellationToken ct)
+    private async Task ObtainAsync(RequiredIngressCertificate required, CancellationToken ct)
     {
         try
         {
             using var account = await GetOrCreateAccountKeyAsync(ct);
             using var http = CreateHttpClient(acme);
-            using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var chain = await ObtainAsync(need, new AcmeClient(http, acme.Directory, account, _time), IngressCertificateFactory.CreateRequest(need.Host, pair).CreateSigningRequest(), ct);
-            await ChangeAsync(need, known => IngressCertificateFactory.Read(known, chain, pair.ExportPkcs8PrivateKeyPem(), box), EventType.CertificateIssued, _ => $"The certificate for {need.Host} was issued.", ct);
-            LogIssued(need.Host);
+            using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            var chain = await ObtainAsync(required, new AcmeClient(http, acme.Directory, account, _time), IngressCertificateFactory.CreateRequest(required.Host, keyPair).CreateSigningRequest(), ct);
+            await ChangeAsync(required, existing => IngressCertificateFactory.Read(existing, chain, keyPair.ExportPkcs8PrivateKeyPem(), cipher), EventType.CertificateIssued, _ => $"The certificate for {required.Host} was issued.", ct);
+            LogIssued(required.Host);
         }
-        catch (Exception failure) when (failure is not StoreUnavailableException && !ct.IsCancellationRequested)
+        catch (Exception ex) when (ex is not StoreUnavailableException && !ct.IsCancellationRequested)
         {
             // Whatever the server responded: without a pause it would be asked again every second.
-            var (reason, asked) = (DescribeFailure(failure), (failure as AcmeException)?.RetryAfter ?? TimeSpan.Zero);
-            await ChangeAsync(need, known => WithFailure(known, reason, asked), EventType.CertificateFailed, known => $"Could not get a certificate for {need.Host}: {reason} The next attempt is at {known.RetryAt:u}.", ct);
-            LogFailed(need.Host, reason);
+            var (reason, requested) = (DescribeFailure(ex), (ex as AcmeException)?.RetryAfter ?? TimeSpan.Zero);
+            await ChangeAsync(required, existing => WithFailure(existing, reason, requested), EventType.CertificateFailed, existing => $"Could not get a certificate for {required.Host}: {reason} The next attempt is at {existing.RetryAt:u}.", ct);
+            LogFailed(required.Host, reason);
         }
     }
 
     /// <summary>Lets the server check the host over HTTP, and if that fails over TLS: one of the ports may be closed.</summary>
-    private async Task<string> ObtainAsync(RequiredIngressCertificate need, AcmeClient client, byte[] request, CancellationToken ct)
+    private async Task<string> ObtainAsync(RequiredIngressCertificate required, AcmeClient client, byte[] request, CancellationToken ct)
     {
         var failures = new List<string>();
         foreach (var (way, port) in new[] { (AcmeClient.HttpChallenge, HttpPort), (AcmeClient.TlsAlpnChallenge, HttpsPort) })
@@ -124,20 +124,20 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
 
             try
             {
-                return await client.ObtainAsync(need.Host, acme.Email, way, token => PublishChallengeAsync(need, new AcmeChallenge(token, client.GetKeyAuthorization(token)) { TlsHost = way == AcmeClient.TlsAlpnChallenge ? need.Host : null }, ct), request, ct);
+                return await client.ObtainAsync(required.Host, acme.Email, way, token => PublishChallengeAsync(required, new AcmeChallenge(token, client.GetKeyAuthorization(token)) { TlsHost = way == AcmeClient.TlsAlpnChallenge ? required.Host : null }, ct), request, ct);
             }
-            catch (AcmeException unproven) when (unproven.IsUnproven)
+            catch (AcmeException ex) when (ex.IsUnproven)
             {
-                failures.Add($"Port {port}: {DescribeFailure(unproven)}");
+                failures.Add($"Port {port}: {DescribeFailure(ex)}");
             }
         }
 
         throw new AcmeException(string.Join(' ', failures));
     }
 
-    private async Task PublishChallengeAsync(RequiredIngressCertificate need, AcmeChallenge challenge, CancellationToken ct)
+    private async Task PublishChallengeAsync(RequiredIngressCertificate required, AcmeChallenge challenge, CancellationToken ct)
     {
-        await store.UpdateAsync(tx => tx.Put(GetOrCreateCertificate(tx, need) with { Challenges = [challenge] }), ct);
+        await store.UpdateAsync(tx => tx.Put(GetOrCreateCertificate(tx, required) with { Challenges = [challenge] }), ct);
         await Task.Delay(PropagationDelay, _time, ct);
     }
 
@@ -155,25 +155,25 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
         return reason.EndsWith('.') ? reason : $"{reason}.";
     }
 
-    private StoredIngressCertificate WithFailure(StoredIngressCertificate known, string reason, TimeSpan asked)
+    private StoredIngressCertificate WithFailure(StoredIngressCertificate existing, string reason, TimeSpan requested)
     {
-        var wait = InitialRetryDelay * Math.Pow(2, Math.Min(known.Failures, 10));
+        var wait = InitialRetryDelay * Math.Pow(2, Math.Min(existing.Failures, 10));
         wait = wait > MaxRetryDelay ? MaxRetryDelay : wait;
-        return known with { Problem = reason, Failures = known.Failures + 1, RetryAt = _time.GetUtcNow() + (asked > wait ? asked : wait), Challenges = [] };
+        return existing with { Problem = reason, Failures = existing.Failures + 1, RetryAt = _time.GetUtcNow() + (requested > wait ? requested : wait), Challenges = [] };
     }
 
-    private async Task ChangeAsync(RequiredIngressCertificate need, Func<StoredIngressCertificate, StoredIngressCertificate> change, string type, Func<StoredIngressCertificate, string> message, CancellationToken ct) => await store.UpdateAsync(
+    private async Task ChangeAsync(RequiredIngressCertificate required, Func<StoredIngressCertificate, StoredIngressCertificate> change, string type, Func<StoredIngressCertificate, string> message, CancellationToken ct) => await store.UpdateAsync(
         tx =>
         {
             var now = _time.GetUtcNow();
-            var next = change(GetOrCreateCertificate(tx, need)) with { UpdatedAt = now };
+            var next = change(GetOrCreateCertificate(tx, required)) with { UpdatedAt = now };
             tx.Put(next);
             tx.AddEvent(new ClusterEvent(now, type, message(next)));
         },
         ct);
 
-    private StoredIngressCertificate GetOrCreateCertificate(Transaction tx, RequiredIngressCertificate need) =>
-        tx.State.FindCertificate(need.Name) ?? new StoredIngressCertificate(need.Name, need.Source, _time.GetUtcNow());
+    private StoredIngressCertificate GetOrCreateCertificate(Transaction tx, RequiredIngressCertificate required) =>
+        tx.State.FindCertificate(required.Name) ?? new StoredIngressCertificate(required.Name, required.Source, _time.GetUtcNow());
 
     /// <summary>The key of the cluster's account: made once, so that limits and notices of the server stay in one place.</summary>
     private async Task<ECDsa> GetOrCreateAccountKeyAsync(CancellationToken ct)
@@ -188,7 +188,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
             account = await store.UpdateAsync(
                 tx =>
                 {
-                    var created = new StoredIngressCertificate(name, IngressCertificateSource.AcmeAccount, _time.GetUtcNow()) { SealedKey = box.Seal(pem) };
+                    var created = new StoredIngressCertificate(name, IngressCertificateSource.AcmeAccount, _time.GetUtcNow()) { SealedKey = cipher.Seal(pem) };
                     tx.Put(created);
                     return created;
                 },
@@ -196,7 +196,7 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
         }
 
         var key = ECDsa.Create();
-        key.ImportFromPem(Encoding.ASCII.GetString(box.Open(account.SealedKey)));
+        key.ImportFromPem(Encoding.ASCII.GetString(cipher.Open(account.SealedKey)));
         return key;
     }
 

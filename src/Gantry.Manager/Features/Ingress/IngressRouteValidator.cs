@@ -11,8 +11,8 @@ internal static class IngressRouteValidator
     public static IEnumerable<string> Validate(Snapshot state, StackSpec stack)
     {
         var routes = stack.Services.SelectMany(s => s.Ingress.Select(r => (Service: s.Name, Route: r))).ToList();
-        foreach (var same in routes.SelectMany(r => r.Route.Claims.Select(c => (r.Service, Claim: c))).GroupBy(c => c.Claim).Where(g => g.Count() > 1))
-            yield return $"The route {same.Key} is defined more than once, by {string.Join(" and ", same.Select(s => $"'{s.Service}'").Distinct())}. Keep only one of these routes.";
+        foreach (var group in routes.SelectMany(r => r.Route.Claims.Select(c => (r.Service, Claim: c))).GroupBy(c => c.Claim).Where(g => g.Count() > 1))
+            yield return $"The route {group.Key} is defined more than once, by {string.Join(" and ", group.Select(s => $"'{s.Service}'").Distinct())}. Keep only one of these routes.";
         foreach (var (service, route) in routes)
         {
             if (route.Tls is { } name and not (IngressTlsKeywords.Auto or IngressTlsKeywords.Internal) && state.FindCertificate(name) is null)

@@ -16,8 +16,8 @@ internal sealed class PauseServiceIngressOperation(StateStore store, TimeProvide
     {
         if (tx.State.Find(id) is not { IsRemoved: false } service)
             return new ObjectChangeOutcome<Service>.NotFound($"Service '{id}' was removed.");
-        if (condition.Check(tx.State, service) is { } stale)
-            return new ObjectChangeOutcome<Service>.PreconditionFailed(stale);
+        if (condition.Check(tx.State, service) is { } conflict)
+            return new ObjectChangeOutcome<Service>.PreconditionFailed(conflict);
         if (service.Spec.Ingress.Count == 0)
             return new ObjectChangeOutcome<Service>.Rejected($"Service '{service.FullName}' has no routes. Add x-gantry.ingress to the service in the compose file.");
         if (service.IsIngressPaused == isPaused)

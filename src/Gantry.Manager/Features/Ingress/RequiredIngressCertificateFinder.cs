@@ -9,7 +9,7 @@ internal static class RequiredIngressCertificateFinder
 {
     /// <returns>Those that are missing or have a third of their life left, unless an attempt failed a short time ago.</returns>
     public static IReadOnlyList<RequiredIngressCertificate> FindDue(Snapshot state, DateTimeOffset now) =>
-        [.. FindAll(state).Where(n => state.FindCertificate(n.Name) is not { } known || ((known.Version == 0 || known.RenewAt <= now) && !(known.RetryAt > now)))];
+        [.. FindAll(state).Where(n => state.FindCertificate(n.Name) is not { } existing || ((existing.Version == 0 || existing.RenewAt <= now) && !(existing.RetryAt > now)))];
 
     /// <returns>
     /// Names of those that were made for routes which are gone. One from an ACME server is kept until it expires, because servers

@@ -11,7 +11,7 @@ using Gantry.Model.Ingress;
 namespace Gantry.Manager.Features.Ingress;
 
 /// <summary>Stores or replaces a user-supplied certificate and encrypts its key. Nodes serve it immediately.</summary>
-internal sealed partial class StoreCertificateOperation(StateStore store, DataKeyCipher box, TimeProvider time)
+internal sealed partial class StoreCertificateOperation(StateStore store, DataKeyCipher cipher, TimeProvider time)
 {
     public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(
         string name, PutCertificateRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
@@ -25,11 +25,11 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
         StoredIngressCertificate next;
         try
         {
-            next = IngressCertificateFactory.Read(tx.State.FindCertificate(name) ?? new StoredIngressCertificate(name, IngressCertificateSource.File, now), request.Chain, request.Key, box) with { UpdatedAt = now };
+            next = IngressCertificateFactory.Read(tx.State.FindCertificate(name) ?? new StoredIngressCertificate(name, IngressCertificateSource.File, now), request.Chain, request.Key, cipher) with { UpdatedAt = now };
         }
-        catch (Exception wrong) when (wrong is CryptographicException and not AuthenticationTagMismatchException or ArgumentException)
+        catch (Exception ex) when (ex is CryptographicException and not AuthenticationTagMismatchException or ArgumentException)
         {
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"Cannot read the certificate or its key: {wrong.Message} Both must be in PEM format, and the key must not be encrypted.");
+            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"Cannot read the certificate or its key: {ex.Message} Both must be in PEM format, and the key must not be encrypted.");
         }
 
         if (next.ValidUntil <= now)

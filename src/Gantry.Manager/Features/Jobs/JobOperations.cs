@@ -25,9 +25,9 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
 
     internal static ObjectChangeOutcome<JobRun> Run(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition)
     {
-        var (service, refusal) = ResolveJob<JobRun>(context, id, condition);
-        if (refusal is not null)
-            return refusal;
+        var (service, rejection) = ResolveJob<JobRun>(context, id, condition);
+        if (rejection is not null)
+            return rejection;
         if (service.IsStopped)
             return new ObjectChangeOutcome<JobRun>.Rejected($"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'.");
         if (service.WantedReplicas == 0)
@@ -41,9 +41,9 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
 
     internal static ObjectChangeOutcome<Service> Cancel(ChangeContext context, ServiceId id, int? number, ServiceEtagPrecondition condition)
     {
-        var (service, refusal) = ResolveJob<Service>(context, id, condition);
-        if (refusal is not null)
-            return refusal;
+        var (service, rejection) = ResolveJob<Service>(context, id, condition);
+        if (rejection is not null)
+            return rejection;
         var runs = context.Tx.State.GetRuns(id).Where(r => !r.HasFinished && (number is null || r.Number == number)).ToList();
         if (runs.Count == 0)
         {
@@ -63,9 +63,9 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
 
     internal static ObjectChangeOutcome<Service> Suspend(ChangeContext context, ServiceId id, bool suspend, ServiceEtagPrecondition condition)
     {
-        var (service, refusal) = ResolveJob<Service>(context, id, condition);
-        if (refusal is not null)
-            return refusal;
+        var (service, rejection) = ResolveJob<Service>(context, id, condition);
+        if (rejection is not null)
+            return rejection;
         if (service.Spec.Cron is null)
             return new ObjectChangeOutcome<Service>.Rejected($"Service '{service.FullName}' has no schedule. Add x-gantry.cron to the service in the compose file.");
         if (service.IsCronSuspended == suspend)
@@ -82,8 +82,8 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
         var state = context.Tx.State;
         if (state.Find(id) is not { IsRemoved: false } service)
             return (null!, new ObjectChangeOutcome<T>.NotFound($"Service '{state.Find(id)?.FullName ?? id.ToString()}' was removed."));
-        if (condition.Check(state, service) is { } stale)
-            return (service, new ObjectChangeOutcome<T>.PreconditionFailed(stale));
+        if (condition.Check(state, service) is { } conflict)
+            return (service, new ObjectChangeOutcome<T>.PreconditionFailed(conflict));
         return service.Spec.Mode.IsJob
             ? (service, null)
             : (service, new ObjectChangeOutcome<T>.Rejected($"Service '{service.FullName}' is not a job. Set deploy.mode to replicated-job in the compose file, or restart the service with 'gantry service restart {service.FullName}'."));

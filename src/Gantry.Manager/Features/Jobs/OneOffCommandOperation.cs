@@ -36,8 +36,8 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
         var tx = context.Tx;
         if (tx.State.Find(id) is not { IsRemoved: false } service)
             return new ObjectChangeOutcome<JobRun>.NotFound("The service was removed.");
-        if (condition.Check(tx.State, service) is { } stale)
-            return new ObjectChangeOutcome<JobRun>.PreconditionFailed(stale);
+        if (condition.Check(tx.State, service) is { } conflict)
+            return new ObjectChangeOutcome<JobRun>.PreconditionFailed(conflict);
         if (service.IsStopped)
             return new ObjectChangeOutcome<JobRun>.Rejected($"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'.");
         if (request.Command.Count == 0 && !request.IsOpen)
@@ -45,14 +45,14 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
 
         var own = context.Ids.CreateServiceId();
         var spec = BuildSpec(service, $"{service.Name}-run-{own.Value.Shown}", request);
-        var made = tx.PutRevised(new Service(own, service.Stack, spec, ServiceOverrides.None, 0, context.Now, context.Now) { OneOffOf = service.Name, AwaitsClient = request.AwaitsClient }, context.Now);
+        var created = tx.PutRevised(new Service(own, service.Stack, spec, ServiceOverrides.None, 0, context.Now, context.Now) { OneOffOf = service.Name, AwaitsClient = request.AwaitsClient }, context.Now);
 
         // The exact image that the service runs, also if its tag has moved since.
-        if (tx.State.FindRevision(id, service.Revision) is { } from && tx.State.FindRevision(own, made.Revision) is { } to)
+        if (tx.State.FindRevision(id, service.Revision) is { } from && tx.State.FindRevision(own, created.Revision) is { } to)
             tx.Put(to with { PinnedImage = from.PinnedImage, ImageContent = from.ImageContent, IsLocalImage = from.IsLocalImage });
-        var run = JobRunQueries.CreateNextRun(tx.State, made, JobTrigger.Manual, context.Now) with { CreatedBy = context.Actor.Name };
+        var run = JobRunQueries.CreateNextRun(tx.State, created, JobTrigger.Manual, context.Now) with { CreatedBy = context.Actor.Name };
         tx.Put(run);
-        context.RecordEvent(EventType.JobRequested, $"{context.Actor} requested {run.Name}.", made.Stack, made.Name);
+        context.RecordEvent(EventType.JobRequested, $"{context.Actor} requested {run.Name}.", created.Stack, created.Name);
         return new ObjectChangeOutcome<JobRun>.Succeeded(run);
     }
 

@@ -28,15 +28,15 @@ internal static class NetworkConsistencyCheck
             yield return new NetworkInconsistency(node.Node, null, $"{node.Node}: {problem}");
         foreach (var peer in node.Peers.Where(p => p.RoundTripMilliseconds is null))
         {
-            var where = peer.Endpoint is { } endpoint ? $" at {endpoint}" : "";
-            yield return new NetworkInconsistency(node.Node, null, $"Node {node.Node} gets no response from {peer.Node}{where} over the mesh network. Check that this address is correct, and that the firewall on {peer.Node} allows its UDP port.");
+            var location = peer.Endpoint is { } endpoint ? $" at {endpoint}" : "";
+            yield return new NetworkInconsistency(node.Node, null, $"Node {node.Node} gets no response from {peer.Node}{location} over the mesh network. Check that this address is correct, and that the firewall on {peer.Node} allows its UDP port.");
         }
     }
 
     private static IEnumerable<NetworkInconsistency> CheckContainers(Snapshot state, NodeNetworkStatus node)
     {
         var running = node.Containers.Select(c => c.Address).ToHashSet();
-        return from task in state.FindNode(node.Node) is { } known ? state.GetTasksOnNode(known.Id) : []
+        return from task in state.FindNode(node.Node) is { } existing ? state.GetTasksOnNode(existing.Id) : []
                where task.IsInService
                from address in task.Observed.Addresses
                where !running.Contains(address.Address)
@@ -65,9 +65,9 @@ internal static class NetworkConsistencyCheck
         foreach (var routed in node.Ingress.Where(r => !r.Backends.Contains(Loopback)))
         {
             var healthy = (serving.GetValueOrDefault(routed.Service) ?? []).Where(a => running.Contains(a.Address)).ToList();
-            var least = healthy.Where(a => state.FindNetwork(a.Network) is { Spec: { SpansNodes: true, Internal: false } }).CountBy(a => a.Network).Select(n => n.Value).DefaultIfEmpty().Max();
+            var min = healthy.Where(a => state.FindNetwork(a.Network) is { Spec: { SpansNodes: true, Internal: false } }).CountBy(a => a.Network).Select(n => n.Value).DefaultIfEmpty().Max();
             List<string> addresses = [.. healthy.Select(a => a.Address).Order(StringComparer.Ordinal)];
-            if (routed.Backends.Count < least || routed.Backends.Except(addresses).Any())
+            if (routed.Backends.Count < min || routed.Backends.Except(addresses).Any())
                 yield return new NetworkInconsistency(node.Node, routed.Service, $"On {node.Node}, the ingress forwards requests for {routed.Service} to {FormatAddresses(routed.Backends)}, but its healthy replicas have {FormatAddresses(addresses)}.");
         }
     }

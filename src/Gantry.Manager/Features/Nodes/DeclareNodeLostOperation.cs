@@ -20,16 +20,16 @@ internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider ti
     {
         if (tx.State.Find(id) is not { } node)
             return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
-        if (condition.Check(node) is { } stale)
-            return new ObjectChangeOutcome<Node>.PreconditionFailed(stale);
+        if (condition.Check(node) is { } conflict)
+            return new ObjectChangeOutcome<Node>.PreconditionFailed(conflict);
         if (node.State == NodeState.Down)
             return new ObjectChangeOutcome<Node>.Succeeded(node);
         if (node.State == NodeState.Unknown)
             return new ObjectChangeOutcome<Node>.Rejected($"Node {node.Name} has never connected, so it has no tasks to replace. Remove it with 'gantry node rm {node.Name}'.");
         if (!NodeLossTracker.IsSilent(node))
         {
-            var patience = tx.State.Settings.Liveness.SuspectAfter.TotalSeconds;
-            return new ObjectChangeOutcome<Node>.Rejected($"Node {node.Name} has responded within the last {patience:0.#} s, so it cannot be declared lost. To move its tasks to other nodes, drain it: gantry node drain {node.Name}");
+            var timeout = tx.State.Settings.Liveness.SuspectAfter.TotalSeconds;
+            return new ObjectChangeOutcome<Node>.Rejected($"Node {node.Name} has responded within the last {timeout:0.#} s, so it cannot be declared lost. To move its tasks to other nodes, drain it: gantry node drain {node.Name}");
         }
 
         var lost = NodeLossTracker.MarkDown(node, now);

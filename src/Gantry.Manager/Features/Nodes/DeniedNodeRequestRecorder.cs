@@ -18,11 +18,11 @@ internal sealed partial class DeniedNodeRequestRecorder(StateStore store, TimePr
     /// One of a few fixed words. Each is rate-limited separately, so that frequent refusals of one kind do not hide
     /// others.
     /// </param>
-    public void Record(NodeId node, string kind, string what)
+    public void Record(NodeId node, string kind, string description)
     {
-        LogRefused(node, what);
+        LogRefused(node, description);
         if (ShouldRecord(node, kind))
-            _ = RecordAsync(node, what);
+            _ = RecordAsync(node, description);
     }
 
     /// <summary>
@@ -42,17 +42,17 @@ internal sealed partial class DeniedNodeRequestRecorder(StateStore store, TimePr
         lock (_recorded)
         {
             // Older entries no longer limit anything.
-            foreach (var (refusal, at) in _recorded)
+            foreach (var (rejection, at) in _recorded)
             {
                 if (time.GetElapsedTime(at, now) >= MinInterval)
-                    _recorded.Remove(refusal);
+                    _recorded.Remove(rejection);
             }
 
             return _recorded.TryAdd((node, kind), now);
         }
     }
 
-    private async Task RecordAsync(NodeId node, string what)
+    private async Task RecordAsync(NodeId node, string description)
     {
         try
         {
@@ -60,7 +60,7 @@ internal sealed partial class DeniedNodeRequestRecorder(StateStore store, TimePr
                 tx =>
                 {
                     var name = tx.State.Find(node)?.Name ?? $"{node}";
-                    tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRefused, $"Request of node {name} rejected. {what}") { NodeId = node });
+                    tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRefused, $"Request of node {name} rejected. {description}") { NodeId = node });
                 },
                 CancellationToken.None);
         }

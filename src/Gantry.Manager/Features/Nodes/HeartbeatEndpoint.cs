@@ -14,7 +14,7 @@ namespace Gantry.Manager.Features.Nodes;
 /// Receives heartbeats and answers them, one line each. The request that carries them may last for months, so the
 /// checks made at the start of a request are repeated for each heartbeat.
 /// </summary>
-internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, Caller?> authenticate, ClusterCertificateAuthority authority, DeniedNodeRequestRecorder refusals, NodeRateLimiter quota)
+internal sealed class HeartbeatEndpoint(IManagerClient managerClient, Func<HttpContext, Caller?> authenticate, ClusterCertificateAuthority authority, DeniedNodeRequestRecorder deniedRequests, NodeRateLimiter rateLimiter)
 {
     private const int MaxHeartbeatLength = 1_024;
 
@@ -24,19 +24,19 @@ internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, C
     /// <summary>Returns when the worker has disconnected or must disconnect.</summary>
     public async Task HandleAsync(HttpContext http, NodeId node, CancellationToken ct)
     {
-        var told = Acknowledgement;
+        var response = Acknowledgement;
         while (true)
         {
             var read = await http.Request.BodyReader.ReadAsync(ct);
             var rest = read.Buffer;
             while (rest.PositionOf((byte)'\n') is { } end)
             {
-                var answer = await RecordAsync(http, node, rest.Slice(0, end), ct);
-                Write(http.Response.BodyWriter, answer, told);
+                var reply = await RecordAsync(http, node, rest.Slice(0, end), ct);
+                Write(http.Response.BodyWriter, reply, response);
                 await http.Response.BodyWriter.FlushAsync(ct);
-                if (answer.Problem is not null)
+                if (reply.Problem is not null)
                     return;
-                told = answer;
+                response = reply;
                 rest = rest.Slice(rest.GetPosition(1, end));
             }
 
@@ -52,42 +52,42 @@ internal sealed class HeartbeatEndpoint(IManagerClient link, Func<HttpContext, C
         try
         {
             _ = authenticate(http);
-            if (!quota.TryAcquire(node))
+            if (!rateLimiter.TryAcquire(node))
             {
-                refusals.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
+                deniedRequests.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
                 return CreateRejection(NodeRateLimiter.RetryMessage);
             }
 
-            var answer = await link.SendHeartbeatAsync(node, JsonWithoutDefaults.Read<Heartbeat>(line.ToArray()), ct);
-            return answer with { Authorities = authority.Fingerprints };
+            var response = await managerClient.SendHeartbeatAsync(node, JsonWithoutDefaults.Read<Heartbeat>(line.ToArray()), ct);
+            return response with { Authorities = authority.Fingerprints };
         }
-        catch (ApiProblemException unknown)
+        catch (ApiProblemException ex)
         {
-            return CreateRejection(unknown.Message);
+            return CreateRejection(ex.Message);
         }
-        catch (JsonException unreadable)
+        catch (JsonException ex)
         {
-            return CreateRejection($"Invalid heartbeat: {unreadable.Message}");
+            return CreateRejection($"Invalid heartbeat: {ex.Message}");
         }
-        catch (WorkerConnectionException unheard)
+        catch (WorkerConnectionException ex)
         {
-            return new HeartbeatResponse(Problem: unheard.Message, IsRefused: unheard.IsRefused);
+            return new HeartbeatResponse(Problem: ex.Message, IsRefused: ex.IsRefused);
         }
     }
 
-    private static void Write(PipeWriter to, HeartbeatResponse answer, HeartbeatResponse told)
+    private static void Write(PipeWriter to, HeartbeatResponse response, HeartbeatResponse lastResponse)
     {
         // This is nearly always the case.
-        if (answer == told)
+        if (response == lastResponse)
         {
             to.Write(AcknowledgementLine);
             return;
         }
 
-        JsonWithoutDefaults.Write(to, answer with
+        JsonWithoutDefaults.Write(to, response with
         {
-            Authorities = answer.Authorities == told.Authorities ? null : answer.Authorities,
-            HeartbeatEvery = answer.HeartbeatEvery == told.HeartbeatEvery ? null : answer.HeartbeatEvery,
+            Authorities = response.Authorities == lastResponse.Authorities ? null : response.Authorities,
+            HeartbeatEvery = response.HeartbeatEvery == lastResponse.HeartbeatEvery ? null : response.HeartbeatEvery,
         });
         to.Write("\n"u8);
     }

@@ -74,14 +74,14 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
         if (request.Role != token.Role)
             return Reject(tx, request, now, $"This join token is for a {FormatRole(token.Role)}, but the machine wants to join as a {FormatRole(request.Role)}.");
 
-        var known = tx.State.Nodes.FirstOrDefault(n => n.KeyHash == key);
-        var isRepeated = known?.JoinedWith == token.Id;
+        var existing = tx.State.Nodes.FirstOrDefault(n => n.KeyHash == key);
+        var isRepeated = existing?.JoinedWith == token.Id;
         if (now >= token.ExpiresAt)
             return Reject(tx, request, now, $"This join token expired at {token.ExpiresAt:u}; the time on this manager is {now:u}. Create a new one with gantry node token create.");
         if (token.UsesLeft <= 0 && !isRepeated)
             return Reject(tx, request, now, "This join token has already been used. Create a new one with gantry node token create; --uses N allows several machines.");
 
-        var node = known ?? new Node(
+        var node = existing ?? new Node(
             ids.CreateNodeId(), tx.State.FindFreeNodeName(request.Hostname), NodeState.Unknown, NodeAvailability.Active,
             request.Address, ReportedNodeProperties.Unknown, tx.State.FindFreeNodeIndex(), now);
 
@@ -90,7 +90,7 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
         if (!isRepeated)
         {
             tx.Put(token with { UsesLeft = token.UsesLeft - 1 });
-            var again = known is null ? "joined" : "joined again";
+            var again = existing is null ? "joined" : "joined again";
             tx.AddEvent(new ClusterEvent(now, EventType.NodeJoined, $"Node {node.Name} ({request.Address}) {again} with token {token.Id.Value.Shown}.") { NodeId = node.Id });
         }
 

@@ -19,19 +19,19 @@ internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, Clu
 
     /// <returns>The token and its text for the machine; the text is never shown again.</returns>
     public async ValueTask<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>> CreateAsync(
-        NodeRole role, TimeSpan life, int uses, JoinTokenEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
+        NodeRole role, TimeSpan lifetime, int uses, JoinTokenEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
     {
-        if (Validate(role, life, uses) is { } wrong)
-            return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(wrong);
+        if (Validate(role, lifetime, uses) is { } invalid)
+            return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(invalid);
 
         var secret = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
         var now = time.GetUtcNow();
-        var token = new JoinToken(ids.CreateJoinTokenId(), role, SHA256.HashData(Encoding.UTF8.GetBytes(secret)), now, now + life, uses, actor.Name);
+        var token = new JoinToken(ids.CreateJoinTokenId(), role, SHA256.HashData(Encoding.UTF8.GetBytes(secret)), now, now + lifetime, uses, actor.Name);
         return await store.UpdateAsync<ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>>(
             tx =>
             {
-                if (condition.Check(tx.State, id: null) is { } stale)
-                    return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.PreconditionFailed(stale);
+                if (condition.Check(tx.State, id: null) is { } conflict)
+                    return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.PreconditionFailed(conflict);
                 ForgetOld(tx, now);
                 tx.Put(token);
                 tx.AddEvent(new ClusterEvent(now, EventType.JoinTokenCreated, $"{actor} created join token {token.Id.Value.Shown} for {uses} {(uses == 1 ? "machine" : "machines")}, valid until {token.ExpiresAt:u}.") { Actor = actor.Name, Address = actor.Address });
@@ -47,8 +47,8 @@ internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, Clu
             {
                 if (tx.State.Find(id) is not { } token)
                     return new ObjectChangeOutcome<JoinToken>.NotFound($"Join token '{id}' not found. List join tokens with 'gantry node token ls'.");
-                if (condition.Check(tx.State, id) is { } stale)
-                    return new ObjectChangeOutcome<JoinToken>.PreconditionFailed(stale);
+                if (condition.Check(tx.State, id) is { } conflict)
+                    return new ObjectChangeOutcome<JoinToken>.PreconditionFailed(conflict);
                 tx.Remove(id);
                 tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.JoinTokenRevoked, $"{actor} revoked join token {id.Value.Shown}.") { Actor = actor.Name, Address = actor.Address });
                 return new ObjectChangeOutcome<JoinToken>.Succeeded(token);
@@ -56,11 +56,11 @@ internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, Clu
             dryRun,
             ct);
 
-    private static string? Validate(NodeRole role, TimeSpan life, int uses)
+    private static string? Validate(NodeRole role, TimeSpan lifetime, int uses)
     {
         if (role != NodeRole.Worker)
             return "Machines can only join as workers: a cluster that stores its state in SQLite has a single manager.";
-        if (life < MinLifetime || life > MaxLifetime)
+        if (lifetime < MinLifetime || lifetime > MaxLifetime)
             return "The lifetime of a join token must be from 1 minute to 365 days.";
         return uses is >= 1 and <= MaxUses ? null : $"A join token can be valid for 1 to {MaxUses} machines.";
     }

@@ -26,11 +26,11 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
 
     private async Task<ApiResponse> CreateAsync(MutatingApiRequest request)
     {
-        var asked = request.Read<CreateJoinTokenRequest>();
+        var body = request.Read<CreateJoinTokenRequest>();
         var (token, text) = ChangeResponseMapper.GetResultOrThrow(await joinTokens.CreateAsync(
-            asked.Role, TimeSpan.FromSeconds(asked.LifeSeconds), asked.Uses, request.JoinTokenCondition, request.Actor, request.IsDryRun, request.Aborted));
-        var made = new NewJoinToken(JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()), text.ToString(), api.Managers());
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(made, ApiJsonContext.Default.NewJoinToken));
+            body.Role, TimeSpan.FromSeconds(body.LifeSeconds), body.Uses, request.JoinTokenCondition, request.Actor, request.IsDryRun, request.Aborted));
+        var created = new NewJoinToken(JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()), text.ToString(), api.Managers());
+        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(created, ApiJsonContext.Default.NewJoinToken));
     }
 
     private async Task<ApiResponse> RevokeAsync(MutatingApiRequest request)

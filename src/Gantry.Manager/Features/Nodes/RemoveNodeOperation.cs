@@ -23,8 +23,8 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
     {
         if (tx.State.Find(id) is not { } node)
             return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
-        if (condition.Check(node) is { } stale)
-            return new ObjectChangeOutcome<Node>.PreconditionFailed(stale);
+        if (condition.Check(node) is { } conflict)
+            return new ObjectChangeOutcome<Node>.PreconditionFailed(conflict);
         if (node is { IsManager: true, KeyHash: null })
             return new ObjectChangeOutcome<Node>.Rejected($"Node {node.Name} is the server's own worker and cannot be removed. To stop running tasks on it, drain it: gantry node drain {node.Name}");
         if (!force && WouldLose(tx.State, node) is { } loss)
@@ -55,8 +55,8 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
         var volumes = state.Volumes.Where(v => !v.IsRemoved && v.FindHome(node.Id) is { } home && (home.Slots.Count > 0 || v.Homes.Count == 1)).Select(v => v.Name).ToList();
         if (volumes.Count == 0)
             return null;
-        var (noun, them) = volumes.Count == 1 ? ("volume", "it") : ("volumes", "them");
+        var (noun, pronoun) = volumes.Count == 1 ? ("volume", "it") : ("volumes", "them");
         var more = volumes.Count > MaxVolumesShown ? $" and {volumes.Count - MaxVolumesShown} more" : "";
-        return $"Node {node.Name} has the only copy of the data of {noun} {string.Join(", ", volumes.Take(MaxVolumesShown))}{more}: after the removal, services that use {them} wait until you restore a backup or reset {them}. Move the data first with 'gantry volume move', or retry with --force.";
+        return $"Node {node.Name} has the only copy of the data of {noun} {string.Join(", ", volumes.Take(MaxVolumesShown))}{more}: after the removal, services that use {pronoun} wait until you restore a backup or reset {pronoun}. Move the data first with 'gantry volume move', or retry with --force.";
     }
 }

@@ -22,8 +22,8 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
     {
         if (tx.State.Find(id) is not { } node)
             return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
-        if (condition.Check(node) is { } stale)
-            return new ObjectChangeOutcome<Node>.PreconditionFailed(stale);
+        if (condition.Check(node) is { } conflict)
+            return new ObjectChangeOutcome<Node>.PreconditionFailed(conflict);
         if (FindAvailabilityProblem(tx.State, node, request, now) is { } problem)
             return new ObjectChangeOutcome<Node>.Rejected(problem);
 

@@ -20,7 +20,7 @@ namespace Gantry.Manager.Features.Nodes;
 /// match the node in the worker's certificate.
 /// </summary>
 internal sealed class WorkerApiRoutes(
-    IManagerClient link, JoinNodeOperation admission, ClusterCertificateAuthority authority, StateStore store, HeartbeatEndpoint pulses, DeniedNodeRequestRecorder refusals, NodeRateLimiter quota)
+    IManagerClient managerClient, JoinNodeOperation joinOperation, ClusterCertificateAuthority authority, StateStore store, HeartbeatEndpoint heartbeatEndpoint, DeniedNodeRequestRecorder deniedRequests, NodeRateLimiter rateLimiter)
 {
     private const string NodeRoutePrefix = "/v1/link/{node}";
     private static readonly byte[] NewLine = "\n"u8.ToArray();
@@ -36,28 +36,28 @@ internal sealed class WorkerApiRoutes(
         routes.MapWorkerRoute(HttpMethods.Post, "/v1/link/join", AccessLevel.Public, "Joins a machine to the cluster with a join token.", JoinAsync);
         MapNodeRoute(routes, HttpMethods.Post, "renew", "Renews the node's certificate.", RenewAsync);
         MapNodeRoute(routes, HttpMethods.Post, "hello", "Opens a session.", async (http, _, ct) =>
-            await WriteJsonAsync(http, await link.RegisterAsync(await ReadNodeBodyAsync<WorkerHello>(http, hello => hello.NodeId, ct), ct), ct));
+            await WriteJsonAsync(http, await managerClient.RegisterAsync(await ReadNodeBodyAsync<WorkerHello>(http, hello => hello.NodeId, ct), ct), ct));
         MapNodeRoute(routes, HttpMethods.Get, "assignments", "Streams the tasks that the node should run: first the full set, then each change.", SendAsync);
         MapNodeRoute(routes, HttpMethods.Post, "reports", "Reports the status of the node's tasks.", async (http, _, ct) =>
         {
             var report = await ReadNodeBodyAsync<TaskStatusReport>(http, report => report.NodeId, ct);
-            refusals.RecordForeignTasks(report);
-            await RespondWhenDoneAsync(http, link.ReportAsync(report, ct));
+            deniedRequests.RecordForeignTasks(report);
+            await RespondWhenDoneAsync(http, managerClient.ReportAsync(report, ct));
         });
         MapNodeRoute(routes, HttpMethods.Post, "pulse", "Streams heartbeats, one per line. The response has one line for each heartbeat, with the accepted CAs if they have changed.", async (http, node, ct) =>
         {
             await BeginBothWaysAsync(http, ct);
-            await pulses.HandleAsync(http, node, ct);
+            await heartbeatEndpoint.HandleAsync(http, node, ct);
         });
         MapNodeRoute(routes, HttpMethods.Post, "tell", "Reports the node's hardware, Docker version and resource usage.", async (http, _, ct) =>
-            await RespondWhenDoneAsync(http, link.ReportAsync(await ReadNodeBodyAsync<NodeReport>(http, report => report.NodeId, ct), ct)));
+            await RespondWhenDoneAsync(http, managerClient.ReportAsync(await ReadNodeBodyAsync<NodeReport>(http, report => report.NodeId, ct), ct)));
         MapNodeRoute(routes, HttpMethods.Get, "logins/{host}", "Returns the registry login for one image pull.", ServeRegistryLoginAsync);
         MapNodeRoute(routes, HttpMethods.Get, "files/{kind}/{name}/{version}", "Returns a version of a secret or config for a task.", (http, node, ct) => ServeSecretAsync(http, node, expands: true, ct));
         MapNodeRoute(routes, HttpMethods.Get, "secrets/{kind}/{name}/{version}", "Returns the value of one version of a secret or config. Only workers of older releases use it; they do not support templates.", (http, node, ct) => ServeSecretAsync(http, node, expands: false, ct));
         MapNodeRoute(routes, HttpMethods.Post, "streams/{id}", "Opens a bidirectional stream that the manager has requested.", async (http, node, ct) =>
-            await JoinAsync(http, await link.OpenStreamAsync(node, http.GetRouteText("id"), ct), ct));
+            await JoinAsync(http, await managerClient.OpenStreamAsync(node, http.GetRouteText("id"), ct), ct));
         MapNodeRoute(routes, HttpMethods.Post, "images", "Opens a bidirectional stream through which the node receives an image from another node.", async (http, node, ct) =>
-            await JoinAsync(http, await link.OpenImageStreamAsync(node, ct), ct));
+            await JoinAsync(http, await managerClient.OpenImageStreamAsync(node, ct), ct));
     }
 
     private void MapNodeRoute(ApiRouteTable routes, string method, string name, string summary, Func<HttpContext, NodeId, CancellationToken, Task> answer) =>
@@ -65,52 +65,52 @@ internal sealed class WorkerApiRoutes(
         {
             var caller = http.Caller;
             var node = caller.Node ?? throw new InvalidOperationException("The caller of a worker route is not a node.");
-            if (!quota.TryAcquire(node))
+            if (!rateLimiter.TryAcquire(node))
             {
-                refusals.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
+                deniedRequests.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
                 http.Response.Headers.RetryAfter = "1";
                 throw ApiProblemFactory.CreateTooManyRequests(NodeRateLimiter.RetryMessage);
             }
 
             if (caller.Authority is { } authority)
-                await admission.RecordIssuerAsync(node, authority, ct);
+                await joinOperation.RecordIssuerAsync(node, authority, ct);
             try
             {
                 await answer(http, node, ct);
             }
-            catch (WorkerConnectionException refused) when (refused.IsRefused && !http.Response.HasStarted)
+            catch (WorkerConnectionException ex) when (ex.IsRefused && !http.Response.HasStarted)
             {
-                if (!refused.IsOnRecord)
-                    refusals.Record(node, name, refused.Message);
-                throw ApiProblemFactory.CreateForbidden(refused.Message);
+                if (!ex.IsOnRecord)
+                    deniedRequests.Record(node, name, ex.Message);
+                throw ApiProblemFactory.CreateForbidden(ex.Message);
             }
         });
 
     private async Task JoinAsync(HttpContext http, CancellationToken ct)
     {
-        var answer = await admission.JoinAsync(await ReadAsync<JoinRequest>(http, ct), ct) switch
+        var response = await joinOperation.JoinAsync(await ReadAsync<JoinRequest>(http, ct), ct) switch
         {
             NodeJoinOutcome.JoinAccepted admitted => admitted.Answer,
             NodeJoinOutcome.Forbidden forbidden => throw ApiProblemFactory.CreateForbidden(forbidden.Reason),
             NodeJoinOutcome.Invalid invalid => throw ApiProblemFactory.CreateInvalidRequest(invalid.Reason),
             var other => throw new InvalidOperationException($"Unexpected result of the join request: {other}."),
         };
-        await WriteJsonAsync(http, answer, ct);
+        await WriteJsonAsync(http, response, ct);
     }
 
     private async Task RenewAsync(HttpContext http, NodeId node, CancellationToken ct) =>
-        await WriteJsonAsync(http, admission.Renew(node, await ReadAsync<CertificateRenewalRequest>(http, ct)) ?? throw RejectRenewal(node), ct);
+        await WriteJsonAsync(http, joinOperation.Renew(node, await ReadAsync<CertificateRenewalRequest>(http, ct)) ?? throw RejectRenewal(node), ct);
 
     private ApiProblemException RejectRenewal(NodeId node)
     {
-        refusals.Record(node, "renew", "The node requested a certificate for a different key.");
+        deniedRequests.Record(node, "renew", "The node requested a certificate for a different key.");
         return ApiProblemFactory.CreateForbidden($"Node {node} requested a certificate for a different key. To use a new key, join the machine as a new node with a join token.");
     }
 
     private async Task SendAsync(HttpContext http, NodeId node, CancellationToken ct)
     {
         http.Response.ContentType = "application/x-ndjson";
-        await foreach (var message in link.ReceiveAsync(node, ct))
+        await foreach (var message in managerClient.ReceiveAsync(node, ct))
         {
             JsonWithoutDefaults.Write(http.Response.BodyWriter, message);
             http.Response.BodyWriter.Write(NewLine);
@@ -120,7 +120,7 @@ internal sealed class WorkerApiRoutes(
 
     private async Task ServeRegistryLoginAsync(HttpContext http, NodeId node, CancellationToken ct)
     {
-        if (await link.GetRegistryLoginAsync(node, http.GetRouteText("host"), ct) is { } login)
+        if (await managerClient.GetRegistryLoginAsync(node, http.GetRouteText("host"), ct) is { } login)
             await WriteJsonAsync(http, login, ct);
         else
             http.Response.StatusCode = StatusCodes.Status204NoContent;
@@ -133,7 +133,7 @@ internal sealed class WorkerApiRoutes(
 
         if (!expands && SecretConsumerFinder.IsTemplateOn(store.Current, node, kind, http.GetRouteText("name"), version))
             throw ApiProblemFactory.CreateConflict($"The {SecretKindNames.Format(kind)} {http.GetRouteText("name")} is a template, which needs a newer version of Gantry on this node. Upgrade Gantry on the node.");
-        if (await link.GetSecretAsync(node, kind, http.GetRouteText("name"), version, ct) is { } value)
+        if (await managerClient.GetSecretAsync(node, kind, http.GetRouteText("name"), version, ct) is { } value)
             await WriteJsonAsync(http, value, ct);
         else
             http.Response.StatusCode = StatusCodes.Status204NoContent;
@@ -160,13 +160,13 @@ internal sealed class WorkerApiRoutes(
     }
 
     /// <summary>Reads the body, and verifies that it concerns the node that sent it.</summary>
-    private static async Task<T> ReadNodeBodyAsync<T>(HttpContext http, Func<T, NodeId> nodeOf, CancellationToken ct)
+    private static async Task<T> ReadNodeBodyAsync<T>(HttpContext http, Func<T, NodeId> getNode, CancellationToken ct)
     {
         var body = await ReadAsync<T>(http, ct);
         var node = http.Caller.Node;
-        if (nodeOf(body) == node)
+        if (getNode(body) == node)
             return body;
-        throw new WorkerConnectionException($"Node {node} sent a request for node {nodeOf(body)}.") { IsRefused = true };
+        throw new WorkerConnectionException($"Node {node} sent a request for node {getNode(body)}.") { IsRefused = true };
     }
 
     // Unknown members are ignored: the worker may be newer.
@@ -177,10 +177,10 @@ internal sealed class WorkerApiRoutes(
         return JsonWithoutDefaults.Read<T>(body.GetBuffer().AsSpan(0, (int)body.Length));
     }
 
-    private static Task WriteJsonAsync<T>(HttpContext http, T answer, CancellationToken ct)
+    private static Task WriteJsonAsync<T>(HttpContext http, T response, CancellationToken ct)
     {
         http.Response.ContentType = MediaTypeNames.Application.Json;
-        return http.Response.Body.WriteAsync(JsonWithoutDefaults.WriteBytes(answer), ct).AsTask();
+        return http.Response.Body.WriteAsync(JsonWithoutDefaults.WriteBytes(response), ct).AsTask();
     }
 
     private static async Task RespondWhenDoneAsync(HttpContext http, Task done)

@@ -9,6 +9,6 @@ namespace Gantry.Manager.Features.Registries;
 internal static class EncryptedRegistryLoginReader
 {
     /// <returns>Null when there is no login for the host.</returns>
-    public static RegistryLogin? Find(Snapshot state, string host, DataKeyCipher secrets) =>
-        state.FindRegistry(host) is { } registry ? JsonWithoutDefaults.Read<RegistryLogin>(secrets.Open(registry.Secret)) : null;
+    public static RegistryLogin? Find(Snapshot state, string host, DataKeyCipher cipher) =>
+        state.FindRegistry(host) is { } registry ? JsonWithoutDefaults.Read<RegistryLogin>(cipher.Open(registry.Secret)) : null;
 }

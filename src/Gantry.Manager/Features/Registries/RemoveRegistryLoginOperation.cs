@@ -16,8 +16,8 @@ internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvide
     {
         if (tx.State.FindRegistry(host) is not { } registry)
             return new ObjectChangeOutcome<StoredRegistryLogin>.NotFound($"No login for registry '{host}' found. List logins with 'gantry registry ls'.");
-        if (condition.Check(tx.State, host) is { } stale)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(stale);
+        if (condition.Check(tx.State, host) is { } conflict)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
 
         tx.Remove(registry);
         tx.AddEvent(new ClusterEvent(now, EventType.RegistryRemoved, $"{actor} removed the login for registry {host}.") { Actor = actor.Name, Address = actor.Address });

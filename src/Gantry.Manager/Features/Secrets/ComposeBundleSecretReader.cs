@@ -5,7 +5,7 @@ using Gantry.Model.Stacks;
 namespace Gantry.Manager.Features.Secrets;
 
 /// <summary>Reads the values of a deploy's secrets and configs from its bundle.</summary>
-internal sealed class ComposeBundleSecretReader(DataKeyCipher box)
+internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
 {
     /// <summary>As in Swarm: larger files belong into an image or a volume.</summary>
     private const int MaxSecretBytes = 500 * 1024;
@@ -14,12 +14,12 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher box)
     /// <param name="problems">Gets one sentence for each value that is missing or too large.</param>
     public IReadOnlyList<EncryptedSecretValue> Read(StackSpec stack, Bundle bundle, List<string> problems)
     {
-        var drafts = new List<EncryptedSecretValue>();
+        var pendingValues = new List<EncryptedSecretValue>();
         foreach (var secret in stack.Secrets.Where(s => s is { External: false, Driver: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Secret, s.Name)))
             Add(SecretKind.Secret, secret.Name, ReadValue(secret.File, secret.Environment, content: null), secret.Labels);
         foreach (var config in stack.Configs.Where(c => !c.External && SecretVersionSelector.IsUsed(stack, SecretKind.Config, c.Name)))
             Add(SecretKind.Config, config.Name, ReadValue(config.File, config.Environment, config.Content), config.Labels);
-        return drafts;
+        return pendingValues;
 
         void Add(SecretKind kind, string name, (byte[]? Value, string Source) found, IReadOnlyDictionary<string, string> labels)
         {
@@ -29,7 +29,7 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher box)
             else if (ValidateSize(kind, name, found.Value) is { } problem)
                 problems.Add(problem);
             else
-                drafts.Add(Encrypt(kind, name, found.Value) with { Labels = labels });
+                pendingValues.Add(Encrypt(kind, name, found.Value) with { Labels = labels });
         }
 
         (byte[]?, string) ReadValue(string? file, string? variable, string? content)
@@ -48,7 +48,7 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher box)
             ? $"The {SecretKindNames.Format(kind)} {name} has {value.Length} bytes; the limit is {limit}. Put large files into an image or a volume."
             : null;
 
-    public EncryptedSecretValue Encrypt(SecretKind kind, string name, byte[] value) => new(kind, name, box.Seal(value), box.ComputeFingerprint(value));
+    public EncryptedSecretValue Encrypt(SecretKind kind, string name, byte[] value) => new(kind, name, cipher.Seal(value), cipher.ComputeFingerprint(value));
 
     // Compose files may write nginx.conf as ./nginx.conf.
     private static BundleFile? FindFile(Bundle bundle, string? path)

@@ -18,8 +18,8 @@ internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvide
     {
         if (tx.State.FindSecret(kind, name) is not { } current)
             return new ObjectChangeOutcome<SecretPruneResult>.NotFound(SecretNotFoundMessages.Format(kind, name));
-        if (condition.Check(kind, name, current) is { } stale)
-            return new ObjectChangeOutcome<SecretPruneResult>.PreconditionFailed(stale);
+        if (condition.Check(kind, name, current) is { } conflict)
+            return new ObjectChangeOutcome<SecretPruneResult>.PreconditionFailed(conflict);
 
         var needed = SecretConsumerFinder.GetNeededVersions(tx.State, kind, name);
         var isRemoved = all && needed.Count == 0;

@@ -17,9 +17,9 @@ internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
         var word = SecretKindNames.Format(kind);
         if (tx.State.FindSecret(kind, name) is not { } newest)
             return new ObjectChangeOutcome<StoredSecretVersion>.NotFound(SecretNotFoundMessages.Format(kind, name));
-        if (condition.Check(kind, name, newest) is { } stale)
-            return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(stale);
-        var users = tx.State.FindDeclaredServices(service => service.Container.GetGrants(kind).Any(grant => grant.Source == name)
+        if (condition.Check(kind, name, newest) is { } conflict)
+            return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(conflict);
+        var users = tx.State.FindDeclaredServices(service => service.Container.GetGrants(kind).Any(mount => mount.Source == name)
             || (kind == SecretKind.Secret && service.Ingress.Any(route => route.BasicAuth == name)));
         if (users.Count > 0)
             return new ObjectChangeOutcome<StoredSecretVersion>.Rejected($"The {word} {name} is used by {string.Join(", ", users)}. Remove it from the compose files of these services and deploy them first.");

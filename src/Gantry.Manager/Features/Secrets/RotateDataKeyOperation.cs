@@ -12,20 +12,20 @@ namespace Gantry.Manager.Features.Secrets;
 /// the next start or rotation completes it. No other change may run at the same time: a value that it encrypted with the
 /// old key would be lost.
 /// </summary>
-internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher box, TimeProvider time)
+internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cipher, TimeProvider time)
 {
     /// <param name="dryRun">Only returns what would be encrypted again.</param>
     public async ValueTask<ObjectChangeOutcome<ReencryptionResult>> RunAsync(ClusterEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
     {
         var state = store.Current;
-        if (condition.Check(state) is { } stale)
-            return new ObjectChangeOutcome<ReencryptionResult>.PreconditionFailed(stale);
+        if (condition.Check(state) is { } conflict)
+            return new ObjectChangeOutcome<ReencryptionResult>.PreconditionFailed(conflict);
         var rotation = new ReencryptionResult(state.EncryptedObjects.Count(o => o is not StackRevision), state.Stacks.Sum(s => state.GetRevisions(s.Name).Count()));
         if (dryRun)
             return new ObjectChangeOutcome<ReencryptionResult>.Succeeded(rotation);
 
         ct.ThrowIfCancellationRequested();
-        box.AddKey();
+        cipher.AddKey();
 
         // Not cancelled with the request: it would only leave the rest for later.
         await FinishAsync(CancellationToken.None);
@@ -38,26 +38,26 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher box
     /// <summary>Completes a rotation that was interrupted. Does nothing when there is none.</summary>
     public async Task FinishAsync(CancellationToken ct)
     {
-        if (!box.HasOldKeys)
+        if (!cipher.HasOldKeys)
             return;
         while (await store.UpdateAsync(Renew, ct))
         {
             // A store with many large values needs several transactions.
         }
 
-        box.DropOldKeys();
+        cipher.DropOldKeys();
     }
 
     /// <returns>True when there is more to do.</returns>
     private bool Renew(Transaction tx)
     {
         // What no key can decrypt is reported by the health check, and must not keep the old keys in use.
-        foreach (var stored in tx.Base.EncryptedObjects.Where(o => !box.IsCurrent(o.Ciphertext) && box.CanOpen(o.Ciphertext)))
+        foreach (var stored in tx.Base.EncryptedObjects.Where(o => !cipher.IsCurrent(o.Ciphertext) && cipher.CanOpen(o.Ciphertext)))
         {
             if (tx.IsFull)
                 return true;
-            var value = box.Open(stored.Ciphertext);
-            tx.Put(stored.WithCiphertext(box.Seal(value), box.ComputeFingerprint(value)));
+            var value = cipher.Open(stored.Ciphertext);
+            tx.Put(stored.WithCiphertext(cipher.Seal(value), cipher.ComputeFingerprint(value)));
         }
 
         return false;

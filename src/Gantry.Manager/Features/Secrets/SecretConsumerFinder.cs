@@ -46,8 +46,8 @@ internal static class SecretConsumerFinder
                 needed.Add(next);
 
             // An update that fails is rolled back to what ended tasks had.
-            var mayReturn = service.Rollout is not null || state.GetDeployments(service.Stack).Any(d => d.State == DeploymentState.Running && (d.Service is null || d.Service == service.Name));
-            needed.UnionWith(state.GetTasks(service.Id).Where(t => mayReturn || !t.HasEnded).Select(t => FindTaskVersion(state, t, kind, name)).OfType<int>());
+            var canReturn = service.Rollout is not null || state.GetDeployments(service.Stack).Any(d => d.State == DeploymentState.Running && (d.Service is null || d.Service == service.Name));
+            needed.UnionWith(state.GetTasks(service.Id).Where(t => canReturn || !t.HasEnded).Select(t => FindTaskVersion(state, t, kind, name)).OfType<int>());
         }
 
         return needed;

@@ -13,20 +13,20 @@ internal static class SecretTemplateChecks
 {
     private const int MaxShownLength = 80;
 
-    /// <param name="drafts">Values that are about to be stored; all others are in the state.</param>
+    /// <param name="pendingValues">Values that are about to be stored; all others are in the state.</param>
     /// <returns>One sentence for each such placeholder.</returns>
-    public static IEnumerable<string> ValidateService(Snapshot state, DataKeyCipher box, ServiceSpec service, IReadOnlyList<EncryptedSecretValue> drafts)
+    public static IEnumerable<string> ValidateService(Snapshot state, DataKeyCipher cipher, ServiceSpec service, IReadOnlyList<EncryptedSecretValue> pendingValues)
     {
         foreach (var kind in (SecretKind[])[SecretKind.Secret, SecretKind.Config])
         {
-            foreach (var grant in service.Container.GetGrants(kind).Where(g => g.TemplateLabels is not null))
+            foreach (var mount in service.Container.GetGrants(kind).Where(g => g.TemplateLabels is not null))
             {
                 // One that does not exist is reported by SecretVersions.
-                var value = drafts.FirstOrDefault(d => d.Kind == kind && d.Name == grant.Source)?.Sealed ?? state.FindSecret(kind, grant.Source)?.Sealed;
-                foreach (var placeholder in value is null ? [] : SecretOrConfigTemplate.Parse(box.Open(value)).Placeholders)
+                var value = pendingValues.FirstOrDefault(d => d.Kind == kind && d.Name == mount.Source)?.Sealed ?? state.FindSecret(kind, mount.Source)?.Sealed;
+                foreach (var placeholder in value is null ? [] : SecretOrConfigTemplate.Parse(cipher.Open(value)).Placeholders)
                 {
-                    if (Validate(placeholder, service, grant) is { } problem)
-                        yield return $"Line {placeholder.Line} of the {SecretKindNames.Format(kind)} {grant.Source} contains {Truncate(placeholder.Written)}{problem}";
+                    if (Validate(placeholder, service, mount) is { } problem)
+                        yield return $"Line {placeholder.Line} of the {SecretKindNames.Format(kind)} {mount.Source} contains {Truncate(placeholder.Written)}{problem}";
                 }
             }
         }
@@ -34,23 +34,23 @@ internal static class SecretTemplateChecks
 
     /// <summary>Checks a new value for the services that use it as a template.</summary>
     /// <returns>User-facing text; null when there is nothing wrong.</returns>
-    public static string? Validate(Snapshot state, DataKeyCipher box, EncryptedSecretValue draft)
+    public static string? Validate(Snapshot state, DataKeyCipher cipher, EncryptedSecretValue encrypted)
     {
-        var problems = SecretConsumerFinder.FindServices(state, draft.Kind, draft.Name).SelectMany(s => ValidateService(state, box, s.Spec, [draft])).Distinct().ToList();
+        var problems = SecretConsumerFinder.FindServices(state, encrypted.Kind, encrypted.Name).SelectMany(s => ValidateService(state, cipher, s.Spec, [encrypted])).Distinct().ToList();
         return problems.Count > 0 ? string.Join(" ", problems) : null;
     }
 
-    private static string? Validate(TemplatePlaceholder placeholder, ServiceSpec service, SecretOrConfigMount grant) => placeholder switch
+    private static string? Validate(TemplatePlaceholder placeholder, ServiceSpec service, SecretOrConfigMount mount) => placeholder switch
     {
         { Kind: TemplatePlaceholderKind.Unsupported } =>
             ", which Gantry does not support. Templates can only have placeholders, such as {{.Task.Slot}}, {{env \"NAME\"}} or {{secret \"TARGET\"}}, and {{if}} … {{else}} … {{end}} with eq, ne, not, and, or. Write braces as {{\"{{\"}}.",
         { Kind: TemplatePlaceholderKind.Unclosed } => ", which is not closed. Write braces as {{\"{{\"}}.",
-        { Kind: TemplatePlaceholderKind.Label } when grant.TemplateLabels?.ContainsKey(placeholder.Name) is not true =>
+        { Kind: TemplatePlaceholderKind.Label } when mount.TemplateLabels?.ContainsKey(placeholder.Name) is not true =>
             $", but service '{service.Name}' has no such label. Add it under 'deploy.labels'.",
         { Kind: TemplatePlaceholderKind.Secret or TemplatePlaceholderKind.Config } when placeholder.FindGrant(service.Container) is null =>
             $", but service '{service.Name}' has no secret or config with this target. Add it to the service.",
         _ => null,
     };
 
-    private static string Truncate(string written) => written.Length <= MaxShownLength ? written : written[..MaxShownLength] + "…";
+    private static string Truncate(string rawText) => rawText.Length <= MaxShownLength ? rawText : rawText[..MaxShownLength] + "…";
 }

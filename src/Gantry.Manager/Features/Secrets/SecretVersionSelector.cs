@@ -12,7 +12,7 @@ internal static class SecretVersionSelector
     private const int MaxRetainedVersions = 10;
 
     /// <returns>Services with the newest versions, including those that this deploy adds.</returns>
-    public static StackSpec SelectVersions(Snapshot state, StackSpec stack, IReadOnlyList<EncryptedSecretValue> drafts)
+    public static StackSpec SelectVersions(Snapshot state, StackSpec stack, IReadOnlyList<EncryptedSecretValue> pendingValues)
     {
         return stack with { Services = [.. stack.Services.Select(WithVersions)] };
 
@@ -28,22 +28,22 @@ internal static class SecretVersionSelector
         int GetVersion(SecretKind kind, string name)
         {
             var newest = state.FindSecret(kind, name);
-            var draft = drafts.FirstOrDefault(d => d.Kind == kind && d.Name == name);
-            return (newest?.Version ?? 0) + (draft is not null && draft.Fingerprint != newest?.Fingerprint ? 1 : 0);
+            var encrypted = pendingValues.FirstOrDefault(d => d.Kind == kind && d.Name == name);
+            return (newest?.Version ?? 0) + (encrypted is not null && encrypted.Fingerprint != newest?.Fingerprint ? 1 : 0);
         }
     }
 
     /// <returns>One sentence for each secret or config that does not exist or belongs to another stack.</returns>
-    public static IEnumerable<string> Validate(Snapshot state, StackSpec stack, IReadOnlyList<EncryptedSecretValue> drafts)
+    public static IEnumerable<string> Validate(Snapshot state, StackSpec stack, IReadOnlyList<EncryptedSecretValue> pendingValues)
     {
         var external = stack.Secrets.Where(s => s.External).Select(s => (Kind: SecretKind.Secret, s.Name))
             .Concat(stack.Configs.Where(c => c.External).Select(c => (Kind: SecretKind.Config, c.Name)));
         foreach (var (kind, name) in external.Where(e => IsUsed(stack, e.Kind, e.Name) && state.FindSecret(e.Kind, e.Name) is null))
             yield return $"External {SecretKindNames.Format(kind)} {name} does not exist. Create it with 'gantry {SecretKindNames.Format(kind)} set {name} FILE'.";
-        foreach (var draft in drafts)
+        foreach (var encrypted in pendingValues)
         {
-            if (state.FindSecret(draft.Kind, draft.Name) is { } known && known.Stack != stack.Name)
-                yield return $"The {SecretKindNames.Format(draft.Kind)} {draft.Name} {(known.Stack is { } owner ? $"belongs to stack {owner}" : "was created by hand")}. Use it with 'external: true', or choose another name.";
+            if (state.FindSecret(encrypted.Kind, encrypted.Name) is { } existing && existing.Stack != stack.Name)
+                yield return $"The {SecretKindNames.Format(encrypted.Kind)} {encrypted.Name} {(existing.Stack is { } owner ? $"belongs to stack {owner}" : "was created by hand")}. Use it with 'external: true', or choose another name.";
         }
     }
 
@@ -53,16 +53,16 @@ internal static class SecretVersionSelector
 
     /// <summary>Stores the values that are new, and removes old versions that no service can return to.</summary>
     /// <returns>Whether any value or label has changed.</returns>
-    public static bool Put(ChangeContext context, string? stack, IReadOnlyList<EncryptedSecretValue> drafts)
+    public static bool Put(ChangeContext context, string? stack, IReadOnlyList<EncryptedSecretValue> pendingValues)
     {
         var hasChanged = false;
-        foreach (var draft in drafts)
+        foreach (var encrypted in pendingValues)
         {
-            var newest = context.Tx.State.FindSecret(draft.Kind, draft.Name);
-            if (newest?.Fingerprint == draft.Fingerprint)
+            var newest = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name);
+            if (newest?.Fingerprint == encrypted.Fingerprint)
             {
                 // Labels alone make no new version: nothing needs to be replaced for them.
-                if (draft.Labels is not { } labels || labels.OrderBy(l => l.Key, StringComparer.Ordinal).SequenceEqual(newest.Labels.OrderBy(l => l.Key, StringComparer.Ordinal)))
+                if (encrypted.Labels is not { } labels || labels.OrderBy(l => l.Key, StringComparer.Ordinal).SequenceEqual(newest.Labels.OrderBy(l => l.Key, StringComparer.Ordinal)))
                     continue;
                 context.Tx.Put(newest with { Labels = labels });
                 hasChanged = true;
@@ -70,13 +70,13 @@ internal static class SecretVersionSelector
             }
 
             hasChanged = true;
-            context.Tx.Put(new StoredSecretVersion(draft.Kind, draft.Name, (newest?.Version ?? 0) + 1, draft.Sealed, draft.Fingerprint, context.Now, context.Actor.Name)
+            context.Tx.Put(new StoredSecretVersion(encrypted.Kind, encrypted.Name, (newest?.Version ?? 0) + 1, encrypted.Sealed, encrypted.Fingerprint, context.Now, context.Actor.Name)
             {
                 Stack = stack,
-                RestoredVersion = draft.RestoredVersion,
-                Labels = draft.Labels ?? newest?.Labels ?? new Dictionary<string, string>(),
+                RestoredVersion = encrypted.RestoredVersion,
+                Labels = encrypted.Labels ?? newest?.Labels ?? new Dictionary<string, string>(),
             });
-            foreach (var old in context.Tx.State.GetSecretVersions(draft.Kind, draft.Name).SkipLast(MaxRetainedVersions).Where(v => !IsUsed(context.Tx.Base, v)).ToList())
+            foreach (var old in context.Tx.State.GetSecretVersions(encrypted.Kind, encrypted.Name).SkipLast(MaxRetainedVersions).Where(v => !IsUsed(context.Tx.Base, v)).ToList())
                 context.Tx.Remove(old);
         }
 

@@ -11,17 +11,17 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Features.Secrets;
 
 /// <summary>Stores a new version of a secret or config, and updates the services that use it.</summary>
-internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher box, IdGenerator ids, TimeProvider time)
+internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher cipher, IdGenerator ids, TimeProvider time)
 {
     /// <param name="dryRun">Only returns the version that would be stored.</param>
     public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(SecretKind kind, string name, byte[] value, SecretEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
     {
-        var draft = new ComposeBundleSecretReader(box).Encrypt(kind, name, value);
+        var encrypted = new ComposeBundleSecretReader(cipher).Encrypt(kind, name, value);
         var problem = ComposeBundleSecretReader.ValidateSize(kind, name, value);
         return store.UpdateAsync(
             tx => problem is not null
                 ? new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem)
-                : CheckAccess(tx.State, kind, name, caller) ?? Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), box, draft, condition),
+                : CheckAccess(tx.State, kind, name, caller) ?? Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), cipher, encrypted, condition),
             dryRun,
             ct);
     }
@@ -32,29 +32,29 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher box, 
             ? new ObjectChangeOutcome<StoredSecretVersion>.Forbidden(forbidden.Reason)
             : null;
 
-    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(ChangeContext context, DataKeyCipher box, EncryptedSecretValue draft, SecretEtagPrecondition condition)
+    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(ChangeContext context, DataKeyCipher cipher, EncryptedSecretValue encrypted, SecretEtagPrecondition condition)
     {
-        var known = context.Tx.State.FindSecret(draft.Kind, draft.Name);
-        if (condition.Check(draft.Kind, draft.Name, known) is { } stale)
-            return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(stale);
-        if (SecretTemplateChecks.Validate(context.Tx.State, box, draft) is { } problem)
+        var existing = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name);
+        if (condition.Check(encrypted.Kind, encrypted.Name, existing) is { } conflict)
+            return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(conflict);
+        if (SecretTemplateChecks.Validate(context.Tx.State, cipher, encrypted) is { } problem)
             return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem);
-        var newest = Store(context, known, draft);
-        if (newest.Version != known?.Version)
-            context.RecordEvent(EventType.SecretSet, $"{context.Actor} set {SecretKindNames.Format(draft.Kind)} {draft.Name} to version {newest.Version}.");
+        var newest = Store(context, existing, encrypted);
+        if (newest.Version != existing?.Version)
+            context.RecordEvent(EventType.SecretSet, $"{context.Actor} set {SecretKindNames.Format(encrypted.Kind)} {encrypted.Name} to version {newest.Version}.");
         return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
     }
 
     /// <summary>Stores the value as a new version, unless the newest one has it already, and gives it to the services.</summary>
-    /// <param name="known">The newest version so far; null when there is none.</param>
+    /// <param name="existing">The newest version so far; null when there is none.</param>
     /// <returns>The newest version.</returns>
-    internal static StoredSecretVersion Store(ChangeContext context, StoredSecretVersion? known, EncryptedSecretValue draft)
+    internal static StoredSecretVersion Store(ChangeContext context, StoredSecretVersion? existing, EncryptedSecretValue encrypted)
     {
-        SecretVersionSelector.Put(context, known?.Stack, [draft]);
-        var newest = context.Tx.State.FindSecret(draft.Kind, draft.Name)!;
-        if (newest.Version == known?.Version)
+        SecretVersionSelector.Put(context, existing?.Stack, [encrypted]);
+        var newest = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name)!;
+        if (newest.Version == existing?.Version)
             return newest;
-        foreach (var service in SecretConsumerFinder.FindServices(context.Tx.State, draft.Kind, draft.Name).ToList())
+        foreach (var service in SecretConsumerFinder.FindServices(context.Tx.State, encrypted.Kind, encrypted.Name).ToList())
         {
             var next = service with { FileSpec = service.FileSpec with { Container = With(service.FileSpec.Container, newest) }, UpdatedAt = context.Now };
             context.Tx.PutRevised(next, context.Now);
@@ -70,6 +70,6 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher box, 
             ? container with { Configs = UpdateMounts(container.Configs) }
             : container with { Secrets = UpdateMounts(container.Secrets) };
 
-        IReadOnlyList<SecretOrConfigMount> UpdateMounts(IReadOnlyList<SecretOrConfigMount> grants) => [.. grants.Select(g => g.Source == newest.Name ? g with { Version = newest.Version } : g)];
+        IReadOnlyList<SecretOrConfigMount> UpdateMounts(IReadOnlyList<SecretOrConfigMount> mounts) => [.. mounts.Select(g => g.Source == newest.Name ? g with { Version = newest.Version } : g)];
     }
 }

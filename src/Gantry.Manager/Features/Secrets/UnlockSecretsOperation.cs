@@ -8,14 +8,14 @@ using Gantry.Model.Events;
 namespace Gantry.Manager.Features.Secrets;
 
 /// <summary>Unlocks the secrets of a server that was started without their passphrase.</summary>
-internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher box, EncryptionKeyStore keys, TimeProvider time)
+internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher cipher, EncryptionKeyStore keys, TimeProvider time)
 {
     /// <summary>Safe to repeat: does nothing when there is no passphrase.</summary>
     /// <param name="dryRun">Only checks the passphrase.</param>
     public async ValueTask<ObjectChangeOutcome<SecretsLockStatus>> RunAsync(UnlockSecretsRequest request, ClusterEtagPrecondition condition, Actor actor, bool dryRun)
     {
-        if (condition.Check(store.Current) is { } stale)
-            return new ObjectChangeOutcome<SecretsLockStatus>.PreconditionFailed(stale);
+        if (condition.Check(store.Current) is { } conflict)
+            return new ObjectChangeOutcome<SecretsLockStatus>.PreconditionFailed(conflict);
         if (!keys.HasPassphrase)
             return CreateOutcome();
         if (keys.FindCipher(request.Passphrase) is not { } opened)
@@ -24,24 +24,24 @@ internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher box
         {
             DecryptionCheck.ThrowIfWrongKeys(store.Current, opened, keys);
         }
-        catch (CryptographicException foreign)
+        catch (CryptographicException ex)
         {
-            return new ObjectChangeOutcome<SecretsLockStatus>.Rejected(foreign.Message);
+            return new ObjectChangeOutcome<SecretsLockStatus>.Rejected(ex.Message);
         }
 
-        var changes = box.IsLocked || request.Remove;
+        var changes = cipher.IsLocked || request.Remove;
         if (dryRun || !changes)
             return CreateOutcome();
 
-        if (box.IsLocked)
-            box.Unlock(opened);
-        await new RotateDataKeyOperation(store, box, time).FinishAsync(CancellationToken.None);
+        if (cipher.IsLocked)
+            cipher.Unlock(opened);
+        await new RotateDataKeyOperation(store, cipher, time).FinishAsync(CancellationToken.None);
         if (request.Remove)
-            keys.RemovePassphrase(box);
-        var what = request.Remove ? "removed the passphrase of the secrets" : "unlocked the secrets";
-        await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{actor} {what}.") { Actor = actor.Name, Address = actor.Address }), CancellationToken.None);
+            keys.RemovePassphrase(cipher);
+        var description = request.Remove ? "removed the passphrase of the secrets" : "unlocked the secrets";
+        await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{actor} {description}.") { Actor = actor.Name, Address = actor.Address }), CancellationToken.None);
         return CreateOutcome();
     }
 
-    private ObjectChangeOutcome<SecretsLockStatus>.Succeeded CreateOutcome() => new(new SecretsLockStatus(box.IsLocked, keys.HasPassphrase));
+    private ObjectChangeOutcome<SecretsLockStatus>.Succeeded CreateOutcome() => new(new SecretsLockStatus(cipher.IsLocked, keys.HasPassphrase));
 }

@@ -6,10 +6,10 @@ using Gantry.Model.Ids;
 namespace Gantry.Manager.Features.Services;
 
 /// <summary>Removes one service; the next deploy of a file that names it brings it back.</summary>
-internal sealed class RemoveServiceOperation(ControlOperationExecutor run)
+internal sealed class RemoveServiceOperation(ControlOperationExecutor executor)
 {
     public ValueTask<StackChangeReport> RunAsync(ServiceId id, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        run.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
+        executor.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition) =>
         context.ChangeService(id, condition, service =>

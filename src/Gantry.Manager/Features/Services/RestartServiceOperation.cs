@@ -7,10 +7,10 @@ using Gantry.Model.Ids;
 namespace Gantry.Manager.Features.Services;
 
 /// <summary>Replaces the containers of a service with new ones of the same spec, one slot after the other.</summary>
-internal sealed class RestartServiceOperation(ControlOperationExecutor run)
+internal sealed class RestartServiceOperation(ControlOperationExecutor executor)
 {
     public ValueTask<StackChangeReport> RunAsync(ServiceId id, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        run.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
+        executor.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition) =>
         context.ChangeService(id, condition, service =>

@@ -7,10 +7,10 @@ using Gantry.Model.Ids;
 namespace Gantry.Manager.Features.Services;
 
 /// <summary>Returns the containers of a service to the last revision that worked, until the next deploy.</summary>
-internal sealed class RollBackServiceOperation(ControlOperationExecutor run)
+internal sealed class RollBackServiceOperation(ControlOperationExecutor executor)
 {
     public ValueTask<StackChangeReport> RunAsync(ServiceId id, ServiceEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct) =>
-        run.RunAsync(context => Apply(context, id, condition, caller), caller.Actor, dryRun, ct);
+        executor.RunAsync(context => Apply(context, id, condition, caller), caller.Actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition, Caller caller) =>
         context.ChangeService(id, condition, service =>

@@ -9,10 +9,10 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Features.Services;
 
 /// <summary>Changes the number of replicas until the next deploy.</summary>
-internal sealed class ScaleServiceOperation(ControlOperationExecutor run)
+internal sealed class ScaleServiceOperation(ControlOperationExecutor executor)
 {
     public ValueTask<StackChangeReport> RunAsync(ServiceId id, int replicas, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        run.RunAsync(context => Apply(context, id, replicas, condition), actor, dryRun, ct);
+        executor.RunAsync(context => Apply(context, id, replicas, condition), actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, int replicas, ServiceEtagPrecondition condition) =>
         context.ChangeService(id, condition, service =>

@@ -18,5 +18,5 @@ internal sealed class ServiceListCache
 
     public byte[] GetOrSerialize(Snapshot state, Service service) =>
         _pages.GetValue(state, static _ => new ConcurrentDictionary<ServiceId, byte[]>())
-            .GetOrAdd(service.Id, static (_, of) => JsonSerializer.SerializeToUtf8Bytes(ServiceItemMapper.ToItem(of.state, of.service), ApiJsonContext.Default.ServiceItem), (state, service));
+            .GetOrAdd(service.Id, static (_, entry) => JsonSerializer.SerializeToUtf8Bytes(ServiceItemMapper.ToItem(entry.state, entry.service), ApiJsonContext.Default.ServiceItem), (state, service));
 }

@@ -15,18 +15,18 @@ namespace Gantry.Manager.Features.Services;
 /// Changes the image, environment or number of replicas of a service until the next deploy, or recreates its containers
 /// unchanged.
 /// </summary>
-internal sealed class UpdateServiceOperation(ControlOperationExecutor run, EncryptedRegistryLoginWriter logins)
+internal sealed class UpdateServiceOperation(ControlOperationExecutor executor, EncryptedRegistryLoginWriter logins)
 {
     public ValueTask<StackChangeReport> RunAsync(
         ServiceId id, ServiceUpdateRequest request, ServiceEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
     {
-        var given = logins.Encrypt(run.State, request.RegistryLogins ?? [], caller);
-        return run.RunAsync(
+        var specified = logins.Encrypt(executor.State, request.RegistryLogins ?? [], caller);
+        return executor.RunAsync(
             context =>
             {
                 var outcome = CheckAccess(context.Tx.State, id, request, caller) ?? Apply(context, id, request, condition);
                 if (outcome is StackChangeOutcome.DeploymentStarted or StackChangeOutcome.Unchanged)
-                    logins.Store(context, given);
+                    logins.Store(context, specified);
                 return outcome;
             },
             caller.Actor,
@@ -94,7 +94,7 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor run, Encry
         removed.RemoveWhere(name => !file.Container.Environment.ContainsKey(name));
         foreach (var (name, value) in file.Container.Environment)
         {
-            if (added.TryGetValue(name, out var asked) && asked == value)
+            if (added.TryGetValue(name, out var requested) && requested == value)
                 added.Remove(name);
         }
 

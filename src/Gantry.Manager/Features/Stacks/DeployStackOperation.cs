@@ -20,9 +20,9 @@ namespace Gantry.Manager.Features.Stacks;
 
 /// <summary>Stores compose files as the newest revision of a stack. Services and tasks are derived from it.</summary>
 internal sealed class DeployStackOperation(
-    ControlOperationExecutor run,
+    ControlOperationExecutor executor,
     StackAdmissionChecks checks,
-    DataKeyCipher secrets,
+    DataKeyCipher cipher,
     EncryptedRegistryLoginWriter logins,
     ImageDigestLookup images,
     VolumeCopyInspector volumes)
@@ -34,20 +34,20 @@ internal sealed class DeployStackOperation(
     {
         if ((StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request)) is { } unusable)
             return CreateRejectionReport(new StackChangeOutcome.Rejected(unusable), dryRun);
-        var kept = FindBaseRevision(name, request);
-        if (kept is not null)
-            request = request with { Bundle = MergeBundles(request.Bundle, DecryptBundle(kept)) };
+        var retained = FindBaseRevision(name, request);
+        if (retained is not null)
+            request = request with { Bundle = MergeBundles(request.Bundle, DecryptBundle(retained)) };
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
         if (outcome is not ComposeReadOutcome.ParsedCompose read)
             throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
         await volumes.RefreshHomelessAsync(read.Stack, ct);
-        if ((caller.CheckHostAccess(StackHostPrivilegeDetector.Detect(run.State, read.Stack with { Name = name })) ?? caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(run.State, read.Stack with { Name = name }))) is { } forbidden)
+        if ((caller.CheckHostAccess(StackHostPrivilegeDetector.Detect(executor.State, read.Stack with { Name = name })) ?? caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(executor.State, read.Stack with { Name = name }))) is { } forbidden)
             return CreateRejectionReport(forbidden, dryRun);
-        request = WithoutRenamedImages(kept, read.Stack, request);
+        request = WithoutRenamedImages(retained, read.Stack, request);
         var problems = new List<string>();
-        var values = new ComposeBundleSecretReader(secrets).Read(read.Stack, request.Bundle with { Variables = read.Variables }, problems);
+        var values = new ComposeBundleSecretReader(cipher).Read(read.Stack, request.Bundle with { Variables = read.Variables }, problems);
         if (problems.Count > 0)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(problems), dryRun);
         var found = await ResolveImagesAsync(read.Stack, request, ct);
@@ -55,7 +55,7 @@ internal sealed class DeployStackOperation(
         if (request.Strict && warnings.Count > 0)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(warnings), dryRun);
 
-        var prepared = Prepare(read.Stack with { Name = name }, request, condition, caller) with { Images = found, Secrets = WithoutReplaced(kept, values) };
+        var prepared = Prepare(read.Stack with { Name = name }, request, condition, caller) with { Images = found, Secrets = WithoutReplaced(retained, values) };
         return await CommitAsync(prepared, [.. warnings, .. read.Notices], caller.Actor, dryRun, ct);
     }
 
@@ -67,14 +67,14 @@ internal sealed class DeployStackOperation(
             choices.AddRange(await volumes.FindAbandonedDataAsync(prepared.Stack, prepared.Prune, ct));
         if (choices.Count > 0 && !dryRun)
             return CreateRejectionReport(StackChangeOutcome.Rejected.FromProblems(choices), dryRun);
-        var report = await run.RunAsync(context => Apply(context, prepared), actor, dryRun, ct);
+        var report = await executor.RunAsync(context => Apply(context, prepared), actor, dryRun, ct);
         return report with { Warnings = [.. warnings, .. choices, .. report.Outcome.Warnings] };
     }
 
     /// <summary>Deploys the files of a stack again, with the images that their tags stand for now.</summary>
     public async ValueTask<StackChangeReport> RedeployAsync(string name, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
     {
-        if (run.State.FindStack(name) is not { IsRemoved: false } stack || run.State.FindStackRevision(name, stack.Revision) is not { } revision)
+        if (executor.State.FindStack(name) is not { IsRemoved: false } stack || executor.State.FindStackRevision(name, stack.Revision) is not { } revision)
             return CreateRejectionReport(new StackChangeOutcome.NotFound($"Stack '{name}' not found. List stacks with 'gantry stack ls'."), dryRun);
         var report = await RunAsync(name, new DeployRequest(DecryptBundle(revision), ResolveImage: ImageTagResolutionMode.Always) { KeepsFiles = true }, condition, caller, dryRun, ct);
         return report is { Outcome: StackChangeOutcome.Unchanged { Reason: null } same, Warnings.Count: 0 }
@@ -89,8 +89,8 @@ internal sealed class DeployStackOperation(
         var spec = SecretVersionSelector.SelectVersions(tx.State, ImageDigestPinner.Pin(tx.State, request), request.Secrets);
         var stack = tx.State.FindStack(spec.Name);
         var leftOut = StackEngineCompatibilityCheck.FindIgnoredKeys(tx.State, spec).ToList();
-        if (CheckAdmission(tx.State, spec, request, leftOut) is { } refused)
-            return refused;
+        if (CheckAdmission(tx.State, spec, request, leftOut) is { } rejected)
+            return rejected;
 
         // Also for an unchanged deploy: existing objects keep differing from the file until a user removes them. Never
         // a refusal: that would break a pipeline because of an old difference.
@@ -134,8 +134,8 @@ internal sealed class DeployStackOperation(
             : []).ToList();
         if (replaced.Count > 0 || request.Message is not null)
             tx.Put(deployment with { ReplacedOverrides = replaced, Message = request.Message });
-        var words = request.Message is { } message ? $": {message}" : ".";
-        context.RecordEvent(EventType.StackDeployed, $"{context.Actor} deployed revision {to} of stack {spec.Name}{words}", spec.Name);
+        var text = request.Message is { } message ? $": {message}" : ".";
+        context.RecordEvent(EventType.StackDeployed, $"{context.Actor} deployed revision {to} of stack {spec.Name}{text}", spec.Name);
         return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id) { Warnings = [.. replaced, .. warnings] };
     }
 
@@ -153,10 +153,10 @@ internal sealed class DeployStackOperation(
 
     private StackChangeOutcome? CheckAdmission(Snapshot state, StackSpec spec, PreparedStackDeployment request, List<string> leftOut)
     {
-        if (request.Condition.Check(spec.Name, state.FindStack(spec.Name)) is { } stale)
-            return new StackChangeOutcome.PreconditionFailed(stale);
+        if (request.Condition.Check(spec.Name, state.FindStack(spec.Name)) is { } conflict)
+            return new StackChangeOutcome.PreconditionFailed(conflict);
         var found = checks.Validate(state, spec).Concat(SecretVersionSelector.Validate(state, spec, request.Secrets))
-            .Concat(spec.Services.SelectMany(s => SecretTemplateChecks.ValidateService(state, secrets, s, request.Secrets)).Distinct());
+            .Concat(spec.Services.SelectMany(s => SecretTemplateChecks.ValidateService(state, cipher, s, request.Secrets)).Distinct());
         if (found.ToList() is { Count: > 0 } problems)
             return StackChangeOutcome.Rejected.FromProblems(problems);
         return request.IsStrict && leftOut.Count > 0 ? new StackChangeOutcome.InvalidCompose(leftOut) : null;
@@ -191,18 +191,18 @@ internal sealed class DeployStackOperation(
     }
 
     // The store was not read: there is no plan.
-    private StackChangeReport CreateRejectionReport(StackChangeOutcome outcome, bool dryRun) => new(outcome, dryRun, run.Revision);
+    private StackChangeReport CreateRejectionReport(StackChangeOutcome outcome, bool dryRun) => new(outcome, dryRun, executor.Revision);
 
     // Dry runs ask the registries too, to show what a deploy would really do.
     private async Task<ResolvedImages> ResolveImagesAsync(StackSpec stack, DeployRequest request, CancellationToken ct) =>
-        stack.Services.Where(s => ImageDigestPinner.NeedsLookup(s, request.ResolveImage, request.Bundle.BuiltImages)).Select(s => s.Container.Image).ToList() is { Count: > 0 } asked
-            ? await images.FindAsync(asked, request.Bundle.RegistryLogins, ct)
+        stack.Services.Where(s => ImageDigestPinner.NeedsLookup(s, request.ResolveImage, request.Bundle.BuiltImages)).Select(s => s.Container.Image).ToList() is { Count: > 0 } requested
+            ? await images.FindAsync(requested, request.Bundle.RegistryLogins, ct)
             : ResolvedImages.None;
 
     private PreparedStackDeployment Prepare(StackSpec stack, DeployRequest request, StackEtagPrecondition condition, Caller caller)
     {
         var message = string.IsNullOrWhiteSpace(request.Message) ? null : request.Message.Trim();
-        return new PreparedStackDeployment(stack, EncryptBundle(request.Bundle), logins.Encrypt(run.State, request.Bundle.RegistryLogins, caller), request.Prune, condition, message)
+        return new PreparedStackDeployment(stack, EncryptBundle(request.Bundle), logins.Encrypt(executor.State, request.Bundle.RegistryLogins, caller), request.Prune, condition, message)
         {
             ResolveImage = request.ResolveImage,
             IsStrict = request.Strict,
@@ -219,15 +219,15 @@ internal sealed class DeployStackOperation(
         if (deployed is null)
             return values;
         var bundle = DecryptBundle(deployed);
-        var kept = UploadedComposeReader.Read(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
-            ? new ComposeBundleSecretReader(secrets).Read(read.Stack, bundle with { Variables = read.Variables }, []) : [];
-        return [.. values.Where(v => run.State.FindSecret(v.Kind, v.Name) is not { } newest || newest.CreatedAt <= deployed.CreatedAt
-            || !kept.Any(k => (k.Kind, k.Name, k.Fingerprint) == (v.Kind, v.Name, v.Fingerprint)))];
+        var retained = UploadedComposeReader.Read(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
+            ? new ComposeBundleSecretReader(cipher).Read(read.Stack, bundle with { Variables = read.Variables }, []) : [];
+        return [.. values.Where(v => executor.State.FindSecret(v.Kind, v.Name) is not { } newest || newest.CreatedAt <= deployed.CreatedAt
+            || !retained.Any(k => (k.Kind, k.Name, k.Fingerprint) == (v.Kind, v.Name, v.Fingerprint)))];
     }
 
     /// <returns>The revision whose files complete those of the request; null if it keeps none.</returns>
     private StackRevision? FindBaseRevision(string name, DeployRequest request) =>
-        request.KeepsFiles && run.State.FindStack(name) is { } stack ? run.State.FindStackRevision(name, stack.Revision) : null;
+        request.KeepsFiles && executor.State.FindStack(name) is { } stack ? executor.State.FindStackRevision(name, stack.Revision) : null;
 
     // The images that a client sent stood for the names in the files of that time, and only until a registry had the name.
     private static DeployRequest WithoutRenamedImages(StackRevision? deployed, StackSpec stack, DeployRequest request)
@@ -240,12 +240,12 @@ internal sealed class DeployStackOperation(
         Dictionary<string, string> FilterUnchanged(IReadOnlyDictionary<string, string> images) => images.Where(i => same.Contains(i.Key)).ToDictionary();
     }
 
-    private static Bundle MergeBundles(Bundle given, Bundle deployed) => deployed with
+    private static Bundle MergeBundles(Bundle specified, Bundle deployed) => deployed with
     {
-        ComposeFiles = given.ComposeFiles,
-        Files = [.. given.Files, .. deployed.Files.ExceptBy(given.Files.Select(f => f.Path), f => f.Path)],
-        EnvFile = given.EnvFile ?? deployed.EnvFile,
-        RegistryLogins = given.RegistryLogins,
+        ComposeFiles = specified.ComposeFiles,
+        Files = [.. specified.Files, .. deployed.Files.ExceptBy(specified.Files.Select(f => f.Path), f => f.Path)],
+        EnvFile = specified.EnvFile ?? deployed.EnvFile,
+        RegistryLogins = specified.RegistryLogins,
     };
 
     /// <summary>The files of a stack as they were deployed, for people to change them.</summary>
@@ -258,7 +258,7 @@ internal sealed class DeployStackOperation(
 
     private Bundle DecryptBundle(StackRevision revision)
     {
-        using var zip = new BrotliStream(new MemoryStream(secrets.Open(revision.Bundle)), CompressionMode.Decompress);
+        using var zip = new BrotliStream(new MemoryStream(cipher.Open(revision.Bundle)), CompressionMode.Decompress);
         using var plain = new MemoryStream();
         zip.CopyTo(plain);
         return JsonWithoutDefaults.Read<Bundle>(plain.ToArray());
@@ -269,7 +269,7 @@ internal sealed class DeployStackOperation(
         using var compressed = new MemoryStream();
         using (var zip = new BrotliStream(compressed, CompressionLevel.Fastest, leaveOpen: true))
             zip.Write(JsonWithoutDefaults.WriteBytes(bundle with { RegistryLogins = [] }));
-        return secrets.Seal(compressed.ToArray());
+        return cipher.Seal(compressed.ToArray());
     }
 }
 

@@ -30,7 +30,7 @@ internal static class ImageDigestPinner
     public static StackSpec Pin(Snapshot state, PreparedStackDeployment request)
     {
         var stack = request.Stack;
-        var deployed = state.FindStack(stack.Name) is { } known ? state.FindStackRevision(stack.Name, known.Revision) : null;
+        var deployed = state.FindStack(stack.Name) is { } existing ? state.FindStackRevision(stack.Name, existing.Revision) : null;
         var before = (deployed?.Services ?? []).ToDictionary(s => s.Name);
         return stack with { Services = [.. stack.Services.Select(PinService)] };
 
@@ -49,13 +49,13 @@ internal static class ImageDigestPinner
 
     private static ServiceSpec Pin(Snapshot state, Service? service, ServiceSpec? before, ServiceSpec spec, PreparedStackDeployment request)
     {
-        var kept = ReuseDigest(state, service, before, spec, request);
-        if (kept.Container.BuiltImage is not null || !NeedsLookup(spec, request.ResolveImage, request.BuiltImages) || request.Images.Digests.GetValueOrDefault(spec.Container.Image) is not { } digest)
-            return kept;
+        var retained = ReuseDigest(state, service, before, spec, request);
+        if (retained.Container.BuiltImage is not null || !NeedsLookup(spec, request.ResolveImage, request.BuiltImages) || request.Images.Digests.GetValueOrDefault(spec.Container.Image) is not { } digest)
+            return retained;
 
         // Without pinning, nodes may have run any image under this name, so the pinned digest is meaningless.
-        var isThatOne = before is { ImageByName: false } && FindRunningDigest(state, service, kept) == digest;
-        return isThatOne ? kept : kept with { Container = kept.Container with { ImageDigest = digest } };
+        var isThatOne = before is { ImageByName: false } && FindRunningDigest(state, service, retained) == digest;
+        return isThatOne ? retained : retained with { Container = retained.Container with { ImageDigest = digest } };
     }
 
     // A resolved digest stays valid until the name changes: deploying the same file again changes nothing. A built

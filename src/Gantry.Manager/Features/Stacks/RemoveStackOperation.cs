@@ -5,17 +5,17 @@ using Gantry.Model.Events;
 namespace Gantry.Manager.Features.Stacks;
 
 /// <summary>Removes a stack. Its volumes are kept unless their removal is requested too.</summary>
-internal sealed class RemoveStackOperation(ControlOperationExecutor run)
+internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
 {
     public ValueTask<StackChangeReport> RunAsync(string name, bool volumes, StackEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        run.RunAsync(context => Apply(context, name, volumes, condition), actor, dryRun, ct);
+        executor.RunAsync(context => Apply(context, name, volumes, condition), actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, string name, bool volumes, StackEtagPrecondition condition)
     {
         if (context.Tx.State.FindStack(name) is not { } stack)
             return NotFoundErrors.CreateForStack(name);
-        if (condition.Check(name, stack) is { } stale)
-            return new StackChangeOutcome.PreconditionFailed(stale);
+        if (condition.Check(name, stack) is { } conflict)
+            return new StackChangeOutcome.PreconditionFailed(conflict);
         if (stack.IsRemoved && (!volumes || stack.RemovesVolumes))
             return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already being removed.");
 

@@ -13,14 +13,14 @@ namespace Gantry.Manager.Features.Stacks;
 /// Makes an earlier revision of a stack its newest one. Services go back at once, without canary steps. Files of the
 /// client are not needed.
 /// </summary>
-internal sealed class RollBackStackOperation(ControlOperationExecutor run, StackAdmissionChecks checks)
+internal sealed class RollBackStackOperation(ControlOperationExecutor executor, StackAdmissionChecks checks)
 {
     /// <param name="revision">Null: the last one before the current one that has worked.</param>
     /// <param name="runsJobs">Run its <c>pre_deploy</c> commands and other one-time jobs again.</param>
     public async ValueTask<StackChangeReport> RunAsync(
         string name, int? revision, bool runsJobs, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
     {
-        var report = await run.RunAsync(context => Apply(context, name, revision, runsJobs, condition, caller), caller.Actor, dryRun, ct);
+        var report = await executor.RunAsync(context => Apply(context, name, revision, runsJobs, condition, caller), caller.Actor, dryRun, ct);
         return report with { Warnings = report.Outcome.Warnings };
     }
 
@@ -29,8 +29,8 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor run, Stack
         var state = context.Tx.State;
         if (state.FindStack(name) is not { IsRemoved: false } stack)
             return NotFoundErrors.CreateForStack(name);
-        if (condition.Check(name, stack) is { } stale)
-            return new StackChangeOutcome.PreconditionFailed(stale);
+        if (condition.Check(name, stack) is { } conflict)
+            return new StackChangeOutcome.PreconditionFailed(conflict);
         if ((revision ?? FindLastGoodRevision(state, stack)) is not { } number)
             return new StackChangeOutcome.Rejected($"Stack '{name}' has no earlier revision that was deployed successfully. List its revisions with 'gantry stack history {name}'.");
         if (state.FindStackRevision(name, number) is not { } earlier)

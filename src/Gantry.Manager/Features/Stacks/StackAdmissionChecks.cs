@@ -48,8 +48,8 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             yield return $"Invalid service name '{service.Name}': use at most 63 letters, digits, '_', '-' and '.', starting with a letter, digit or '_'. A '.' cannot be at the end or next to another '.'.";
 
         // DNS is case-insensitive.
-        foreach (var same in stack.Services.GroupBy(s => s.Name, StringComparer.OrdinalIgnoreCase).Where(g => g.Count() > 1))
-            yield return $"Services {string.Join(" and ", same.Select(s => $"'{s.Name}'"))} have names that only differ in upper and lower case, which DNS ignores. Rename one of them.";
+        foreach (var group in stack.Services.GroupBy(s => s.Name, StringComparer.OrdinalIgnoreCase).Where(g => g.Count() > 1))
+            yield return $"Services {string.Join(" and ", group.Select(s => $"'{s.Name}'"))} have names that only differ in upper and lower case, which DNS ignores. Rename one of them.";
         foreach (var service in stack.Services)
         {
             if (TaskNameRegex().Match(service.Name) is { Success: true } name && stack.Services.Any(s => s.Name == name.Groups[1].Value))
@@ -111,10 +111,10 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         var taken = others.ToList();
         foreach (var service in stack.Services)
         {
-            var known = state.FindService(stack.Name, service.Name);
+            var existing = state.FindService(stack.Name, service.Name);
             foreach (var port in service.Ports.Where(p => p.Published == 0))
             {
-                if (known?.WithAllocatedPort(port) is not { Published: > 0 } numbered)
+                if (existing?.WithAllocatedPort(port) is not { Published: > 0 } numbered)
                 {
                     switch (PublishedPortAllocator.Choose($"{stack.Name}_{service.Name}", port, taken))
                     {
@@ -170,8 +170,8 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             // The stack's own networks that are no longer in the file are removed first.
             var others = state.Networks.Where(n => n.Name != network.Name && (n.Stack != stack.Name || stack.Networks.Any(other => other.Name == n.Name)));
             var taken = others.SelectMany(n => n.Subnets.Values).Concat(declared.Select(n => n.Subnet).OfType<string>());
-            if (network.Subnet is { } subnet && new SubnetPool(state.Settings.AddressPool).ValidateSubnet(subnet, [.. taken]) is { } refusal)
-                yield return $"Network '{network.Name}': {refusal}";
+            if (network.Subnet is { } subnet && new SubnetPool(state.Settings.AddressPool).ValidateSubnet(subnet, [.. taken]) is { } rejection)
+                yield return $"Network '{network.Name}': {rejection}";
             if (FindIpv6Conflict(network, others.Where(n => n.Stack != stack.Name).Select(n => n.Spec).Concat(declared).Concat(stack.Networks.TakeWhile(n => n.Name != network.Name))) is { } other)
                 yield return $"Network '{network.Name}': Subnet {network.Ipv6Subnet} overlaps with {other.Ipv6Subnet} of network '{other.Name}'. Choose another one.";
         }

@@ -14,12 +14,12 @@ internal static class StackItemMapper
 {
     public static StackItem ToItem(Snapshot state, Stack stack)
     {
-        var (services, wanted, inService, crashLooping, isHealthy) = (0, 0, 0, 0, true);
+        var (services, desired, inService, crashLooping, isHealthy) = (0, 0, 0, 0, true);
         foreach (var service in state.GetServices(stack.Name).Where(s => !JobRunQueries.IsFinishedCommand(state, s)))
         {
             var count = ReplicaCounts.FromService(state, service);
             services++;
-            wanted += count.Wanted;
+            desired += count.Wanted;
             inService += count.InService;
             crashLooping += count.CrashLooping;
             isHealthy &= !(service is { Spec.Mode.IsJob: true, OneOffOf: null } && JobRunQueries.FindLatestRun(state, service) is { State: JobRunState.Failed }
@@ -33,7 +33,7 @@ internal static class StackItemMapper
             GetState(stack, newest, crashLooping > 0, isHealthy),
             stack.Revision,
             services,
-            wanted,
+            desired,
             inService,
             stack.CreatedAt,
             stack.UpdatedAt,

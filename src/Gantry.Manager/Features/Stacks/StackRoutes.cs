@@ -99,7 +99,7 @@ internal sealed class StackRoutes(ControlApiDependencies api, DeployStackOperati
     {
         var stack = state.ResolveStack(http.GetRouteText("name"));
         var to = GetRevision(GetRequestedRevision(http, "to") ?? stack.Revision);
-        var from = GetRequestedRevision(http, "from") is { } asked ? GetRevision(asked) : state.GetRevisions(stack.Name).LastOrDefault(r => r.Number < to.Number);
+        var from = GetRequestedRevision(http, "from") is { } requested ? GetRevision(requested) : state.GetRevisions(stack.Name).LastOrDefault(r => r.Number < to.Number);
         return from is null ? new StackRevisionDifference(stack.Name, 0, to.Number, [.. to.Services.Select(s => $"service {s.Name}: added")]) : StackRevisionDiffBuilder.Diff(from, to);
 
         StackRevision GetRevision(int number) => state.FindStackRevision(stack.Name, number)

@@ -5,18 +5,18 @@ using Gantry.Model.Events;
 namespace Gantry.Manager.Features.Stacks;
 
 /// <summary>Stops all tasks of a stack but keeps everything else, or starts them again.</summary>
-internal sealed class StopStackOperation(ControlOperationExecutor run)
+internal sealed class StopStackOperation(ControlOperationExecutor executor)
 {
     /// <param name="stop">False starts it again.</param>
     public ValueTask<StackChangeReport> RunAsync(string name, bool stop, StackEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        run.RunAsync(context => Apply(context, name, stop, condition), actor, dryRun, ct);
+        executor.RunAsync(context => Apply(context, name, stop, condition), actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, string name, bool stop, StackEtagPrecondition condition)
     {
         if (context.Tx.State.FindStack(name) is not { } stack)
             return NotFoundErrors.CreateForStack(name);
-        if (condition.Check(name, stack) is { } stale)
-            return new StackChangeOutcome.PreconditionFailed(stale);
+        if (condition.Check(name, stack) is { } conflict)
+            return new StackChangeOutcome.PreconditionFailed(conflict);
         if (stack.IsRemoved)
             return new StackChangeOutcome.Rejected($"Stack '{name}' is being removed. Deploy it again to bring it back.");
 

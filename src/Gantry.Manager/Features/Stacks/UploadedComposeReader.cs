@@ -11,16 +11,16 @@ internal static class UploadedComposeReader
         var variables = BundleFileClassifier.ReadVariables(bundle);
         if (variables.Problems.Count > 0)
             return ToInvalidOutcome(variables.Problems, bundle);
-        var (whole, texts) = (bundle with { Variables = variables.Values }, new ParsedYamlCache());
-        return ComposeReader.Read(stack, whole, texts) switch
+        var (whole, yamlCache) = (bundle with { Variables = variables.Values }, new ParsedYamlCache());
+        return ComposeReader.Read(stack, whole, yamlCache) switch
         {
             ComposeReadResult.ValidStack accepted => new ComposeReadOutcome.ParsedCompose(
                 accepted.Stack,
                 [.. accepted.Warnings.Where(w => w.Severity is ProblemSeverity.Warning).Select(ComposeProblemFormatter.FormatSingleLine)],
                 [.. accepted.Warnings.Where(w => w.Severity is ProblemSeverity.Notice).Select(ComposeProblemFormatter.FormatSingleLine)],
                 whole.Variables,
-                BundleFileClassifier.GetReferencedFiles(accepted.Stack, whole, texts)),
-            ComposeReadResult.ValidationFailure refused => ToInvalidOutcome(refused.Problems, bundle),
+                BundleFileClassifier.GetReferencedFiles(accepted.Stack, whole, yamlCache)),
+            ComposeReadResult.ValidationFailure failure => ToInvalidOutcome(failure.Problems, bundle),
             var other => throw new InvalidOperationException($"Unexpected result of reading the compose files: {other}."),
         };
     }

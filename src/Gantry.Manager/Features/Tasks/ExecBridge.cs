@@ -29,10 +29,10 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
 
         await using var worker = await api.Streams.OpenAsync(task.NodeId!.Value, id => new WorkerStreamRequest(id, WorkerStreamType.Exec, task.Id), ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(Protocol);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var line = new ExecStreamPair(socket, worker);
-        var typing = line.RelayInputAsync(start => AdmitAsync(http, task, start, ct), ending.Token);
-        var showing = line.RelayOutputAsync(ending.Token);
+        var typing = line.RelayInputAsync(request => AdmitAsync(http, task, request, ct), stopCts.Token);
+        var showing = line.RelayOutputAsync(stopCts.Token);
         try
         {
             // The session ends when the client disconnects, but not when it only closes stdin.
@@ -40,15 +40,15 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
             if (typing.IsCompletedSuccessfully && !showing.IsCompleted)
                 return;
             await showing;
-            await line.CloseAsync(ending.Token);
+            await line.CloseAsync(stopCts.Token);
 
             // Cancelling the read aborts the connection, and the last data sent would be lost: wait for the client to
             // close first.
-            await Task.WhenAny(typing, Task.Delay(CloseTimeout, api.Time, ending.Token));
+            await Task.WhenAny(typing, Task.Delay(CloseTimeout, api.Time, stopCts.Token));
         }
         finally
         {
-            await ending.CancelAsync();
+            await stopCts.CancelAsync();
             await worker.DisposeAsync();
             await typing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await showing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -56,30 +56,30 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
         }
     }
 
-    private async Task<string?> AdmitAsync(HttpContext http, ServiceTask task, ExecRequest start, CancellationToken ct)
+    private async Task<string?> AdmitAsync(HttpContext http, ServiceTask task, ExecRequest request, CancellationToken ct)
     {
-        if (start.User is { Length: > 0 } user && http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectUser(api.Store.Current, "--user", user)) is { } forbidden)
+        if (request.User is { Length: > 0 } user && http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectUser(api.Store.Current, "--user", user)) is { } forbidden)
         {
             // Read by DeniedRequestRecorder, because it is too late to send status 403.
             http.Features.Set(forbidden);
             return forbidden.Reason;
         }
 
-        await RecordAsync(task, start, http.Caller.Actor, ct);
+        await RecordAsync(task, request, http.Caller.Actor, ct);
         return null;
     }
 
     // Only the program: its arguments may be passwords, and viewers read events.
-    private async Task RecordAsync(ServiceTask task, ExecRequest start, Actor actor, CancellationToken ct)
+    private async Task RecordAsync(ServiceTask task, ExecRequest request, Actor actor, CancellationToken ct)
     {
-        var program = start.Command is [{ } first, ..] ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(MaxProgramLength))}'" : "a command";
+        var program = request.Command is [{ } first, ..] ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(MaxProgramLength))}'" : "a command";
         var name = TaskSlotQueries.GetName(api.Store.Current, task);
         var begun = new ClusterEvent(api.Time.GetUtcNow(), EventType.TaskExec, $"{actor} started {program} in {name}.") { Stack = task.Stack, Service = task.Service, TaskId = task.Id, NodeId = task.NodeId, Actor = actor.Name, Address = actor.Address };
         try
         {
             await api.Store.UpdateAsync(tx => tx.AddEvent(begun), ct);
         }
-        catch (Exception unsaved) when (unsaved is StoreUnavailableException or StoreConflictException)
+        catch (Exception ex) when (ex is StoreUnavailableException or StoreConflictException)
         {
             // Run the command anyway: it may be needed to free a full disk.
         }

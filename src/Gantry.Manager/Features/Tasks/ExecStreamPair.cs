@@ -27,9 +27,9 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                     return;
                 if (message.WrittenCount == 0)
                     continue;
-                if (type == WebSocketMessageType.Text && ParseCommand(message.WrittenSpan) is { } start && await starting(start) is { } refusal)
+                if (type == WebSocketMessageType.Text && ParseCommand(message.WrittenSpan) is { } request && await starting(request) is { } rejection)
                 {
-                    await SendErrorAsync(refusal, ct);
+                    await SendErrorAsync(rejection, ct);
                     continue;
                 }
 
@@ -40,14 +40,14 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                     await frame.WriteToAsync(worker, ct);
             }
         }
-        catch (Exception ended) when (ended is WebSocketException or JsonException)
+        catch (Exception ex) when (ex is WebSocketException or JsonException)
         {
             // The client disconnected without closing the WebSocket, or is no client of ours.
         }
     }
 
     private static ExecRequest? ParseCommand(ReadOnlySpan<byte> message) =>
-        JsonSerializer.Deserialize(message, ApiJsonContext.Default.ExecControlMessage) is { Start: { } start and not { Attach: true, Command.Count: 0 } } ? start : null;
+        JsonSerializer.Deserialize(message, ApiJsonContext.Default.ExecControlMessage) is { Start: { } request and not { Attach: true, Command.Count: 0 } } ? request : null;
 
     private Task SendErrorAsync(string error, CancellationToken ct) =>
         socket.SendAsync(JsonSerializer.SerializeToUtf8Bytes(new ExecControlMessage(Error: error), ApiJsonContext.Default.ExecControlMessage), WebSocketMessageType.Text, endOfMessage: true, ct);
@@ -94,7 +94,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
         {
             return await ExecFrame.ReadFromAsync(worker, ct);
         }
-        catch (Exception broken) when (broken is IOException or WorkerConnectionException)
+        catch (Exception ex) when (ex is IOException or WorkerConnectionException)
         {
             return null;
         }

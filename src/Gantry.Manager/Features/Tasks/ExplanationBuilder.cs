@@ -37,14 +37,14 @@ internal sealed class ExplanationBuilder(ControlApiDependencies api)
             return explanation;
 
         var lines = new List<string>();
-        using var patience = new CancellationTokenSource(RequestTimeout, api.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        using var timeoutCts = new CancellationTokenSource(RequestTimeout, api.Time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            await foreach (var line in new TaskLogReader(api.Store, api.Streams).ReadAsync(task, new TaskLogOptions(Tail: TailLines), either.Token))
+            await foreach (var line in new TaskLogReader(api.Store, api.Streams).ReadAsync(task, new TaskLogOptions(Tail: TailLines), linkedCts.Token))
                 lines.Add(line.Text);
         }
-        catch (Exception away) when (away is WorkerConnectionException or IOException || (away is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception ex) when (ex is WorkerConnectionException or IOException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
         {
             // The explanation is useful without them.
         }

@@ -17,10 +17,10 @@ internal sealed class LogPosition(int? tail = null)
     public long? ReadableAt { get; set; }
 
     /// <summary>Begins another stream. The engine's "since" is inclusive, so it repeats the lines of that time.</summary>
-    public TaskLogOptions Resume(TaskLogOptions range)
+    public TaskLogOptions Resume(TaskLogOptions options)
     {
         (_from, _repeated) = (_newest, _linesThen);
-        return _newest is null ? range with { Tail = tail } : range with { Since = _newest, Tail = null };
+        return _newest is null ? options with { Tail = tail } : options with { Since = _newest, Tail = null };
     }
 
     /// <returns>False for a line that was read before, and for a problem that is already reported.</returns>

@@ -12,8 +12,8 @@ namespace Gantry.Manager.Features.Tasks;
 /// Merges the output of several tasks: past lines ordered by time, then new lines as they arrive. When a worker
 /// restarts, its tasks are read on from where they were.
 /// </summary>
-/// <param name="tasksOf">The tasks to read; null when none is left that could write.</param>
-internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimeProvider time, Func<Snapshot, IReadOnlyList<ServiceTask>?> tasksOf)
+/// <param name="getTasks">The tasks to read; null when none is left that could write.</param>
+internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimeProvider time, Func<Snapshot, IReadOnlyList<ServiceTask>?> getTasks)
 {
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(10);
@@ -24,18 +24,18 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
     private readonly Dictionary<TaskId, LogPosition> _positions = [];
     private readonly HashSet<TaskId> _read = [];
 
-    public async IAsyncEnumerable<LogLine> ReadAsync(TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<LogLine> ReadAsync(TaskLogOptions options, [EnumeratorCancellation] CancellationToken ct)
     {
-        var tasks = (tasksOf(store.Current) ?? []).Where(TaskLogReader.HasOutput).ToList();
-        await foreach (var line in ReadHistoryAsync(tasks, range with { Follow = false }, ct))
+        var tasks = (getTasks(store.Current) ?? []).Where(TaskLogReader.HasOutput).ToList();
+        await foreach (var line in ReadHistoryAsync(tasks, options with { Follow = false }, ct))
             yield return line;
         _read.UnionWith(tasks.Where(t => t.HasEnded).Select(t => t.Id));
-        if (!range.Follow)
+        if (!options.Follow)
             yield break;
 
-        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var lines = Channel.CreateBounded<LogLine>(new BoundedChannelOptions(1_000) { SingleReader = true });
-        var feeding = PumpTasksAsync(range, lines.Writer, leaving.Token);
+        var feeding = PumpTasksAsync(options, lines.Writer, stopCts.Token);
         try
         {
             await foreach (var line in lines.Reader.ReadAllAsync(ct))
@@ -43,22 +43,22 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
         }
         finally
         {
-            await leaving.CancelAsync();
+            await stopCts.CancelAsync();
             await feeding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async IAsyncEnumerable<LogLine> ReadHistoryAsync(List<ServiceTask> tasks, TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<LogLine> ReadHistoryAsync(List<ServiceTask> tasks, TaskLogOptions options, [EnumeratorCancellation] CancellationToken ct)
     {
         var next = new PriorityQueue<(TaskId Id, IAsyncEnumerator<LogLine> Lines), DateTimeOffset>();
         var open = new List<IAsyncEnumerator<LogLine>>();
         try
         {
             foreach (var task in tasks)
-                _positions[task.Id] = new LogPosition(range.Tail);
+                _positions[task.Id] = new LogPosition(options.Tail);
 
             // In parallel: an unresponsive node causes a wait, and may have many of the tasks.
-            open.AddRange(tasks.Select(task => ReadOrReportFailureAsync(task, range, ct).GetAsyncEnumerator(ct)));
+            open.AddRange(tasks.Select(task => ReadOrReportFailureAsync(task, options, ct).GetAsyncEnumerator(ct)));
             var isAny = await Task.WhenAll(open.Select(lines => lines.MoveNextAsync().AsTask()));
             for (var i = 0; i < tasks.Count; i++)
             {
@@ -81,7 +81,7 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
         }
     }
 
-    private async Task PumpTasksAsync(TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
+    private async Task PumpTasksAsync(TaskLogOptions options, ChannelWriter<LogLine> lines, CancellationToken ct)
     {
         var pumps = new Dictionary<TaskId, Task>();
         try
@@ -89,12 +89,12 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
             while (true)
             {
                 var state = store.Current;
-                var tasks = tasksOf(state);
+                var tasks = getTasks(state);
 
                 // Also those that ended since their past lines were read.
                 var known = (tasks ?? []).Select(t => t.Id).Union(_positions.Keys).Select(state.Find).OfType<ServiceTask>();
                 foreach (var task in known.Where(t => TaskLogReader.HasOutput(t) && !pumps.ContainsKey(t.Id) && !_read.Contains(t.Id)))
-                    pumps[task.Id] = PumpAsync(task, _positions.GetValueOrDefault(task.Id) ?? new LogPosition(), range, lines, ct);
+                    pumps[task.Id] = PumpAsync(task, _positions.GetValueOrDefault(task.Id) ?? new LogPosition(), options, lines, ct);
                 var running = pumps.Values.Where(p => !p.IsCompleted).ToList();
                 if (tasks is null && running.Count == 0)
                     return;
@@ -114,15 +114,15 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
     }
 
     /// <summary>Reads the output of a task until the task has ended, resuming whenever its worker reconnects.</summary>
-    private async Task PumpAsync(ServiceTask task, LogPosition position, TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
+    private async Task PumpAsync(ServiceTask task, LogPosition position, TaskLogOptions options, ChannelWriter<LogLine> lines, CancellationToken ct)
     {
         // Whether it has ended is checked before reading: what it wrote until then is complete afterwards.
         var delay = InitialRetryDelay;
-        while (store.Current.Find(task.Id) is { } known && TaskLogReader.HasOutput(known))
+        while (store.Current.Find(task.Id) is { } existing && TaskLogReader.HasOutput(existing))
         {
-            if (await ReadOnAsync(known, position, range, lines, ct))
+            if (await ReadOnAsync(existing, position, options, lines, ct))
                 delay = InitialRetryDelay;
-            if (known.HasEnded || time.GetUtcNow() >= range.Until)
+            if (existing.HasEnded || time.GetUtcNow() >= options.Until)
                 return;
             await Task.Delay(delay, time, ct);
             delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay;
@@ -131,10 +131,10 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
 
     /// <summary>Reads until the stream ends: with the task, or because its worker restarts.</summary>
     /// <returns>Whether there was new output.</returns>
-    private async Task<bool> ReadOnAsync(ServiceTask task, LogPosition position, TaskLogOptions range, ChannelWriter<LogLine> lines, CancellationToken ct)
+    private async Task<bool> ReadOnAsync(ServiceTask task, LogPosition position, TaskLogOptions options, ChannelWriter<LogLine> lines, CancellationToken ct)
     {
         var (hasNew, hasFailed) = (false, false);
-        await foreach (var line in ReadOrReportFailureAsync(task, position.Resume(range), ct))
+        await foreach (var line in ReadOrReportFailureAsync(task, position.Resume(options), ct))
         {
             hasFailed = line.Stream == LogLine.OwnStream;
             if (!hasFailed)
@@ -153,27 +153,27 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
     }
 
     // An unreachable node must not hide the output of the others: one line reports it instead.
-    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(ServiceTask task, TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(ServiceTask task, TaskLogOptions options, [EnumeratorCancellation] CancellationToken ct)
     {
-        await using var lines = logs.ReadAsync(task, range, ct).GetAsyncEnumerator(ct);
+        await using var lines = logs.ReadAsync(task, options, ct).GetAsyncEnumerator(ct);
         while (true)
         {
             LogLine line;
-            string? trouble = null;
+            string? problem = null;
             try
             {
                 if (!await lines.MoveNextAsync())
                     yield break;
                 line = lines.Current;
             }
-            catch (Exception broken) when (broken is WorkerConnectionException or IOException)
+            catch (Exception ex) when (ex is WorkerConnectionException or IOException)
             {
-                trouble = broken.Message;
-                line = new LogLine(task.Name, LogLine.OwnStream, time.GetUtcNow(), trouble);
+                problem = ex.Message;
+                line = new LogLine(task.Name, LogLine.OwnStream, time.GetUtcNow(), problem);
             }
 
             yield return line;
-            if (trouble is not null)
+            if (problem is not null)
                 yield break;
         }
     }

@@ -19,13 +19,13 @@ internal sealed class TaskLogReader(StateStore store, WorkerStreamOpener streams
 
     /// <exception cref="WorkerConnectionException">Its worker cannot be reached.</exception>
     /// <exception cref="IOException">The connection to its worker was interrupted within a line.</exception>
-    public async IAsyncEnumerable<LogLine> ReadAsync(ServiceTask task, TaskLogOptions range, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<LogLine> ReadAsync(ServiceTask task, TaskLogOptions options, [EnumeratorCancellation] CancellationToken ct)
     {
         var name = TaskSlotQueries.GetName(store.Current, task);
         if (task.NodeId is not { } node)
             yield break;
         ThrowIfDown(store.Current, node, name);
-        await using var stream = await streams.OpenAsync(node, id => new WorkerStreamRequest(id, WorkerStreamType.Logs, task.Id) { Logs = range }, ct);
+        await using var stream = await streams.OpenAsync(node, id => new WorkerStreamRequest(id, WorkerStreamType.Logs, task.Id) { Logs = options }, ct);
         using var reader = new StreamReader(stream);
         while (await reader.ReadLineAsync(ct) is { } text)
         {
@@ -40,9 +40,9 @@ internal sealed class TaskLogReader(StateStore store, WorkerStreamOpener streams
         {
             return JsonSerializer.Deserialize(text, ApiJsonContext.Default.LogLine);
         }
-        catch (JsonException partial)
+        catch (JsonException ex)
         {
-            throw new IOException("The connection to the worker was interrupted.", partial);
+            throw new IOException("The connection to the worker was interrupted.", ex);
         }
     }
 

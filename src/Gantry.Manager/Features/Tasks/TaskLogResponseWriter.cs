@@ -39,12 +39,12 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
         var isFirst = true;
         return WriteAsync(
             http,
-            now =>
+            current =>
             {
-                var found = now.Find(task.Id);
-                var mayWrite = found is { HasEnded: false } || (found is not null && isFirst);
+                var found = current.Find(task.Id);
+                var canWrite = found is { HasEnded: false } || (found is not null && isFirst);
                 isFirst = false;
-                return mayWrite ? [found!] : null;
+                return canWrite ? [found!] : null;
             },
             ct);
     }
@@ -55,28 +55,28 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
         var run = http.GetQueryNumber("run", int.MaxValue);
         if (run is { } number && api.Store.Current.FindRun(service.Id, number) is null)
             throw ApiProblemFactory.CreateNotFound($"{service.FullName} has no run {number}, or it is no longer stored. List the runs with 'gantry job history {service.FullName}'.");
-        return WriteAsync(http, now => FindTasks(now, service.Id, run), ct);
+        return WriteAsync(http, current => FindTasks(current, service.Id, run), ct);
     }
 
     public Task WriteStackLogsAsync(HttpContext http, CancellationToken ct)
     {
         var stack = api.Store.Current.ResolveStack(http.GetRouteText("name")).Name;
-        return WriteAsync(http, now => now.FindStack(stack) is null ? null : [.. now.GetServices(stack).SelectMany(s => now.GetTasks(s.Id))], ct);
+        return WriteAsync(http, current => current.FindStack(stack) is null ? null : [.. current.GetServices(stack).SelectMany(s => current.GetTasks(s.Id))], ct);
     }
 
     /// <param name="run">Null: of all runs, or of a service that is no job.</param>
     private static List<ServiceTask>? FindTasks(Snapshot state, ServiceId id, int? run) =>
         state.Find(id) is null ? null : [.. state.GetTasks(id).Where(t => run is null || t.Run == run)];
 
-    private async Task WriteAsync(HttpContext http, Func<Snapshot, IReadOnlyList<ServiceTask>?> tasksOf, CancellationToken ct)
+    private async Task WriteAsync(HttpContext http, Func<Snapshot, IReadOnlyList<ServiceTask>?> getTasks, CancellationToken ct)
     {
-        var range = new TaskLogOptions(http.GetQueryFlag("follow"), http.GetQueryTime("since"), http.GetQueryTime("until"), http.GetQueryNumber("tail", MaxLines));
-        var logs = new TaskLogMerger(api.Store, new TaskLogReader(api.Store, api.Streams), api.Time, tasksOf);
+        var options = new TaskLogOptions(http.GetQueryFlag("follow"), http.GetQueryTime("since"), http.GetQueryTime("until"), http.GetQueryNumber("tail", MaxLines));
+        var logs = new TaskLogMerger(api.Store, new TaskLogReader(api.Store, api.Streams), api.Time, getTasks);
         http.Response.ContentType = "application/x-ndjson";
         http.Response.Headers["X-Accel-Buffering"] = "no";
-        if (range.Follow)
+        if (options.Follow)
             await http.Response.Body.FlushAsync(ct);
-        await using var lines = logs.ReadAsync(range, ct).GetAsyncEnumerator(ct);
+        await using var lines = logs.ReadAsync(options, ct).GetAsyncEnumerator(ct);
         await WriteAsync(lines, http.Response.BodyWriter, ct);
     }
 

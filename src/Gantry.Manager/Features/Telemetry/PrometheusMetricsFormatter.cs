@@ -8,13 +8,13 @@ namespace Gantry.Manager.Features.Telemetry;
 /// <summary>Metrics about the cluster and this process in the Prometheus text format.</summary>
 internal static class PrometheusMetricsFormatter
 {
-    public static string Format(StateStore store, NodeResourceUsageCache usages, ServerRuntimeStatus facts, TimeProvider time)
+    public static string Format(StateStore store, NodeResourceUsageCache usages, ServerRuntimeStatus runtimeStatus, TimeProvider time)
     {
         var state = store.Current;
         var tasks = state.Tasks.ToList();
         var text = new StringBuilder();
-        AppendFamily(text, "gantry_info", "gauge", "The running version.", [($"{{version=\"{facts.Version}\"}}", 1)]);
-        AppendFamily(text, "gantry_uptime_seconds", "gauge", "Seconds since the server started.", [("", (time.GetUtcNow() - facts.StartedAt).TotalSeconds)]);
+        AppendFamily(text, "gantry_info", "gauge", "The running version.", [($"{{version=\"{runtimeStatus.Version}\"}}", 1)]);
+        AppendFamily(text, "gantry_uptime_seconds", "gauge", "Seconds since the server started.", [("", (time.GetUtcNow() - runtimeStatus.StartedAt).TotalSeconds)]);
         AppendFamily(text, "gantry_store_revision", "counter", "Number of store commits.", [("", state.Revision.Number)]);
         AppendFamily(text, "gantry_store_illegal_moves_total", "counter", "Number of rejected task state changes; anything but 0 is a bug.", [("", store.IllegalMoves)]);
         AppendFamily(text, "gantry_stacks", "gauge", "Number of deployed stacks.", [("", state.Stacks.Count())]);

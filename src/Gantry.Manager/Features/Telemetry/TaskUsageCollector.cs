@@ -24,10 +24,10 @@ internal sealed class TaskUsageCollector(StateStore store, WorkerStreamOpener st
         foreach (var task in tasks)
             names[task.Id.ToString()] = names[task.Name] = TaskSlotQueries.GetName(state, task);
 
-        using var patience = new CancellationTokenSource(RequestTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, patience.Token);
+        using var timeoutCts = new CancellationTokenSource(RequestTimeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         var nodes = tasks.Select(t => t.NodeId).OfType<NodeId>().Distinct().Select(id => state.Find(id)).OfType<Node>().OrderBy(n => n.Name, StringComparer.Ordinal);
-        var readings = await Task.WhenAll(nodes.Select(n => ReadAsync(n, either.Token)));
+        var readings = await Task.WhenAll(nodes.Select(n => ReadAsync(n, linkedCts.Token)));
         ct.ThrowIfCancellationRequested();
 
         var usages = from usage in readings.SelectMany(r => r.Usages)
@@ -57,9 +57,9 @@ internal sealed class TaskUsageCollector(StateStore store, WorkerStreamOpener st
 
             return new NodeUsageReading(usages, Missing: null);
         }
-        catch (Exception away) when (away is WorkerConnectionException or IOException)
+        catch (Exception ex) when (ex is WorkerConnectionException or IOException)
         {
-            return Without(away.Message);
+            return Without(ex.Message);
         }
         catch (OperationCanceledException)
         {

@@ -16,14 +16,14 @@ namespace Gantry.Manager.Features.Telemetry;
 internal static class TelemetryRoutes
 {
     /// <param name="openApi">The control API's document as JSON.</param>
-    public static void MapTelemetry(this WebApplication app, StateStore store, NodeResourceUsageCache usages, ServerRuntimeStatus facts, TimeProvider time, Func<CancellationToken, Task<byte[]>> openApi)
+    public static void MapTelemetry(this WebApplication app, StateStore store, NodeResourceUsageCache usages, ServerRuntimeStatus runtimeStatus, TimeProvider time, Func<CancellationToken, Task<byte[]>> openApi)
     {
         var problems = new ProblemResponseMiddleware(app.Services.GetRequiredService<ILoggerFactory>().CreateLogger<ProblemResponseMiddleware>());
         app.Use(next => http => problems.InvokeAsync(http, next));
 
         Get(app, "/health", "Liveness: whether the process responds.", http => WriteTextAsync(http, "application/json", """{"status":"ok"}"""));
-        Get(app, "/ready", "Readiness: whether the store, the worker and the engine work.", http => ServeReadinessAsync(http, facts));
-        Get(app, "/metrics", "Metrics in Prometheus text format.", http => WriteTextAsync(http, "text/plain; version=0.0.4; charset=utf-8", PrometheusMetricsFormatter.Format(store, usages, facts, time)));
+        Get(app, "/ready", "Readiness: whether the store, the worker and the engine work.", http => ServeReadinessAsync(http, runtimeStatus));
+        Get(app, "/metrics", "Metrics in Prometheus text format.", http => WriteTextAsync(http, "text/plain; version=0.0.4; charset=utf-8", PrometheusMetricsFormatter.Format(store, usages, runtimeStatus, time)));
         Get(app, "/openapi/v1.json", "The control API's OpenAPI document.", async http => await WriteBytesAsync(http, "application/json", await openApi(http.RequestAborted)));
         Get(app, "/swagger/{file?}", "Swagger UI.", ServeSwaggerAsync);
         RouteMetadata.RequireOnAllRoutes(app);
@@ -32,9 +32,9 @@ internal static class TelemetryRoutes
     private static void Get(WebApplication app, string pattern, string summary, RequestDelegate handler) =>
         app.MapMethods(pattern, [HttpMethods.Get, HttpMethods.Head], handler).WithMetadata(new RouteMetadata(AccessLevel.Public, summary));
 
-    private static async Task ServeReadinessAsync(HttpContext http, ServerRuntimeStatus facts)
+    private static async Task ServeReadinessAsync(HttpContext http, ServerRuntimeStatus runtimeStatus)
     {
-        var checks = await facts.Checks(http.RequestAborted);
+        var checks = await runtimeStatus.Checks(http.RequestAborted);
         var item = new ReadinessResponse(checks.All(c => c.Problem is null), checks);
         http.Response.StatusCode = item.Ready ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         await WriteBytesAsync(http, "application/json", JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.ReadinessResponse));

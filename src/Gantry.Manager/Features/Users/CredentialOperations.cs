@@ -11,7 +11,7 @@ using Gantry.Model.Users;
 namespace Gantry.Manager.Features.Users;
 
 /// <summary>Creates, verifies and revokes user credentials.</summary>
-internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, IdGenerator ids, TimeProvider time)
+internal sealed class CredentialOperations(StateStore store, DataKeyCipher cipher, IdGenerator ids, TimeProvider time)
 {
     private const int SecretBytes = 32;
     private static readonly TimeSpan MinLifetime = TimeSpan.FromMinutes(1);
@@ -22,7 +22,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     /// <summary>Between the clocks of the signer and this server.</summary>
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(5);
 
-    private readonly RequestReplayGuard _nonces = new(2 * MaxClockSkew);
+    private readonly RequestReplayGuard _replayGuard = new(2 * MaxClockSkew);
 
     private readonly string _firstUserCode = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(10));
 
@@ -32,9 +32,9 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     public string? FirstUserCode => store.Current.Users.Any() ? null : _firstUserCode;
 
     /// <returns>Null when the text is not, or no longer, that of a credential.</returns>
-    public Caller? Authenticate(EncodedCredential text) =>
-        store.Current.Find(text.Id) is { } known && known.Kind == text.Kind && CryptographicOperations.FixedTimeEquals([.. known.SecretHash], ComputeHash(text.Secret))
-            ? UserAccessResolver.Resolve(store.Current, known, time.GetUtcNow())
+    public Caller? Authenticate(EncodedCredential encoded) =>
+        store.Current.Find(encoded.Id) is { } credential && credential.Kind == encoded.Kind && CryptographicOperations.FixedTimeEquals([.. credential.SecretHash], ComputeHash(encoded.Secret))
+            ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow())
             : null;
 
     /// <param name="path">With the query, as it was sent.</param>
@@ -42,10 +42,10 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     public Caller? Authenticate(RequestSignature signature, string method, string path)
     {
         var now = time.GetUtcNow();
-        if (store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey } known || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MaxClockSkew)
+        if (store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey } credential || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MaxClockSkew)
             return null;
-        return signature.IsBy(Encoding.ASCII.GetString(box.Open([.. known.Secret])), method, path) && _nonces.Add($"{signature.Key} {signature.Nonce}", now)
-            ? UserAccessResolver.Resolve(store.Current, known, now)
+        return signature.IsBy(Encoding.ASCII.GetString(cipher.Open([.. credential.Secret])), method, path) && _replayGuard.Add($"{signature.Key} {signature.Nonce}", now)
+            ? UserAccessResolver.Resolve(store.Current, credential, now)
             : null;
     }
 
@@ -53,23 +53,23 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     /// <returns>Null when the signature is not that of a valid access key.</returns>
     public Caller? Authenticate(CredentialId key, string signature, ReadOnlySpan<byte> body)
     {
-        if (store.Current.Find(key) is not { Kind: CredentialKind.AccessKey } known)
+        if (store.Current.Find(key) is not { Kind: CredentialKind.AccessKey } credential)
             return null;
-        var text = new EncodedCredential(known.Kind, known.Id, Encoding.ASCII.GetString(box.Open([.. known.Secret])));
-        var expected = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.ASCII.GetBytes($"{text}"), body));
-        return CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(expected), Encoding.ASCII.GetBytes(signature)) ? UserAccessResolver.Resolve(store.Current, known, time.GetUtcNow()) : null;
+        var encoded = new EncodedCredential(credential.Kind, credential.Id, Encoding.ASCII.GetString(cipher.Open([.. credential.Secret])));
+        var expected = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.ASCII.GetBytes($"{encoded}"), body));
+        return CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(expected), Encoding.ASCII.GetBytes(signature)) ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow()) : null;
     }
 
     /// <summary>
     /// Returns the current permissions of a credential's holder; null if the credential is no longer valid.
     /// </summary>
-    public Caller? FindCurrentCaller(CredentialId id) => store.Current.Find(id) is { } known ? UserAccessResolver.Resolve(store.Current, known, time.GetUtcNow()) : null;
+    public Caller? FindCurrentCaller(CredentialId id) => store.Current.Find(id) is { } credential ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow()) : null;
 
     /// <summary>Remembers that a credential is in use.</summary>
     public async ValueTask RecordUseAsync(CredentialId id, CancellationToken ct)
     {
         var now = time.GetUtcNow();
-        if (store.Current.Find(id) is not { } known || (known.LastUsedAt is { } last && now - last < LastUsedPrecision))
+        if (store.Current.Find(id) is not { } credential || (credential.LastUsedAt is { } last && now - last < LastUsedPrecision))
             return;
         try
         {
@@ -81,7 +81,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
                 },
                 ct);
         }
-        catch (Exception unsaved) when (unsaved is StoreUnavailableException or StoreConflictException)
+        catch (Exception ex) when (ex is StoreUnavailableException or StoreConflictException)
         {
             // A full disk must not block read requests.
         }
@@ -92,11 +92,11 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
     {
         if (request.Kind is not (CredentialKind.Token or CredentialKind.AccessKey))
             return Reject("Only tokens and access keys can be created. To start a session, log in.");
-        if (TimeSpan.FromSeconds(request.LifeSeconds) is var life && (life < MinLifetime || life > MaxLifetime))
+        if (TimeSpan.FromSeconds(request.LifeSeconds) is var lifetime && (lifetime < MinLifetime || lifetime > MaxLifetime))
             return Reject("A token must be valid for 1 minute to 730 days.");
         if (request.Name is not { Length: > 0 and <= 63 })
             return Reject("A token needs a name of up to 63 characters that says what it is for.");
-        return await AddAsync(user, request.Kind, request.Name, request.Roles ?? [], life, actor, EventType.CredentialCreated, dryRun, ct);
+        return await AddAsync(user, request.Kind, request.Name, request.Roles ?? [], lifetime, actor, EventType.CredentialCreated, dryRun, ct);
     }
 
     /// <summary>Checks a password, and creates a session or token.</summary>
@@ -106,34 +106,34 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
         if (!await Task.Run(() => PasswordHasher.Matches(request.Password, store.Current.FindUser(request.User)?.PasswordHash), ct))
             return null;
         var kind = request.Browser ? CredentialKind.Session : CredentialKind.Token;
-        var life = request.Browser ? SessionLifetime : TimeSpan.FromSeconds(CreateCredentialRequest.DefaultLifetimeSeconds);
-        var made = await AddAsync(request.User, kind, request.Name ?? from, [], life, new Actor(request.User, from), EventType.UserLoggedIn, dryRun: false, ct);
-        return made is ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded(var result) ? result : null;
+        var lifetime = request.Browser ? SessionLifetime : TimeSpan.FromSeconds(CreateCredentialRequest.DefaultLifetimeSeconds);
+        var created = await AddAsync(request.User, kind, request.Name ?? from, [], lifetime, new Actor(request.User, from), EventType.UserLoggedIn, dryRun: false, ct);
+        return created is ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded(var result) ? result : null;
     }
 
     public ValueTask<ObjectChangeOutcome<Credential>> RevokeAsync(CredentialId id, Actor actor, bool dryRun, CancellationToken ct) =>
         store.UpdateAsync<ObjectChangeOutcome<Credential>>(
             tx =>
             {
-                if (tx.State.Find(id) is not { } known)
+                if (tx.State.Find(id) is not { } credential)
                     return new ObjectChangeOutcome<Credential>.NotFound($"Token '{id}' not found. List tokens with 'gantry token ls'.");
-                tx.Remove(known);
-                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.CredentialRevoked, $"{actor} revoked {known.Name} of {known.User}.") { Actor = actor.Name, Address = actor.Address });
-                return new ObjectChangeOutcome<Credential>.Succeeded(known);
+                tx.Remove(credential);
+                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.CredentialRevoked, $"{actor} revoked {credential.Name} of {credential.User}.") { Actor = actor.Name, Address = actor.Address });
+                return new ObjectChangeOutcome<Credential>.Succeeded(credential);
             },
             dryRun,
             ct);
 
     private ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> AddAsync(
-        string user, CredentialKind kind, string name, IReadOnlyList<RoleGrant> roles, TimeSpan life, Actor actor, string type, bool dryRun, CancellationToken ct)
+        string user, CredentialKind kind, string name, IReadOnlyList<RoleGrant> roles, TimeSpan lifetime, Actor actor, string type, bool dryRun, CancellationToken ct)
     {
-        var text = new EncodedCredential(kind, ids.CreateCredentialId(), Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes)));
+        var encoded = new EncodedCredential(kind, ids.CreateCredentialId(), Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes)));
         var now = time.GetUtcNow();
-        var made = new Credential(text.Id, kind, user, name, now, now + life)
+        var created = new Credential(encoded.Id, kind, user, name, now, now + lifetime)
         {
             Roles = roles,
-            SecretHash = ComputeHash(text.Secret),
-            Secret = kind == CredentialKind.AccessKey ? box.Seal(Encoding.ASCII.GetBytes(text.Secret)) : [],
+            SecretHash = ComputeHash(encoded.Secret),
+            Secret = kind == CredentialKind.AccessKey ? cipher.Seal(Encoding.ASCII.GetBytes(encoded.Secret)) : [],
         };
         return store.UpdateAsync<ObjectChangeOutcome<(Credential, EncodedCredential)>>(
             tx =>
@@ -142,9 +142,9 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher box, 
                     return Reject($"User '{user}' not found. A token must belong to a user: name one with --user. List users with 'gantry user ls'.");
                 foreach (var old in tx.State.Credentials.Where(c => c.ExpiresAt <= now).ToList())
                     tx.Remove(old);
-                tx.Put(made);
-                tx.AddEvent(new ClusterEvent(now, type, type == EventType.UserLoggedIn ? $"{user} logged in from {name}." : $"{actor} created {name} for {user}, valid until {made.ExpiresAt:u}.") { Actor = actor.Name, Address = actor.Address });
-                return new ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded((made, text));
+                tx.Put(created);
+                tx.AddEvent(new ClusterEvent(now, type, type == EventType.UserLoggedIn ? $"{user} logged in from {name}." : $"{actor} created {name} for {user}, valid until {created.ExpiresAt:u}.") { Actor = actor.Name, Address = actor.Address });
+                return new ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded((created, encoded));
             },
             dryRun,
             ct);

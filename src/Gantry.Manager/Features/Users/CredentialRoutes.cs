@@ -40,12 +40,12 @@ internal sealed class CredentialRoutes(ControlApiDependencies api, CredentialOpe
             async request =>
             {
                 request.RejectPrecondition("A token");
-                var asked = request.Read<CreateCredentialRequest>();
+                var body = request.Read<CreateCredentialRequest>();
                 RejectLimitedCaller(request.Caller);
-                if (asked.User is { } other && other != request.Caller.Name && request.Caller.Access < AccessLevel.Admin)
+                if (body.User is { } other && other != request.Caller.Name && request.Caller.Access < AccessLevel.Admin)
                     throw ApiProblemFactory.CreateForbidden($"{request.Actor} can only create their own tokens. Leave out the user, or ask an administrator.");
-                var (made, text) = ChangeResponseMapper.GetResultOrThrow(await credentialOperations.CreateAsync(asked.User ?? request.Caller.Name, asked, request.Actor, request.IsDryRun, request.Aborted));
-                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(new NewCredential(UserItemMapper.ToItem(made), text.ToString()), ApiJsonContext.Default.NewCredential));
+                var (created, encoded) = ChangeResponseMapper.GetResultOrThrow(await credentialOperations.CreateAsync(body.User ?? request.Caller.Name, body, request.Actor, request.IsDryRun, request.Aborted));
+                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(new NewCredential(UserItemMapper.ToItem(created), encoded.ToString()), ApiJsonContext.Default.NewCredential));
             });
         routes.MapMutation(
             HttpMethods.Delete,
@@ -54,10 +54,10 @@ internal sealed class CredentialRoutes(ControlApiDependencies api, CredentialOpe
             async request =>
             {
                 request.RejectPrecondition("A token");
-                var known = ResolveCredential(api.Store.Current, request.Caller, request.Http.GetRouteText("credential"));
-                if (known.Id != request.Caller.Credential)
+                var credential = ResolveCredential(api.Store.Current, request.Caller, request.Http.GetRouteText("credential"));
+                if (credential.Id != request.Caller.Credential)
                     RejectLimitedCaller(request.Caller);
-                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(UserItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(await credentialOperations.RevokeAsync(known.Id, request.Actor, request.IsDryRun, request.Aborted))), ApiJsonContext.Default.UserCredentialItem));
+                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(UserItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(await credentialOperations.RevokeAsync(credential.Id, request.Actor, request.IsDryRun, request.Aborted))), ApiJsonContext.Default.UserCredentialItem));
             });
     }
 
@@ -85,7 +85,7 @@ internal sealed class CredentialRoutes(ControlApiDependencies api, CredentialOpe
     private static WatchableList<UserCredentialItem> CreateCredentialList(Caller caller) => new(
         state => state.Credentials.Where(c => IsVisible(caller, c)).OrderBy(c => c.User, StringComparer.Ordinal).ThenBy(c => c.CreatedAt).Select(UserItemMapper.ToItem),
         item => item.Id.ToString(),
-        (state, id) => state.Find(CredentialId.Parse(id)) is { } known && IsVisible(caller, known) ? UserItemMapper.ToItem(known) : null,
+        (state, id) => state.Find(CredentialId.Parse(id)) is { } credential && IsVisible(caller, credential) ? UserItemMapper.ToItem(credential) : null,
         (_, change) => change is ObjectChange.Of<Credential> { Latest: var credential } ? [credential.Id.ToString()] : [],
         ApiJsonContext.Default.ListResponseUserCredentialItem,
         ApiJsonContext.Default.WatchEventUserCredentialItem);

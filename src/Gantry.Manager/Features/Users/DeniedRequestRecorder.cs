@@ -80,7 +80,7 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
             await store.UpdateAsync(
                 tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.RequestRefused, message) { Actor = actor.Name, Address = actor.Address }), CancellationToken.None);
         }
-        catch (Exception unsaved) when (unsaved is StoreUnavailableException or ObjectDisposedException)
+        catch (Exception ex) when (ex is StoreUnavailableException or ObjectDisposedException)
         {
             // The request was refused all the same.
         }

@@ -23,7 +23,7 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
         var address = Begin(http, request.User);
         if (request.Code is { } code)
             await CreateFirstAsync(request, code, address, ct);
-        if (await credentialOperations.LogInAsync(request, address, ct) is not var (credential, text))
+        if (await credentialOperations.LogInAsync(request, address, ct) is not var (credential, encoded))
             throw ApiProblemFactory.CreateWrongPassword("Wrong user name or password.");
         _limits.RecordSuccess(http.Connection.RemoteIpAddress, request.User);
         if (request.Browser)
@@ -31,10 +31,10 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
             // The browser forgets its old cookie, so nobody could log out of that session any more.
             if (SessionCookie.Read(http.Request) is { } old && credentialOperations.Authenticate(old) is { } owner)
                 await credentialOperations.RevokeAsync(old.Id, new Actor(owner.Name, address), dryRun: false, ct);
-            http.Response.Cookies.Append(SessionCookie.Name, text.ToString(), SessionCookie.CreateOptions(credential.ExpiresAt));
+            http.Response.Cookies.Append(SessionCookie.Name, encoded.ToString(), SessionCookie.CreateOptions(credential.ExpiresAt));
         }
 
-        await ApiRouteTable.WriteAsync(http, new LoginResponse(UserItemMapper.ToItem(credential), request.Browser ? null : text.ToString()), ApiJsonContext.Default.LoginResponse);
+        await ApiRouteTable.WriteAsync(http, new LoginResponse(UserItemMapper.ToItem(credential), request.Browser ? null : encoded.ToString()), ApiJsonContext.Default.LoginResponse);
     }
 
     /// <summary>
@@ -43,12 +43,12 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
     public async Task<User> ChangePasswordAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("A password");
-        var (asked, name, address) = (request.Read<ChangePasswordRequest>(), request.Caller.Name, request.Http.Connection.RemoteIpAddress);
+        var (body, name, address) = (request.Read<ChangePasswordRequest>(), request.Caller.Name, request.Http.Connection.RemoteIpAddress);
         Begin(request.Http, name);
-        if (api.Store.Current.FindUser(name) is not { } user || !await Task.Run(() => PasswordHasher.Matches(asked.Current, user.PasswordHash), request.Aborted))
+        if (api.Store.Current.FindUser(name) is not { } user || !await Task.Run(() => PasswordHasher.Matches(body.Current, user.PasswordHash), request.Aborted))
             throw ApiProblemFactory.CreateWrongPassword("Wrong current password.");
         _limits.RecordSuccess(address, name);
-        return ChangeResponseMapper.GetResultOrThrow(await userOperations.StoreAsync(name, new PutUserRequest(Password: asked.New), new(MustExist: true), request.Actor, request.IsDryRun, request.Aborted));
+        return ChangeResponseMapper.GetResultOrThrow(await userOperations.StoreAsync(name, new PutUserRequest(Password: body.New), new(MustExist: true), request.Actor, request.IsDryRun, request.Aborted));
     }
 
     public async Task LogOutAsync(HttpContext http, CancellationToken ct)

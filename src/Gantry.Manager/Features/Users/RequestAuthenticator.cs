@@ -10,7 +10,7 @@ namespace Gantry.Manager.Features.Users;
 /// Authenticates requests. On the socket, file permissions decide: root and the group gantry have access, and a token limits
 /// it. Over the network, users need a token or the cookie of a session, and nodes their certificate.
 /// </summary>
-internal sealed class RequestAuthenticator(AdminToken token, CredentialOperations credentials, NodeAuthenticator certificates)
+internal sealed class RequestAuthenticator(AdminToken token, CredentialOperations credentials, NodeAuthenticator nodeAuthenticator)
 {
     private const string Scheme = "Bearer ";
 
@@ -38,7 +38,7 @@ internal sealed class RequestAuthenticator(AdminToken token, CredentialOperation
     }
 
     private Caller? AuthenticateNode(HttpContext http) => http.Connection.ClientCertificate is { } certificate
-        ? certificates.Authenticate(certificate) switch
+        ? nodeAuthenticator.Authenticate(certificate) switch
         {
             NodeAuthenticationResult.AuthenticatedNode(var node, var authority) => new Caller($"node {node}", AccessLevel.Node) { Node = node, Authority = authority },
             NodeAuthenticationResult.AuthenticationFailed(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
@@ -47,7 +47,7 @@ internal sealed class RequestAuthenticator(AdminToken token, CredentialOperation
         : null;
 
     private Caller? AuthenticateToken(string text) =>
-        EncodedCredential.TryParse(text, out var known) ? known.Kind == CredentialKind.Token ? credentials.Authenticate(known) : null
+        EncodedCredential.TryParse(text, out var credential) ? credential.Kind == CredentialKind.Token ? credentials.Authenticate(credential) : null
         : token.Matches(text) ? new Caller("admin", AccessLevel.Admin)
         : null;
 }

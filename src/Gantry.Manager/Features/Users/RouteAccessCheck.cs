@@ -10,10 +10,10 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Gantry.Manager.Features.Users;
 
 /// <summary>Decides whether a request may reach its route. No other code does.</summary>
-/// <param name="refused">
+/// <param name="onRejected">
 /// Called with the node that tried to access something of another: first the kind of object, then the object itself.
 /// </param>
-internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, CredentialOperations credentials, StateStore store, TimeProvider time, Action<NodeId, string, string> refused)
+internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, CredentialOperations credentials, StateStore store, TimeProvider time, Action<NodeId, string, string> onRejected)
 {
     /// <summary>How soon an open stream ends after its user lost the right to it.</summary>
     private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(2);
@@ -49,15 +49,15 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         RejectAmbiguousLength(http);
 
         // There is no route, or the one for 'wrong method': nothing to protect.
-        if (http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>() is not { } rule)
+        if (http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>() is not { } metadata)
             return next(http);
-        var caller = rule.Access == AccessLevel.Public ? null : Admit(http, rule);
+        var caller = metadata.Access == AccessLevel.Public ? null : Admit(http, metadata);
         http.Features.Set(caller);
         if (caller is null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = MaxPublicBytes;
         if (http.Request.QueryString.HasValue)
-            RejectUnknownParameters(http.Request, rule);
-        RejectUnsupportedPrecondition(http.Request, rule);
+            RejectUnknownParameters(http.Request, metadata);
+        RejectUnsupportedPrecondition(http.Request, metadata);
         return caller?.Credential is { } credential ? InvokeAsync(http, next, credential, caller) : next(http);
     }
 
@@ -75,57 +75,57 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
             http.Abort();
     }
 
-    private Caller Admit(HttpContext http, RouteMetadata rule)
+    private Caller Admit(HttpContext http, RouteMetadata metadata)
     {
-        var caller = http.Features.Get<WebhookCaller>()?.Caller ?? authenticate(http) ?? throw CreateUnauthenticatedError(http, rule);
+        var caller = http.Features.Get<WebhookCaller>()?.Caller ?? authenticate(http) ?? throw CreateUnauthenticatedError(http, metadata);
         caller = caller with { Address = GetClientAddress(http) };
 
         // Set before the check, so that a denied request can be attributed to its caller.
         http.Features.Set(caller);
-        if (rule.Access == AccessLevel.Node || caller.Access == AccessLevel.Node)
-            return JoinNode(http, rule, caller);
-        if (caller.IsBrowser && IsMutating(http, rule) && !IsOwnPage(http.Request))
+        if (metadata.Access == AccessLevel.Node || caller.Access == AccessLevel.Node)
+            return JoinNode(http, metadata, caller);
+        if (caller.IsBrowser && IsMutating(http, metadata) && !IsOwnPage(http.Request))
             throw ApiProblemFactory.CreateForbidden("This request was sent by a page of another website, which cannot use your login to Gantry. Use an API token instead.");
-        return caller.Access >= rule.Access ? caller : AdmitToStacks(http, rule, caller);
+        return caller.Access >= metadata.Access ? caller : AdmitToStacks(http, metadata, caller);
     }
 
-    private ApiProblemException CreateUnauthenticatedError(HttpContext http, RouteMetadata rule)
+    private ApiProblemException CreateUnauthenticatedError(HttpContext http, RouteMetadata metadata)
     {
         if (credentials.FirstUserCode is not null)
             http.Response.Headers[LoginRequest.FirstUserHeader] = "required";
-        return ApiProblemFactory.CreateUnauthorized(rule.Access == AccessLevel.Node
+        return ApiProblemFactory.CreateUnauthorized(metadata.Access == AccessLevel.Node
             ? "Only nodes can use this path. Connect with the certificate that the node received when it joined."
             : "Authentication required: send a valid token as 'Authorization: Bearer TOKEN'.");
     }
 
-    private static bool IsMutating(HttpContext http, RouteMetadata rule) =>
-        rule.Access > AccessLevel.Read || http.Request.Method != HttpMethods.Get || http.WebSockets.IsWebSocketRequest;
+    private static bool IsMutating(HttpContext http, RouteMetadata metadata) =>
+        metadata.Access > AccessLevel.Read || http.Request.Method != HttpMethods.Get || http.WebSockets.IsWebSocketRequest;
 
-    private Caller AdmitToStacks(HttpContext http, RouteMetadata rule, Caller caller)
+    private Caller AdmitToStacks(HttpContext http, RouteMetadata metadata, Caller caller)
     {
-        var stack = caller.Stacks.Count > 0 ? FindStack(http, rule, caller) : null;
-        if (stack is null && rule.ForStacks != StackScopedRoleAccess.None && caller.Stacks.Values.Any(a => a >= rule.Access))
+        var stack = caller.Stacks.Count > 0 ? FindStack(http, metadata, caller) : null;
+        if (stack is null && metadata.ForStacks != StackScopedRoleAccess.None && caller.Stacks.Values.Any(a => a >= metadata.Access))
             return caller;
-        return stack is null ? throw CreateForbiddenError(caller, rule) : AdmitTo(stack, http, rule, caller);
+        return stack is null ? throw CreateForbiddenError(caller, metadata) : AdmitTo(stack, http, metadata, caller);
     }
 
-    private static Caller AdmitTo(string stack, HttpContext http, RouteMetadata rule, Caller caller)
+    private static Caller AdmitTo(string stack, HttpContext http, RouteMetadata metadata, Caller caller)
     {
-        if (caller.GetAccessLevel(stack) is var access && access >= rule.Access)
+        if (caller.GetAccessLevel(stack) is var access && access >= metadata.Access)
             return caller with { Access = access, Stack = stack, Stacks = ReadOnlyDictionary<string, AccessLevel>.Empty };
 
         // Do not reveal the names of objects that the caller may not see.
         throw access >= AccessLevel.Read
-            ? ApiProblemFactory.CreateForbidden($"{caller.Name} has permission to {DescribeAccess(access)} in stack {stack}, but this request requires permission to {DescribeAccess(rule.Access)}.")
+            ? ApiProblemFactory.CreateForbidden($"{caller.Name} has permission to {DescribeAccess(access)} in stack {stack}, but this request requires permission to {DescribeAccess(metadata.Access)}.")
             : CreateNotFoundError(http, caller);
     }
 
     private static ApiProblemException CreateNotFoundError(HttpContext http, Caller caller) =>
         ApiProblemFactory.CreateNotFound($"'{http.Request.Path}' not found, or {caller.Name} has no access to it.");
 
-    private static ApiProblemException CreateForbiddenError(Caller caller, RouteMetadata rule) => ApiProblemFactory.CreateForbidden(caller.Access > AccessLevel.Self
-        ? $"{caller.Name} has permission to {DescribeAccess(caller.Access)}, but this request requires permission to {DescribeAccess(rule.Access)}."
-        : $"{caller.Name} has {(caller.Stacks.Count == 0 ? "no role" : $"roles in {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))} only")}, but this request requires permission to {DescribeAccess(rule.Access)} in the whole cluster.");
+    private static ApiProblemException CreateForbiddenError(Caller caller, RouteMetadata metadata) => ApiProblemFactory.CreateForbidden(caller.Access > AccessLevel.Self
+        ? $"{caller.Name} has permission to {DescribeAccess(caller.Access)}, but this request requires permission to {DescribeAccess(metadata.Access)}."
+        : $"{caller.Name} has {(caller.Stacks.Count == 0 ? "no role" : $"roles in {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))} only")}, but this request requires permission to {DescribeAccess(metadata.Access)} in the whole cluster.");
 
     /// <summary>
     /// Finds the stack that a request is about. What its path names is replaced by the ID: a handler that looked up the name
@@ -133,13 +133,13 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     /// </summary>
     /// <returns>Null if it is about more than one stack.</returns>
     /// <exception cref="ApiProblemException">There is nothing of that name that the caller may see.</exception>
-    private string? FindStack(HttpContext http, RouteMetadata rule, Caller caller)
+    private string? FindStack(HttpContext http, RouteMetadata metadata, Caller caller)
     {
         var values = http.Request.RouteValues;
         if (http.Request.Path.StartsWithSegments("/v1/stacks") && values.ContainsKey("name"))
             return http.GetRouteText("name");
         if (Array.Find(Items, i => values.ContainsKey(i.Name)) is not { Name: { } name, Find: { } find })
-            return rule.Query.Any(q => q.Name == "stack") && http.Request.Query["stack"].ToString() is { Length: > 0 } asked ? asked : null;
+            return metadata.Query.Any(q => q.Name == "stack") && http.Request.Query["stack"].ToString() is { Length: > 0 } requested ? requested : null;
         var (id, stack) = find(store.Current, http.GetRouteText(name), caller);
         values[name] = id;
         return stack ?? throw CreateNotFoundError(http, caller);
@@ -151,15 +151,15 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
             ? origin == $"{request.Scheme}://{request.Host}"
             : request.Headers["Sec-Fetch-Site"] == "same-origin";
 
-    private Caller JoinNode(HttpContext http, RouteMetadata rule, Caller caller)
+    private Caller JoinNode(HttpContext http, RouteMetadata metadata, Caller caller)
     {
         if (caller.Node is not { } node)
             throw ApiProblemFactory.CreateForbidden($"{caller.Name} is not a node: only nodes can use the worker API.");
-        var asked = rule.Access == AccessLevel.Node ? $"the worker API of node {http.GetRouteText("node")}" : $"{http.Request.Method} {http.Request.Path}";
-        if (rule.Access == AccessLevel.Node && http.GetRouteText("node") == node.ToString())
+        var requested = metadata.Access == AccessLevel.Node ? $"the worker API of node {http.GetRouteText("node")}" : $"{http.Request.Method} {http.Request.Path}";
+        if (metadata.Access == AccessLevel.Node && http.GetRouteText("node") == node.ToString())
             return caller;
-        refused(node, rule.Access == AccessLevel.Node ? "another's link" : "control API", $"It requested {asked}.");
-        throw ApiProblemFactory.CreateForbidden($"The certificate of a node only gives access to the worker API of that node, but node {node} requested {asked}. This was recorded as an event.");
+        onRejected(node, metadata.Access == AccessLevel.Node ? "another's link" : "control API", $"It requested {requested}.");
+        throw ApiProblemFactory.CreateForbidden($"The certificate of a node only gives access to the worker API of that node, but node {node} requested {requested}. This was recorded as an event.");
     }
 
     // A proxy in front may have used the other length, and what follows would then be a request that it never saw.
@@ -173,21 +173,21 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     }
 
     // If a misspelt dryRun were ignored, the change would really be made.
-    private static void RejectUnknownParameters(HttpRequest request, RouteMetadata rule)
+    private static void RejectUnknownParameters(HttpRequest request, RouteMetadata metadata)
     {
         foreach (var name in request.Query.Keys)
         {
-            if (rule.Query.Any(known => string.Equals(known.Name, name, StringComparison.OrdinalIgnoreCase)))
+            if (metadata.Query.Any(known => string.Equals(known.Name, name, StringComparison.OrdinalIgnoreCase)))
                 continue;
-            var known = rule.Query.Count > 0 ? $"Parameters: {string.Join(", ", rule.Query.Select(q => q.Name))}." : "This path has no query parameters.";
+            var known = metadata.Query.Count > 0 ? $"Parameters: {string.Join(", ", metadata.Query.Select(q => q.Name))}." : "This path has no query parameters.";
             throw ApiProblemFactory.CreateInvalidRequest($"Unknown query parameter '{name}' for {request.Method} {request.Path}. {known}");
         }
     }
 
     // If a precondition were ignored, the change would be made although the client did not want it.
-    private static void RejectUnsupportedPrecondition(HttpRequest request, RouteMetadata rule)
+    private static void RejectUnsupportedPrecondition(HttpRequest request, RouteMetadata metadata)
     {
-        if (rule.Access > AccessLevel.Read && request.Headers.IfNoneMatch.Count > 0 && !rule.Headers.Any(h => h.Name == "If-None-Match"))
+        if (metadata.Access > AccessLevel.Read && request.Headers.IfNoneMatch.Count > 0 && !metadata.Headers.Any(h => h.Name == "If-None-Match"))
             throw ApiProblemFactory.CreateInvalidRequest($"{request.Method} {request.Path} does not support If-None-Match, because it does not create anything. Remove the header, or send If-Match with an ETag.");
     }
 

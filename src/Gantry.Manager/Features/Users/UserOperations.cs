@@ -44,21 +44,21 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     private ObjectChangeOutcome<User> Store(Transaction tx, string name, PutUserRequest request, string? hash, Actor actor)
     {
         var (state, now) = (tx.State, time.GetUtcNow());
-        if (state.FindUser(name) is not { } known)
+        if (state.FindUser(name) is not { } existing)
         {
             if (!NameRegex().IsMatch(name) || ReservedNames.Contains(name))
                 return new ObjectChangeOutcome<User>.Rejected($"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ -, and none of the reserved names {string.Join(", ", ReservedNames)}.");
-            known = new User(name, [], now);
+            existing = new User(name, [], now);
         }
 
-        var next = ApplyRequest(known, request, hash);
-        if (FindProblem(state, known, next, request, actor) is { } problem)
+        var next = ApplyRequest(existing, request, hash);
+        if (FindProblem(state, existing, next, request, actor) is { } problem)
             return new ObjectChangeOutcome<User>.Rejected(problem);
         tx.Put(next);
 
         // Sessions may have been opened with the old password, and an open page still offers the actions of the old
         // roles.
-        if ((hash is not null && known.PasswordHash is not null) || AreDifferent(known.Roles, next.Roles) || AreDifferent(known.Groups, next.Groups))
+        if ((hash is not null && existing.PasswordHash is not null) || AreDifferent(existing.Roles, next.Roles) || AreDifferent(existing.Groups, next.Groups))
             EndSessions(tx, name);
         var isNew = state.FindUser(name) is null;
         tx.AddEvent(new ClusterEvent(now, isNew ? EventType.UserCreated : EventType.UserUpdated, $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
@@ -86,8 +86,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         store.UpdateAsync<ObjectChangeOutcome<UserGroup>>(
             tx =>
             {
-                if (precondition.Check("group", name, tx.State.FindUserGroup(name)) is { } refusal)
-                    return refusal;
+                if (precondition.Check("group", name, tx.State.FindUserGroup(name)) is { } rejection)
+                    return rejection;
                 var group = new UserGroup(name, request.Roles, tx.State.FindUserGroup(name)?.CreatedAt ?? time.GetUtcNow()) { AllowRules = [.. request.AllowRules?.Distinct() ?? []] };
                 if (FindProblem(tx.State, group, actor) is { } problem)
                     return new ObjectChangeOutcome<UserGroup>.Rejected(problem);
@@ -171,8 +171,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         : ValidateGrants(user.Roles);
 
     private static string? ValidateGrants(IReadOnlyList<RoleGrant> roles) =>
-        roles.FirstOrDefault(r => !RoleGrant.TryParse($"{r}", out _)) is { } wrong
-            ? $"'{wrong}' is not a role: use viewer, deployer, operator or admin, and ROLE:STACK for a single stack."
+        roles.FirstOrDefault(r => !RoleGrant.TryParse($"{r}", out _)) is { } invalid
+            ? $"'{invalid}' is not a role: use viewer, deployer, operator or admin, and ROLE:STACK for a single stack."
             : null;
 
     [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._@-]{0,62}\z")]

@@ -63,9 +63,9 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
         state.FindUser(name) is { } user ? UserItemMapper.ToItem(user) : throw ApiProblemFactory.CreateNotFound($"User '{name}' not found. List users with 'gantry user ls'.");
 
     private static async Task<ApiResponse> ChangeAsync<T, TItem>(
-        MutatingApiRequest request, string thing, Func<ValueTask<ObjectChangeOutcome<T>>> change, Func<T, TItem> view, JsonTypeInfo<TItem> type)
+        MutatingApiRequest request, string subject, Func<ValueTask<ObjectChangeOutcome<T>>> change, Func<T, TItem> view, JsonTypeInfo<TItem> type)
     {
-        request.RejectPrecondition(thing);
+        request.RejectPrecondition(subject);
         return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(view(ChangeResponseMapper.GetResultOrThrow(await change())), type));
     }
 

@@ -35,12 +35,12 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
 
     private static string? CheckNotInUse(Snapshot state, string volume, IReadOnlyList<Node> nodes)
     {
-        var known = state.FindVolume(volume);
-        if (known?.Move is { IsActive: true })
+        var existing = state.FindVolume(volume);
+        if (existing?.Move is { IsActive: true })
             return $"Volume {volume} is being moved. Wait for that, or cancel it with 'gantry volume move {volume} --cancel'.";
 
         // The compose file does not name an anonymous volume, so only a container can be using it; its node checks that.
-        var services = known is not null && state.IsLocal(known)
+        var services = existing is not null && state.IsLocal(existing)
             ? state.FindUses(volume).Where(use => use.Service.Spec.Container.MountsVolume(volume) && NeedsAny(use, nodes)).Select(use => use.Service)
             : state.Services.Where(s => !s.IsRemoved && s.Spec.Container.MountsVolume(volume));
         var users = services.Where(s => !JobRunQueries.IsFinishedCommand(state, s)).Select(s => s.FullName)
@@ -57,8 +57,8 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
     // Otherwise services would still be sent to the node for data that is gone.
     private static void Forget(Transaction tx, string volume, NodeId id, Actor actor, DateTimeOffset now)
     {
-        if (tx.State.FindVolume(volume) is { } known && known.Nodes.Contains(id))
-            tx.Put(known.RemoveNode(id));
+        if (tx.State.FindVolume(volume) is { } existing && existing.Nodes.Contains(id))
+            tx.Put(existing.RemoveNode(id));
         if (tx.State.Find(id) is not { } node)
             return;
         tx.Put(node.RemoveVolumes([volume]));

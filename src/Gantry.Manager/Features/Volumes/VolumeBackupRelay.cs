@@ -17,10 +17,10 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
         ApiProblemFactory.ThrowIf(http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectVolume(api.Store.Current, volume)));
         var (node, isPaused) = (VolumeLocator.ToRead(api.Store.Current, volume, http.GetQueryText("node")), http.GetQueryFlag("pause"));
         await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume) { Volume = volume, IsPaused = isPaused, MustBePlain = MustBePlain(http, volume) }, ct);
-        var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
-        if (receipt.Problem is { } problem)
+        var result = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
+        if (result.Problem is { } problem)
             throw ApiProblemFactory.CreateRefused($"Node {node.Name} cannot read volume {volume}: {problem}");
-        if (isPaused && !receipt.IsPaused)
+        if (isPaused && !result.IsPaused)
             throw ApiProblemFactory.CreateRefused($"Node {node.Name} runs an older version of Gantry, which cannot pause containers. Upgrade Gantry on the node, or do not use --pause.");
         http.Response.ContentType = "application/x-tar";
         try
@@ -50,10 +50,10 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
         await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         await ClientUploadRelay.RelayAsync(client, worker, async clientLeft =>
         {
-            var receipt = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
-            if (receipt.Problem is null)
+            var result = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
+            if (result.Problem is null)
                 await RecordAsync(volume, node, http.Caller.Actor, ct);
-            await client.WriteMessageAsync(receipt with { Node = node.Name, IsStale = spec.StaleUpTo is not null }, ct);
+            await client.WriteMessageAsync(result with { Node = node.Name, IsStale = spec.StaleUpTo is not null }, ct);
         }, api.Time, ct);
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }

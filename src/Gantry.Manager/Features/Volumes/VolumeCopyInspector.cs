@@ -30,8 +30,8 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
         return store.Current.FindCopies(volume).ConvertAll(copy =>
         {
             var state = copy.IsUsable ? "" : $" ({copy.Marker?.State.ToString().ToLowerInvariant()})";
-            return measured.Find(m => m.Node == copy.Node.Name) is { ModifiedAt: { } at, Bytes: var bytes }
-                ? string.Create(CultureInfo.InvariantCulture, $"{copy.Node.Name}: {QuantityFormatter.FormatBytes(bytes)}, last changed {at:yyyy-MM-dd HH:mm:ss} UTC{state}")
+            return measured.Find(m => m.Node == copy.Node.Name) is { ModifiedAt: { } timestamp, Bytes: var bytes }
+                ? string.Create(CultureInfo.InvariantCulture, $"{copy.Node.Name}: {QuantityFormatter.FormatBytes(bytes)}, last changed {timestamp:yyyy-MM-dd HH:mm:ss} UTC{state}")
                 : $"{copy.Node.Name}: size and last change are unknown{state}";
         });
     }
@@ -82,8 +82,8 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
     private async Task WaitAsync(Func<Snapshot, bool> condition, CancellationToken ct)
     {
         var started = time.GetTimestamp();
-        while (store.Current is var state && !condition(state) && ReportTimeout - time.GetElapsedTime(started) is var left && left > TimeSpan.Zero)
-            await store.TryWaitForChangeAsync(state.Revision, left, time, ct);
+        while (store.Current is var state && !condition(state) && ReportTimeout - time.GetElapsedTime(started) is var remaining && remaining > TimeSpan.Zero)
+            await store.TryWaitForChangeAsync(state.Revision, remaining, time, ct);
     }
 
     private IEnumerable<(string Template, string Name, bool IsPerNode)> FindHomeless(StackSpec stack) =>
@@ -107,13 +107,13 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
     private async Task<IEnumerable<VolumeDiskUsage>> InspectAsync(Node node, IReadOnlyList<string> names, bool isMeasured, CancellationToken ct)
     {
         using var timeout = new CancellationTokenSource(isMeasured ? MeasureTimeout : ReportTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try
         {
-            await using var stream = await streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.InspectVolumes) { Volumes = names, IsMeasured = isMeasured }, either.Token);
-            var found = await stream.ReadMessageAsync<IReadOnlyList<VolumeDiskUsage>>(either.Token);
+            await using var stream = await streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.InspectVolumes) { Volumes = names, IsMeasured = isMeasured }, linkedCts.Token);
+            var found = await stream.ReadMessageAsync<IReadOnlyList<VolumeDiskUsage>>(linkedCts.Token);
             while (store.Current is var state && state.Find(node.Id) is { } stored && !HasReported(stored, names, found))
-                await store.WaitForChangeAsync(state.Revision, either.Token);
+                await store.WaitForChangeAsync(state.Revision, linkedCts.Token);
             return found.Select(usage => usage with { Node = node.Name });
         }
         catch (Exception ex) when (ex is WorkerConnectionException or IOException or OperationCanceledException && !ct.IsCancellationRequested)

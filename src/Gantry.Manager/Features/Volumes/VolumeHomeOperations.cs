@@ -125,6 +125,6 @@ internal static class VolumeHomeOperations
     // A volume that no stack declares has no record.
     private static Volume FindOrCreate(Snapshot state, string name) => state.FindVolume(name) ?? new Volume(null, new VolumeSpec(name), []);
 
-    private static void RecordEvent(ChangeContext context, Volume volume, string type, NodeId? node, string what) => context.Tx.AddEvent(
-        new ClusterEvent(context.Now, type, $"{context.Actor} {what}.") { Stack = volume.Stack, NodeId = node, Actor = context.Actor.Name, Address = context.Actor.Address });
+    private static void RecordEvent(ChangeContext context, Volume volume, string type, NodeId? node, string description) => context.Tx.AddEvent(
+        new ClusterEvent(context.Now, type, $"{context.Actor} {description}.") { Stack = volume.Stack, NodeId = node, Actor = context.Actor.Name, Address = context.Actor.Address });
 }

@@ -15,8 +15,8 @@ internal static class VolumeItemMapper
     public static IEnumerable<VolumeItem> GetAll(Snapshot state)
     {
         var users = GetUsers(state);
-        var kept = state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Select(v => v.Name).Distinct().Where(name => state.FindVolume(name) is null).Order(StringComparer.Ordinal);
-        return state.Volumes.Where(v => !VolumeNameTemplate.IsTemplate(v.Name)).Select(v => ToItem(state, v, users)).Concat(kept.Select(name => FindRetained(state, name)).OfType<VolumeItem>());
+        var retained = state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Select(v => v.Name).Distinct().Where(name => state.FindVolume(name) is null).Order(StringComparer.Ordinal);
+        return state.Volumes.Where(v => !VolumeNameTemplate.IsTemplate(v.Name)).Select(v => ToItem(state, v, users)).Concat(retained.Select(name => FindRetained(state, name)).OfType<VolumeItem>());
     }
 
     /// <returns>Null if <see cref="GetAll"/> has no volume of this name.</returns>
@@ -51,13 +51,13 @@ internal static class VolumeItemMapper
     // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes report.
     private static VolumeItem? FindRetained(Snapshot state, string name)
     {
-        var made = state.Nodes.SelectMany(node => (node.MadeVolumes ?? []).Where(v => v.Name == name).Select(v => (Node: node, v.Driver, v.Stack))).ToList();
-        var byStaleness = made.ToLookup(m => m.Node.FindMarker(name)?.State == VolumeCopyState.Stale, m => m.Node.Id);
+        var created = state.Nodes.SelectMany(node => (node.MadeVolumes ?? []).Where(v => v.Name == name).Select(v => (Node: node, v.Driver, v.Stack))).ToList();
+        var byStaleness = created.ToLookup(m => m.Node.FindMarker(name)?.State == VolumeCopyState.Stale, m => m.Node.Id);
         var original = SetAsideVolumeName.FindOriginal(name) is { } copied ? state.FindVolume(copied) : null;
-        var stack = original?.Stack ?? made.Select(m => m.Stack).FirstOrDefault(owner => owner is not null && state.FindStack(owner) is not null);
-        return made.Count == 0 ? null : new VolumeItem(name, stack, made[0].Driver, false, GetNames(state, byStaleness[false]), [])
+        var stack = original?.Stack ?? created.Select(m => m.Stack).FirstOrDefault(owner => owner is not null && state.FindStack(owner) is not null);
+        return created.Count == 0 ? null : new VolumeItem(name, stack, created[0].Driver, false, GetNames(state, byStaleness[false]), [])
         {
-            Kept = original is null && stack is null && !(made[0].Stack is null && HasPrefixOfStack(state, name)),
+            Kept = original is null && stack is null && !(created[0].Stack is null && HasPrefixOfStack(state, name)),
             StaleNodes = GetNames(state, byStaleness[true]),
         };
     }

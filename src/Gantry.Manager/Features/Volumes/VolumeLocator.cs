@@ -22,24 +22,24 @@ internal static class VolumeLocator
         ];
     }
 
-    /// <param name="asked">The node that the user gave, if any.</param>
-    public static Node ToRead(Snapshot state, string volume, string? asked)
+    /// <param name="requested">The node that the user gave, if any.</param>
+    public static Node ToRead(Snapshot state, string volume, string? requested)
     {
         var holders = FindHolders(state, volume);
         if (holders.Count == 0)
             throw ApiProblemFactory.CreateNotFound($"No node has a volume '{volume}'. List volumes with 'gantry volume ls'.");
-        if (asked is null)
+        if (requested is null)
             return EnsureConnected(GetSingleHolder(state, volume, holders), volume);
-        var node = state.ResolveNode(asked);
+        var node = state.ResolveNode(requested);
         return holders.Contains(node) ? EnsureConnected(node, volume) : throw ApiProblemFactory.CreateNotFound($"Node {node.Name} has no volume '{volume}'. It is on {FormatNames(holders)}.");
     }
 
     /// <inheritdoc cref="ToRead"/>
     /// <remarks>A node that is given need not have the volume yet.</remarks>
-    public static Node ToWrite(Snapshot state, string volume, string? asked)
+    public static Node ToWrite(Snapshot state, string volume, string? requested)
     {
-        if (asked is not null)
-            return EnsureConnected(state.ResolveNode(asked), volume);
+        if (requested is not null)
+            return EnsureConnected(state.ResolveNode(requested), volume);
         var holders = FindHolders(state, volume);
         return holders.Count > 0
             ? EnsureConnected(GetSingleHolder(state, volume, holders), volume)
@@ -47,14 +47,14 @@ internal static class VolumeLocator
     }
 
     /// <summary>All nodes that have the volume, or the given one. All must be reachable.</summary>
-    public static IReadOnlyList<Node> ToRemove(Snapshot state, string volume, string? asked) =>
-        asked is not null ? [ToRead(state, volume, asked)] : [.. FindHolders(state, volume).Select(n => EnsureConnected(n, volume))];
+    public static IReadOnlyList<Node> ToRemove(Snapshot state, string volume, string? requested) =>
+        requested is not null ? [ToRead(state, volume, requested)] : [.. FindHolders(state, volume).Select(n => EnsureConnected(n, volume))];
 
     /// <param name="isForced">The tasks of a local volume may be stopped for the restore.</param>
     /// <returns>Which services use the data that a restore would replace, and how to stop them; null if none does.</returns>
     public static string? FindRestoreObstacle(Snapshot state, string volume, Node node, bool isForced)
     {
-        var isShared = state.FindVolume(volume) is { } known && !state.IsLocal(known);
+        var isShared = state.FindVolume(volume) is { } existing && !state.IsLocal(existing);
         var services = FindUsers(state, volume, isShared ? null : node);
         if (services.Count == 0 || (isForced && !isShared))
             return null;
@@ -99,8 +99,8 @@ internal static class VolumeLocator
     private static Node GetSingleHolder(Snapshot state, string volume, IReadOnlyList<Node> holders)
     {
         // A stale copy is only read or written if the user names its node.
-        var known = state.FindVolume(volume);
-        var current = holders.Where(n => known is { Homes.Count: > 0 } ? known.FindHome(n.Id) is not null : n.FindMarker(volume)?.State != VolumeCopyState.Stale).ToList();
+        var existing = state.FindVolume(volume);
+        var current = holders.Where(n => existing is { Homes.Count: > 0 } ? existing.FindHome(n.Id) is not null : n.FindMarker(volume)?.State != VolumeCopyState.Stale).ToList();
         return current is [var only] ? only
             : current.Count == 0 ? throw ApiProblemFactory.CreateAmbiguous($"No node has the current data of volume '{volume}'; there are stale copies on {FormatNames(holders)}. Choose a node with --node.")
             : throw ApiProblemFactory.CreateAmbiguous($"Several nodes have a volume '{volume}', each with its own data: {FormatNames(current)}. Choose one with --node.");

@@ -35,7 +35,7 @@ internal static class NodeAddressBlockAllocator
         if (!network.Spec.SpansNodes || network.Spec.GetIpv6Subnet($"{state.Settings.ClusterId}") is not { } text)
             return network;
         var subnet = new SharedSubnet(state, network, IPNetwork.Parse(text), network.Spec.Ipv6Addresses);
-        var blocks = nodes.Aggregate(network.Ipv6Blocks, (given, node) => subnet.Extend(given, node) ?? given);
+        var blocks = nodes.Aggregate(network.Ipv6Blocks, (specified, node) => subnet.Extend(specified, node) ?? specified);
         return blocks == network.Ipv6Blocks ? network : network with { Ipv6Blocks = blocks };
     }
 
@@ -43,7 +43,7 @@ internal static class NodeAddressBlockAllocator
         network.Problems.GetValueOrDefault(node) == problem ? network : network with { Problems = new Dictionary<NodeId, string>(network.Problems) { [node] = problem } };
 
     /// <summary>The subnet of a network in one IP version.</summary>
-    private sealed class SharedSubnet(Snapshot state, Network network, IPNetwork whole, IpamSpec? rules)
+    private sealed class SharedSubnet(Snapshot state, Network network, IPNetwork whole, IpamSpec? ipam)
     {
         /// <summary>A block is a sixteenth of the subnet, within the bounds below.</summary>
         private const int AdditionalPrefixBits = 4;
@@ -56,7 +56,7 @@ internal static class NodeAddressBlockAllocator
 
         private readonly List<IPAddress> _unusable =
         [
-            .. NetworkSubnetCalculator.GetReservedAddresses(whole, rules).Union(
+            .. NetworkSubnetCalculator.GetReservedAddresses(whole, ipam).Union(
                 from service in state.Services
                 where !service.IsRemoved
                 from address in service.Spec.Container.GetFixedAddresses()
@@ -74,28 +74,28 @@ internal static class NodeAddressBlockAllocator
         private Blocks? Extend(Blocks blocks, NodeId node, int needed)
         {
             var own = (blocks.GetValueOrDefault(node) ?? []).Select(b => IPNetwork.Parse(b)).ToList();
-            var room = own.Sum(CountUsableAddresses);
-            if (room >= needed)
+            var capacity = own.Sum(CountUsableAddresses);
+            if (capacity >= needed)
                 return blocks;
             var taken = blocks.Values.SelectMany(b => b).Select(b => IPNetwork.Parse(b)).ToList();
             if (NetworkSubnetCalculator.GetVirtualRange(whole) is { } ofServices)
                 taken.Add(ofServices);
-            foreach (var block in EnumerateBlocks().TakeWhile(_ => room < needed).Where(b => !taken.Exists(t => t.Overlaps(b)) && CountUsableAddresses(b) > 0))
+            foreach (var block in EnumerateBlocks().TakeWhile(_ => capacity < needed).Where(b => !taken.Exists(t => t.Overlaps(b)) && CountUsableAddresses(b) > 0))
             {
                 own.Add(block);
-                room += CountUsableAddresses(block);
+                capacity += CountUsableAddresses(block);
             }
 
-            return room < needed ? null : new Dictionary<NodeId, IReadOnlyList<string>>(blocks) { [node] = [.. own.Select(b => $"{b}")] };
+            return capacity < needed ? null : new Dictionary<NodeId, IReadOnlyList<string>>(blocks) { [node] = [.. own.Select(b => $"{b}")] };
         }
 
         private int CountUsableAddresses(IPNetwork block) => (int)block.GetSize() - _unusable.Count(block.Contains);
 
         private IEnumerable<IPNetwork> EnumerateBlocks()
         {
-            var range = IPNetwork.TryParse(rules?.IpRange, out var part) && whole.Overlaps(part) ? part : whole;
-            var most = whole.BaseAddress.IsIpv6() ? MaxIpv6HostBits : MaxIpv4HostBits;
-            return range.Split(Math.Min(range.GetHostBits(), Math.Clamp(range.GetHostBits() - AdditionalPrefixBits, MinHostBits, most)));
+            var range = IPNetwork.TryParse(ipam?.IpRange, out var part) && whole.Overlaps(part) ? part : whole;
+            var max = whole.BaseAddress.IsIpv6() ? MaxIpv6HostBits : MaxIpv4HostBits;
+            return range.Split(Math.Min(range.GetHostBits(), Math.Clamp(range.GetHostBits() - AdditionalPrefixBits, MinHostBits, max)));
         }
 
         private int CountAddressesOnNode(NodeId node) =>

@@ -14,7 +14,7 @@ internal static class PortAndSubnetAllocator
 {
     public static void Apply(Transaction tx, IEnumerable<ServiceId> services)
     {
-        var strays = new SubnetsOutsideNodeRange(tx);
+        var outsideSubnets = new SubnetsOutsideNodeRange(tx);
         foreach (var id in services)
         {
             if (tx.IsFull)
@@ -23,7 +23,7 @@ internal static class PortAndSubnetAllocator
                 continue;
             var nodes = GetNodes(tx.State, service);
             foreach (var attachment in service.Container.Networks)
-                AllocateRanges(tx, attachment.Network, nodes, strays);
+                AllocateRanges(tx, attachment.Network, nodes, outsideSubnets);
         }
     }
 
@@ -36,7 +36,7 @@ internal static class PortAndSubnetAllocator
 
         bool IsGone(NodeId id) => state.Find(id) is null;
 
-        Dictionary<NodeId, T> WithoutRemovedNodes<T>(IReadOnlyDictionary<NodeId, T> all) => all.Where(of => !IsGone(of.Key)).ToDictionary();
+        Dictionary<NodeId, T> WithoutRemovedNodes<T>(IReadOnlyDictionary<NodeId, T> all) => all.Where(entry => !IsGone(entry.Key)).ToDictionary();
     }
 
     private static List<Node> GetNodes(Snapshot state, Service service) =>
@@ -87,26 +87,26 @@ internal static class PortAndSubnetAllocator
         from port in service.PublishedPorts.Concat(service.Spec.Container.HostPorts)
         select new PortClaim(service.FullName, port);
 
-    private static void AllocateRanges(Transaction tx, string network, List<Node> nodes, SubnetsOutsideNodeRange strays)
+    private static void AllocateRanges(Transaction tx, string network, List<Node> nodes, SubnetsOutsideNodeRange outsideSubnets)
     {
-        if (tx.State.FindNetwork(network) is not { } known || known.Spec.External)
+        if (tx.State.FindNetwork(network) is not { } existing || existing.Spec.External)
             return;
-        var next = known.Spec.HasOneSubnet ? NodeAddressBlockAllocator.Assign(tx.State, known, nodes.Select(n => n.Id)) : WithRanges(tx.State, known, nodes, strays);
+        var next = existing.Spec.HasOneSubnet ? NodeAddressBlockAllocator.Assign(tx.State, existing, nodes.Select(n => n.Id)) : WithRanges(tx.State, existing, nodes, outsideSubnets);
         next = NodeAddressBlockAllocator.AssignIpv6(tx.State, next, nodes.Select(n => n.Id));
-        if (next != known)
+        if (next != existing)
             tx.Put(next);
     }
 
-    private static Network WithRanges(Snapshot state, Network known, List<Node> nodes, SubnetsOutsideNodeRange strays)
+    private static Network WithRanges(Snapshot state, Network existing, List<Node> nodes, SubnetsOutsideNodeRange outsideSubnets)
     {
         // Usually nothing has to be allocated: avoid copying networks with many nodes.
-        var given = nodes.Where(n => !HasRange(known, n) || known.Problems.ContainsKey(n.Id))
-            .Select(n => (Node: n.Id, Range: HasRange(known, n) ? (known.Subnets[n.Id], null) : ChooseRange(state, known, n, strays)))
-            .Where(g => g.Range.Problem != known.Problems.GetValueOrDefault(g.Node) || (g.Range.Subnet is { } subnet && subnet != known.Subnets.GetValueOrDefault(g.Node)))
+        var given = nodes.Where(n => !HasRange(existing, n) || existing.Problems.ContainsKey(n.Id))
+            .Select(n => (Node: n.Id, Range: HasRange(existing, n) ? (existing.Subnets[n.Id], null) : ChooseRange(state, existing, n, outsideSubnets)))
+            .Where(g => g.Range.Problem != existing.Problems.GetValueOrDefault(g.Node) || (g.Range.Subnet is { } subnet && subnet != existing.Subnets.GetValueOrDefault(g.Node)))
             .ToList();
         if (given.Count == 0)
-            return known;
-        var (subnets, problems) = (new Dictionary<NodeId, string>(known.Subnets), new Dictionary<NodeId, string>(known.Problems));
+            return existing;
+        var (subnets, problems) = (new Dictionary<NodeId, string>(existing.Subnets), new Dictionary<NodeId, string>(existing.Problems));
         foreach (var (node, range) in given)
         {
             if (range.Subnet is not null)
@@ -116,15 +116,15 @@ internal static class PortAndSubnetAllocator
                 problems[node] = range.Problem;
         }
 
-        return known with { Subnets = subnets, Problems = problems };
+        return existing with { Subnets = subnets, Problems = problems };
     }
 
-    private static (string? Subnet, string? Problem) ChooseRange(Snapshot state, Network network, Node node, SubnetsOutsideNodeRange strays)
+    private static (string? Subnet, string? Problem) ChooseRange(Snapshot state, Network network, Node node, SubnetsOutsideNodeRange outsideSubnets)
     {
         if (network.Spec.Subnet is { } fromFile)
             return (fromFile, null);
 
-        List<string> taken = [.. state.Networks.Select(n => n.Subnets.GetValueOrDefault(node.Id)).OfType<string>(), .. strays.Known];
+        List<string> taken = [.. state.Networks.Select(n => n.Subnets.GetValueOrDefault(node.Id)).OfType<string>(), .. outsideSubnets.Known];
         var foreign = node.ForeignRanges.Concat(node.RefusedRanges.Select(r => r.Subnet)).ToList();
         return new SubnetPool(state.Settings.AddressPool, foreign: foreign).Allocate(node.Index, network.Spec.Name, taken) switch
         {

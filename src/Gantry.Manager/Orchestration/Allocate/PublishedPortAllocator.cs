@@ -77,8 +77,8 @@ internal static class PublishedPortAllocator
         if (other.Owner == claim.Owner)
             return $"Port {port} is published twice by service '{claim.Owner}'. Remove the duplicate.";
 
-        var where = other.Port.HostIp is null or "" ? "" : $" on {other.Port.HostIp}";
-        return $"Port {port} is already published by service '{other.Owner}'{where}. Choose another port or remove it.";
+        var location = other.Port.HostIp is null or "" ? "" : $" on {other.Port.HostIp}";
+        return $"Port {port} is already published by service '{other.Owner}'{location}. Choose another port or remove it.";
     }
 }
 

@@ -25,15 +25,15 @@ internal static class ServiceVirtualAddressAllocator
             if (networks.Count == service.VirtualAddresses.Count && networks.All(n => IsGiven(service, n, range)))
                 continue;
             taken ??= [.. tx.State.Services.SelectMany(s => s.VirtualAddresses.Values)];
-            var given = new Dictionary<string, string>();
+            var specified = new Dictionary<string, string>();
             foreach (var network in networks)
             {
                 if ((IsGiven(service, network, range) ? service.VirtualAddresses[network] : FindFreeAddress(range, service, network, taken)) is { } address)
-                    given[network] = address;
+                    specified[network] = address;
             }
 
-            if (given.Count != service.VirtualAddresses.Count || given.Except(service.VirtualAddresses).Any())
-                tx.Put(service with { VirtualAddresses = given });
+            if (specified.Count != service.VirtualAddresses.Count || specified.Except(service.VirtualAddresses).Any())
+                tx.Put(service with { VirtualAddresses = specified });
         }
     }
 
@@ -49,11 +49,11 @@ internal static class ServiceVirtualAddressAllocator
     // Derived from the name, so that a stack that is removed and redeployed gets the same addresses if they are free.
     private static string? FindFreeAddress(IPNetwork range, Service service, string network, HashSet<string> taken)
     {
-        var room = (1u << (32 - range.PrefixLength)) - 2;
-        var start = (uint)(StableHash.Compute(service.FullName, network, 0) % room);
-        for (var i = 0u; i < room; i++)
+        var capacity = (1u << (32 - range.PrefixLength)) - 2;
+        var start = (uint)(StableHash.Compute(service.FullName, network, 0) % capacity);
+        for (var i = 0u; i < capacity; i++)
         {
-            var address = $"{range.GetAddressAt(1 + ((start + i) % room))}";
+            var address = $"{range.GetAddressAt(1 + ((start + i) % capacity))}";
             if (taken.Add(address))
                 return address;
         }

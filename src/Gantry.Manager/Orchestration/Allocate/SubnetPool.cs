@@ -127,10 +127,10 @@ internal sealed class SubnetPool
             return $"'{pool}' is not a valid IPv4 network. Use CIDR notation without host bits, for example {DefaultPool}.";
         if (range.PrefixLength > DefaultNodePrefix)
             return $"Address pool {pool} is too small: each node needs a /{DefaultNodePrefix}. Use a prefix length of at most {DefaultNodePrefix}.";
-        var (room, highest) = (new SubnetPool(pool).MostNodes, nodes.Select(n => n.Index + 1).DefaultIfEmpty(0).Max());
-        return room >= highest
+        var (capacity, highest) = (new SubnetPool(pool).MostNodes, nodes.Select(n => n.Index + 1).DefaultIfEmpty(0).Max());
+        return capacity >= highest
             ? null
-            : $"Address pool {pool} has room for {room} nodes with a /{DefaultNodePrefix} each, but this cluster already has node number {highest}. Use a larger pool.";
+            : $"Address pool {pool} has room for {capacity} nodes with a /{DefaultNodePrefix} each, but this cluster already has node number {highest}. Use a larger pool.";
     }
 
     private static List<Ipv4Range> ParseRanges(IReadOnlyList<string> cidrs)

@@ -11,7 +11,7 @@ namespace Gantry.Manager.Orchestration.Endpoints;
 internal sealed class NetworkServiceAddresses
 {
     private readonly object _services;
-    private readonly DnsPublishedNodes _heard;
+    private readonly DnsPublishedNodes _publishedNodes;
     private readonly IReadOnlyDictionary<string, IReadOnlyList<ServiceOnNetwork>> _members;
     private readonly Dictionary<ServiceId, ServiceTaskAddresses> _addresses = [];
     private readonly Dictionary<string, IReadOnlyList<ServiceNetworkEndpoints>> _networks = new(StringComparer.Ordinal);
@@ -19,7 +19,7 @@ internal sealed class NetworkServiceAddresses
     private NetworkServiceAddresses(Snapshot state, NetworkServiceAddresses? before)
     {
         _services = state.Tables.Services;
-        _heard = DnsPublishedNodes.Build(state, before?._heard);
+        _publishedNodes = DnsPublishedNodes.Build(state, before?._publishedNodes);
         _members = before is not null && ReferenceEquals(before._services, _services) ? before._members : ServiceOnNetwork.GroupByNetwork(state);
         foreach (var (network, members) in _members)
             _networks[network] = BuildEndpoints(state, network, members, before);
@@ -28,7 +28,7 @@ internal sealed class NetworkServiceAddresses
     /// <param name="before">The result for an earlier snapshot; null is slower but gives the same result.</param>
     public static NetworkServiceAddresses Build(Snapshot state, NetworkServiceAddresses? before = null) => new(state, before);
 
-    public DnsPublishedNodes Nodes => _heard;
+    public DnsPublishedNodes Nodes => _publishedNodes;
 
     /// <summary>The services on a network, given by its full name.</summary>
     public IReadOnlyList<ServiceNetworkEndpoints> GetEndpoints(string network) => _networks.GetValueOrDefault(network) ?? [];
@@ -60,7 +60,7 @@ internal sealed class NetworkServiceAddresses
     private ServiceTaskAddresses GetAddresses(Snapshot state, ServiceId id, NetworkServiceAddresses? before)
     {
         if (!_addresses.TryGetValue(id, out var addresses))
-            _addresses[id] = addresses = ServiceTaskAddresses.Build(state, id, _heard.Names, before?._addresses.GetValueOrDefault(id));
+            _addresses[id] = addresses = ServiceTaskAddresses.Build(state, id, _publishedNodes.Names, before?._addresses.GetValueOrDefault(id));
         return addresses;
     }
 }

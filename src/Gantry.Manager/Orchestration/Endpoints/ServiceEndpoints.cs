@@ -50,7 +50,7 @@ internal sealed class ServiceEndpoints
         ];
 
         // A fixed address of a global service is the same on every node.
-        var repeated = all.Where(e => e.IsShared).GroupBy(e => e.Address, StringComparer.Ordinal).Where(same => same.Count() > 1).Select(same => same.Key).ToHashSet();
+        var repeated = all.Where(e => e.IsShared).GroupBy(e => e.Address, StringComparer.Ordinal).Where(group => group.Count() > 1).Select(group => group.Key).ToHashSet();
         if (repeated.Count > 0)
             all = [.. all.Select(e => repeated.Contains(e.Address) ? e with { IsShared = false } : e)];
         return new CachedEndpoints(tasks, serving, _nodes.Names, before is not null && before.All.SequenceEqual(all) ? before.All : all);

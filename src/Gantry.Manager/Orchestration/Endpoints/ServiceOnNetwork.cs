@@ -13,10 +13,10 @@ internal sealed record ServiceOnNetwork(Service Service, IReadOnlyList<string> N
         var services = state.Services.Where(s => !s.IsRemoved).OrderBy(s => s.FullName).ToList();
         var linked = GetLinkAliases(services);
         return services.SelectMany(s => s.Container.Networks.DistinctBy(n => n.Network).Select(n => (Attachment: n, Service: s)))
-            .GroupBy(of => of.Attachment.Network, StringComparer.Ordinal)
+            .GroupBy(entry => entry.Attachment.Network, StringComparer.Ordinal)
             .ToDictionary(
-                on => on.Key,
-                on => (IReadOnlyList<ServiceOnNetwork>)[.. on.Select(of => new ServiceOnNetwork(of.Service, GetNames(of.Service, of.Attachment, linked), GetPorts(of.Service)))],
+                group => group.Key,
+                group => (IReadOnlyList<ServiceOnNetwork>)[.. group.Select(entry => new ServiceOnNetwork(entry.Service, GetNames(entry.Service, entry.Attachment, linked), GetPorts(entry.Service)))],
                 StringComparer.Ordinal);
     }
 
@@ -33,8 +33,8 @@ internal sealed record ServiceOnNetwork(Service Service, IReadOnlyList<string> N
         Service service, NetworkAttachment attachment, ILookup<(string Network, string Stack, string Service), string> linked)
     {
         string[] own = service.FileSpec.ContainerName is { } name && name != service.Name ? [name] : [];
-        var further = own.Concat(linked[(attachment.Network, service.Stack, service.Name)]).Except(attachment.Aliases).Order(StringComparer.Ordinal).ToList();
-        return further.Count == 0 ? attachment.Aliases : [.. attachment.Aliases, .. further];
+        var additional = own.Concat(linked[(attachment.Network, service.Stack, service.Name)]).Except(attachment.Aliases).Order(StringComparer.Ordinal).ToList();
+        return additional.Count == 0 ? attachment.Aliases : [.. attachment.Aliases, .. additional];
     }
 
     // A port may be published several times, and be in `expose` too: if it has a name anywhere, that is its name.

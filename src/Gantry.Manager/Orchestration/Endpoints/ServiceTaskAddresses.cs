@@ -13,37 +13,37 @@ internal sealed class ServiceTaskAddresses
     private static readonly IReadOnlyList<ReplicaAddress> None = [];
 
     private readonly object? _tasks;
-    private readonly IReadOnlyDictionary<NodeId, PublishedNode> _heard;
+    private readonly IReadOnlyDictionary<NodeId, PublishedNode> _publishedNodes;
     private readonly int? _serving;
     private readonly Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> _networks;
 
-    private ServiceTaskAddresses(object? tasks, int? serving, IReadOnlyDictionary<NodeId, PublishedNode> heard, Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> networks)
+    private ServiceTaskAddresses(object? tasks, int? serving, IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes, Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> networks)
     {
         _tasks = tasks;
         _serving = serving;
-        _heard = heard;
+        _publishedNodes = publishedNodes;
         _networks = networks;
     }
 
-    /// <param name="heard">Names of the nodes whose addresses are published.</param>
+    /// <param name="publishedNodes">Names of the nodes whose addresses are published.</param>
     /// <param name="before">Unchanged parts are reused from it.</param>
-    public static ServiceTaskAddresses Build(Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, PublishedNode> heard, ServiceTaskAddresses? before)
+    public static ServiceTaskAddresses Build(Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes, ServiceTaskAddresses? before)
     {
         var (tasks, serving) = (state.GetTasksChangeToken(service), state.Find(service)?.ServingRevision);
-        if (before is not null && ReferenceEquals(before._tasks, tasks) && before._serving == serving && ReferenceEquals(before._heard, heard))
+        if (before is not null && ReferenceEquals(before._tasks, tasks) && before._serving == serving && ReferenceEquals(before._publishedNodes, publishedNodes))
             return before;
 
         var networks = new Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>>();
         var servingTasks = ServingTaskSelector.Select(state, service, serving);
         foreach (var task in servingTasks)
         {
-            if (task.NodeId is { } node && heard.TryGetValue(node, out var published))
+            if (task.NodeId is { } node && publishedNodes.TryGetValue(node, out var published))
                 Add(networks, task, published.Name);
         }
 
         if (state.Find(service)?.FileSpec.Container.Hostname is not null)
-            AddHostnames(networks, state, service, [.. servingTasks.Select(t => t.Id)], heard);
-        return new ServiceTaskAddresses(tasks, serving, heard, networks.ToDictionary(n => n.Key, n => n.Value.ReuseIfEqual(before?._networks.GetValueOrDefault(n.Key))));
+            AddHostnames(networks, state, service, [.. servingTasks.Select(t => t.Id)], publishedNodes);
+        return new ServiceTaskAddresses(tasks, serving, publishedNodes, networks.ToDictionary(n => n.Key, n => n.Value.ReuseIfEqual(before?._networks.GetValueOrDefault(n.Key))));
     }
 
     private static void Add(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, ServiceTask task, string node)
@@ -64,12 +64,12 @@ internal sealed class ServiceTaskAddresses
 
     // As with the engine on one machine, also before they are ready: members of a cluster must find each other to become so.
     // Of several tasks with one hostname, those that serve come first, then those whose worker still reports.
-    private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, HashSet<TaskId> serving, IReadOnlyDictionary<NodeId, PublishedNode> heard)
+    private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, HashSet<TaskId> serving, IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes)
     {
         var named =
             from task in state.GetTasks(service)
-            where task is { State: TaskState.Running, NodeId: { } node } && heard.ContainsKey(node) && ServingTaskSelector.IsWanted(state, task)
-            group task by GetHostname(state, task, heard) into same
+            where task is { State: TaskState.Running, NodeId: { } node } && publishedNodes.ContainsKey(node) && ServingTaskSelector.IsWanted(state, task)
+            group task by GetHostname(state, task, publishedNodes) into same
             where Uri.CheckHostName(same.Key) == UriHostNameType.Dns
             from task in same.GroupBy(t => (serving.Contains(t.Id), ServingTaskSelector.IsConfirmed(state, t))).MaxBy(rank => rank.Key) ?? same.AsEnumerable()
             from address in task.Observed.Addresses

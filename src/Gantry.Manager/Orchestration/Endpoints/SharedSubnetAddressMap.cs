@@ -40,7 +40,7 @@ internal sealed class SharedSubnetAddressMap
         _nodes = networks.Values.Where(n => n.Spec.HasOneSubnet).SelectMany(n => Divide(n.Blocks, [.. held[(n.Name, false)]]))
             .Concat(networks.Values.SelectMany(n => Divide(n.Ipv6Blocks, [.. held[(n.Name, true)]])))
             .GroupBy(part => (part.Node, part.Range.BaseAddress.IsIpv6()), part => $"{part.Range}")
-            .ToDictionary(of => of.Key, of => ((IReadOnlyList<string>)[.. of.Order(StringComparer.Ordinal)]).ReuseIfEqual(before?._nodes.GetValueOrDefault(of.Key)));
+            .ToDictionary(group => group.Key, group => ((IReadOnlyList<string>)[.. group.Order(StringComparer.Ordinal)]).ReuseIfEqual(before?._nodes.GetValueOrDefault(group.Key)));
     }
 
     /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
@@ -56,7 +56,7 @@ internal sealed class SharedSubnetAddressMap
 
     private static IEnumerable<(NodeId Node, IPNetwork Range)> Divide(IReadOnlyDictionary<NodeId, IReadOnlyList<string>> given, HashSet<(NodeId Node, IPAddress Address)> held)
     {
-        var blocks = given.SelectMany(of => of.Value.Select(b => (Node: of.Key, Range: IPNetwork.Parse(b)))).ToList();
+        var blocks = given.SelectMany(entry => entry.Value.Select(b => (Node: entry.Key, Range: IPNetwork.Parse(b)))).ToList();
         var outside = held.Where(h => !blocks.Exists(b => b.Node == h.Node && b.Range.Contains(h.Address))).ToLookup(h => h.Address, h => h.Node);
 
         // An address that exists on several nodes, such as the fixed address of a global service, is not routed between

@@ -27,12 +27,12 @@ internal static class ClusterConvergenceSimulator
     public static Snapshot Simulate(Transaction changed, CommitSizeLimits limits, DateTimeOffset now, IdGenerator ids)
     {
         var state = changed.State;
-        var look = ReconcileScope.FromChanges(GetChanges(changed));
+        var scope = ReconcileScope.FromChanges(GetChanges(changed));
         var isFirst = true;
         for (var round = 0; round < MaxRounds; round++)
         {
             var deciding = Begin(state, limits);
-            ReconcileRound.Advance(deciding, look, now, ids, slotsAtATime: GetGroupSize);
+            ReconcileRound.Advance(deciding, scope, now, ids, slotsAtATime: GetGroupSize);
             var decided = deciding.State;
             var doing = Begin(decided, limits);
 
@@ -45,7 +45,7 @@ internal static class ClusterConvergenceSimulator
             if (deciding.Writes.Count == 0 && doing.Writes.Count == 0)
                 break;
             var next = ReconcileScope.FromChanges(GetChanges(deciding).Concat(GetChanges(doing)));
-            look = deciding.IsFull ? next.With(look) : next;
+            scope = deciding.IsFull ? next.With(scope) : next;
             state = doing.State;
         }
 

@@ -50,9 +50,9 @@ internal static class DrainPlanBuilder
     // A service that must run beside another one can follow it.
     private static string? FindReason(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        var refusals = PendingTaskScheduler.RankNodes(state, task, now)?.Refusals.Where(r => r.NodeId != task.NodeId && r.Filter != Schedule.Filters.NodeFilterKind.Affinity).ToList() ?? [];
-        return state.Nodes.Any(n => n.Id != task.NodeId && !refusals.Exists(r => r.NodeId == n.Id)) ? null
-            : refusals.Count > 0 ? refusals[0].ToString()
+        var rejections = PendingTaskScheduler.RankNodes(state, task, now)?.Refusals.Where(r => r.NodeId != task.NodeId && r.Filter != Schedule.Filters.NodeFilterKind.Affinity).ToList() ?? [];
+        return state.Nodes.Any(n => n.Id != task.NodeId && !rejections.Exists(r => r.NodeId == n.Id)) ? null
+            : rejections.Count > 0 ? rejections[0].ToString()
             : "the cluster has one node";
     }
 }

@@ -14,44 +14,44 @@ namespace Gantry.Manager.Orchestration.Planning;
 internal static class NetworkAndVolumeDriftDetector
 {
     /// <returns>The differences by node, for example <c>internal: false → true</c>.</returns>
-    public static IReadOnlyDictionary<NodeId, string> Detect(Snapshot state, NetworkSpec wanted)
+    public static IReadOnlyDictionary<NodeId, string> Detect(Snapshot state, NetworkSpec desired)
     {
         var found = new SortedDictionary<NodeId, string>();
-        if (wanted.External || state.FindNetwork(wanted.Name) is not { Spec.External: false } known)
+        if (desired.External || state.FindNetwork(desired.Name) is not { Spec.External: false } existing)
             return found;
-        foreach (var (id, range) in known.Subnets)
+        foreach (var (id, range) in existing.Subnets)
         {
             // Objects that a worker has not reported yet are assumed to match the store.
-            var made = state.Find(id) is { MadeNetworks: { } seen }
-                ? seen.FirstOrDefault(n => n.Name == wanted.Name)
-                : known.Spec with { Subnet = range };
-            if (made is null || AreSame(made, wanted))
+            var actual = state.Find(id) is { MadeNetworks: { } seen }
+                ? seen.FirstOrDefault(n => n.Name == desired.Name)
+                : existing.Spec with { Subnet = range };
+            if (actual is null || AreSame(actual, desired))
                 continue;
-            found[id] = string.Join("; ", SpecDiffBuilder.Diff(made with { Subnet = wanted.Subnet is null ? null : made.Subnet }, wanted));
+            found[id] = string.Join("; ", SpecDiffBuilder.Diff(actual with { Subnet = desired.Subnet is null ? null : actual.Subnet }, desired));
         }
 
         return found;
     }
 
     /// <inheritdoc cref="Detect(Snapshot, NetworkSpec)"/>
-    public static IReadOnlyDictionary<NodeId, string> Detect(Snapshot state, VolumeSpec wanted)
+    public static IReadOnlyDictionary<NodeId, string> Detect(Snapshot state, VolumeSpec desired)
     {
         var found = new SortedDictionary<NodeId, string>();
-        if (wanted.External)
+        if (desired.External)
             return found;
-        var known = state.FindVolume(wanted.Name) is { Spec.External: false } ours ? ours : null;
+        var existing = state.FindVolume(desired.Name) is { Spec.External: false } ours ? ours : null;
         foreach (var node in state.Nodes)
         {
             // Volumes of a removed stack keep their data, and are found again by name. No file says for which stack they were created.
-            var made = node.MadeVolumes is { } seen
-                ? seen.Where(v => v.Name == wanted.Name).Select(v => v with { Stack = null }).FirstOrDefault()
-                : known?.Nodes.Contains(node.Id) is true ? known.Spec : null;
+            var actual = node.MadeVolumes is { } seen
+                ? seen.Where(v => v.Name == desired.Name).Select(v => v with { Stack = null }).FirstOrDefault()
+                : existing?.Nodes.Contains(node.Id) is true ? existing.Spec : null;
 
             // Gantry never sets labels on foreign volumes.
-            if (made is not null && node.ForeignVolumes.Contains(wanted.Name))
-                made = made with { Labels = wanted.Labels };
-            if (made is not null && !AreSame(made, wanted))
-                found[node.Id] = string.Join("; ", SpecDiffBuilder.Diff(made, wanted));
+            if (actual is not null && node.ForeignVolumes.Contains(desired.Name))
+                actual = actual with { Labels = desired.Labels };
+            if (actual is not null && !AreSame(actual, desired))
+                found[node.Id] = string.Join("; ", SpecDiffBuilder.Diff(actual, desired));
         }
 
         return found;
@@ -90,17 +90,17 @@ internal static class NetworkAndVolumeDriftDetector
     }
 
     // Most are equal, and checking that is cheap, unlike listing the differences.
-    private static bool AreSame(NetworkSpec made, NetworkSpec wanted) =>
-        made with { Subnet = wanted.Subnet is null ? null : made.Subnet, Addresses = wanted.Addresses, Ipv6Addresses = wanted.Ipv6Addresses, Options = wanted.Options, Labels = wanted.Labels } == wanted
-        && IpamSpec.AreSame(made.Addresses, wanted.Addresses)
-        && IpamSpec.AreSame(made.Ipv6Addresses, wanted.Ipv6Addresses)
-        && AreSame(made.Options, wanted.Options)
-        && AreSame(made.Labels, wanted.Labels);
+    private static bool AreSame(NetworkSpec actual, NetworkSpec desired) =>
+        actual with { Subnet = desired.Subnet is null ? null : actual.Subnet, Addresses = desired.Addresses, Ipv6Addresses = desired.Ipv6Addresses, Options = desired.Options, Labels = desired.Labels } == desired
+        && IpamSpec.AreSame(actual.Addresses, desired.Addresses)
+        && IpamSpec.AreSame(actual.Ipv6Addresses, desired.Ipv6Addresses)
+        && AreSame(actual.Options, desired.Options)
+        && AreSame(actual.Labels, desired.Labels);
 
-    private static bool AreSame(VolumeSpec made, VolumeSpec wanted) =>
-        made with { Options = wanted.Options, Labels = wanted.Labels } == wanted
-        && AreSame(made.Options, wanted.Options)
-        && AreSame(made.Labels, wanted.Labels);
+    private static bool AreSame(VolumeSpec actual, VolumeSpec desired) =>
+        actual with { Options = desired.Options, Labels = desired.Labels } == desired
+        && AreSame(actual.Options, desired.Options)
+        && AreSame(actual.Labels, desired.Labels);
 
     private static bool AreSame(IReadOnlyDictionary<string, string> one, IReadOnlyDictionary<string, string> other) =>
         one.Count == other.Count && one.All(p => other.TryGetValue(p.Key, out var value) && value == p.Value);

@@ -14,8 +14,8 @@ internal static class PlannedTaskChangeFinder
     /// </param>
     public static IReadOnlyList<PlannedTaskChange> Find(Snapshot before, ServiceId? oldId, Snapshot after, ServiceId? nextId)
     {
-        var old = oldId is { } was ? GetTasksBySlot(before, was) : [];
-        var next = nextId is { } becomes ? GetTasksBySlot(after, becomes) : [];
+        var old = oldId is { } previous ? GetTasksBySlot(before, previous) : [];
+        var next = nextId is { } updated ? GetTasksBySlot(after, updated) : [];
         var slots = old.Keys.Union(next.Keys).OrderBy(k => k.Slot).ThenBy(k => k.Node);
         return [.. slots.Select(slot => FindChange(before, after, slot.Slot, old.GetValueOrDefault(slot), next.GetValueOrDefault(slot))).OfType<PlannedTaskChange>()];
     }
@@ -34,7 +34,7 @@ internal static class PlannedTaskChangeFinder
     }
 
     private static string GetBlockedReason(ServiceTask task) =>
-        task.NotBefore is { } at ? $"waits until {at:HH:mm:ss} UTC, because the previous task failed" : task.Observed.Message;
+        task.NotBefore is { } timestamp ? $"waits until {timestamp:HH:mm:ss} UTC, because the previous task failed" : task.Observed.Message;
 
     /// <summary>The newest task of each slot that is wanted, or whose task finished successfully.</summary>
     private static Dictionary<(int Slot, NodeId? Node), ServiceTask> GetTasksBySlot(Snapshot state, ServiceId id)

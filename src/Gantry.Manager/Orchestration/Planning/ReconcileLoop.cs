@@ -31,50 +31,50 @@ internal sealed partial class ReconcileLoop(
 
     protected override async Task WatchAsync(CancellationToken leadership)
     {
-        var seen = store.Current.Revision;
-        var look = ReconcileScope.Everything;
+        var seenRevision = store.Current.Revision;
+        var scope = ReconcileScope.Everything;
         var fullPassAt = _time.GetUtcNow() + FullPassInterval;
         var schedule = new ReconcileSchedule();
         var alone = 0;
         while (!leadership.IsCancellationRequested)
         {
             // A round only schedules what it checked itself: entries of earlier rounds stay valid.
-            var round = await RunRoundAsync(look, leadership);
+            var round = await RunRoundAsync(scope, leadership);
             schedule.Add(round.Schedule);
             var until = schedule.Next < fullPassAt ? schedule.Next.Value : fullPassAt;
-            var hasRested = !round.IsFull && await WaitAsync(seen, until, leadership);
+            var hasRested = !round.IsFull && await WaitAsync(seenRevision, until, leadership);
 
-            (var heard, seen, var sets) = GetScopeSince(seen);
-            look = round.IsFull ? heard.With(look) : heard;
+            (var changedScope, seenRevision, var sets) = GetScopeSince(seenRevision);
+            scope = round.IsFull ? changedScope.With(scope) : changedScope;
             alone = !hasRested && IsOwn(sets, round.HasWritten) ? alone + 1 : 0;
             if (alone >= MaxUnpromptedRounds)
             {
-                seen = await PutOffAsync(seen, sets, leadership);
-                (look, alone) = (ReconcileScope.Everything, 0);
+                seenRevision = await PutOffAsync(seenRevision, sets, leadership);
+                (scope, alone) = (ReconcileScope.Everything, 0);
                 continue;
             }
 
             var now = _time.GetUtcNow();
-            look = look.With(ReconcileScope.TakeDue(schedule, now));
+            scope = scope.With(ReconcileScope.TakeDue(schedule, now));
 
             // The time is further ahead than possible: the clock was set back, and entries scheduled before that would
             // be due too late.
             if (now < fullPassAt && fullPassAt - now <= FullPassInterval)
                 continue;
-            look = ReconcileScope.Everything;
+            scope = ReconcileScope.Everything;
             fullPassAt = now + FullPassInterval;
         }
     }
 
     /// <summary>Whether the only changes seen are those that the round itself wrote.</summary>
-    private static bool IsOwn(IReadOnlyList<ChangeSet> heard, bool hasWritten) => heard.Count == (hasWritten ? 1 : 0);
+    private static bool IsOwn(IReadOnlyList<ChangeSet> changeSets, bool hasWritten) => changeSets.Count == (hasWritten ? 1 : 0);
 
-    private async Task<(ReconcileSchedule Schedule, bool HasWritten, bool IsFull)> RunRoundAsync(ReconcileScope look, CancellationToken ct)
+    private async Task<(ReconcileSchedule Schedule, bool HasWritten, bool IsFull)> RunRoundAsync(ReconcileScope scope, CancellationToken ct)
     {
         return await store.UpdateAsync(
             tx =>
             {
-                var schedule = decide(tx, look, _time.GetUtcNow());
+                var schedule = decide(tx, scope, _time.GetUtcNow());
                 Failpoint.Hit("manager.after-decide");
                 return (schedule, tx.Writes.Count > 0, tx.IsFull);
             },
@@ -83,39 +83,39 @@ internal sealed partial class ReconcileLoop(
 
     // A server whose reconcile loop never settles responds to nobody: report what it was working on, and pause until
     // something else changes.
-    private async Task<ClusterRevision> PutOffAsync(ClusterRevision seen, IReadOnlyList<ChangeSet> last, CancellationToken ct)
+    private async Task<ClusterRevision> PutOffAsync(ClusterRevision seenRevision, IReadOnlyList<ChangeSet> last, CancellationToken ct)
     {
         var changes = last.SelectMany(s => s.Changes).ToList();
         var named = string.Join(", ", changes.Take(MaxChangesShown).Select(c => $"{c.Key}"));
-        var what = changes.Count == 0 ? "changed nothing and requested another round immediately" : $"changed {changes.Count} objects ({named})";
-        LogUnsettled(MaxUnpromptedRounds, what, FullPassInterval.TotalSeconds);
+        var description = changes.Count == 0 ? "changed nothing and requested another round immediately" : $"changed {changes.Count} objects ({named})";
+        LogUnsettled(MaxUnpromptedRounds, description, FullPassInterval.TotalSeconds);
         await store.UpdateAsync(
             tx => tx.AddEvent(new ClusterEvent(
                 _time.GetUtcNow(),
                 EventType.ClusterUnsettled,
-                $"Reconciling did not converge in {MaxUnpromptedRounds} rounds and was paused; the last round {what}. This is a bug in Gantry: please report it with the server's log.")),
+                $"Reconciling did not converge in {MaxUnpromptedRounds} rounds and was paused; the last round {description}. This is a bug in Gantry: please report it with the server's log.")),
             ct);
 
         // The event is a change too. Any other changes at the same time count as something else.
-        (_, seen, var sets) = GetScopeSince(seen);
+        (_, seenRevision, var sets) = GetScopeSince(seenRevision);
         if (sets.Count == 1)
-            await WaitAsync(seen, _time.GetUtcNow() + FullPassInterval, ct);
-        return seen;
+            await WaitAsync(seenRevision, _time.GetUtcNow() + FullPassInterval, ct);
+        return seenRevision;
     }
 
     /// <returns>False when there was already something to do.</returns>
-    private async Task<bool> WaitAsync(ClusterRevision seen, DateTimeOffset until, CancellationToken ct)
+    private async Task<bool> WaitAsync(ClusterRevision seenRevision, DateTimeOffset until, CancellationToken ct)
     {
         var delay = until - _time.GetUtcNow();
-        if (delay <= TimeSpan.Zero || store.Current.Revision != seen)
+        if (delay <= TimeSpan.Zero || store.Current.Revision != seenRevision)
             return false;
-        using var due = new CancellationTokenSource(delay, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, due.Token);
+        using var timeoutCts = new CancellationTokenSource(delay, _time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            await store.WaitForChangeAsync(seen, either.Token);
+            await store.WaitForChangeAsync(seenRevision, linkedCts.Token);
         }
-        catch (OperationCanceledException) when (due.IsCancellationRequested && !ct.IsCancellationRequested)
+        catch (OperationCanceledException) when (timeoutCts.IsCancellationRequested && !ct.IsCancellationRequested)
         {
             // Something is due.
         }

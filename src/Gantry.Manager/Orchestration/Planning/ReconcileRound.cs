@@ -26,7 +26,7 @@ internal static class ReconcileRound
     /// that was reached, and the same scope must be run again.
     /// </returns>
     public static ReconcileSchedule Advance(
-        Transaction tx, ReconcileScope look, DateTimeOffset now, IdGenerator ids, DateTimeOffset watchedSince = default, TaskPlacerCache? placer = null, Func<int, int>? slotsAtATime = null)
+        Transaction tx, ReconcileScope scope, DateTimeOffset now, IdGenerator ids, DateTimeOffset watchedSince = default, TaskPlacerCache? placer = null, Func<int, int>? slotsAtATime = null)
     {
         var context = new ReconcileContext(tx, now, ids, service => PendingTaskScheduler.GetGlobalNodes(tx.State, service))
         {
@@ -36,36 +36,36 @@ internal static class ReconcileRound
             MissingNodeOf = service => PendingTaskScheduler.DescribeNoEligibleNode(tx.State, service),
             MisplacedOf = service => MisplacedTaskFinder.Find(tx.State, service, now),
         };
-        if (look.IsEverything)
+        if (scope.IsEverything)
         {
             NodeRangeReconciler.Apply(context);
             PortAndSubnetAllocator.ForgetRemovedNodes(tx);
             StackReconciler.ForgetUnusedNetworks(tx);
         }
 
-        var services = GetServices(tx.State, look);
-        foreach (var stack in look.GetStacks(tx.State).TakeWhile(_ => !tx.IsFull))
+        var services = GetServices(tx.State, scope);
+        foreach (var stack in scope.GetStacks(tx.State).TakeWhile(_ => !tx.IsFull))
             services.UnionWith(StackReconciler.Apply(context, stack));
         DependentServiceRestarter.Apply(context, services);
         PortAndSubnetAllocator.ChoosePorts(tx, services);
         ServiceVirtualAddressAllocator.Assign(tx, services);
         ReconcileServices(context, services);
-        FollowReleases(context, look, services);
+        FollowReleases(context, scope, services);
 
         // Before placement, so that existing data attracts its tasks; and after it, to record where new data is.
-        VolumeReconciler.Apply(context, services, look.IsEverything);
-        var waiting = tx.State.WaitingServices.Where(s => look.HasPlaceChanged || services.Contains(s.Id) || HasLeaderIn(tx.State, s, services));
+        VolumeReconciler.Apply(context, services, scope.IsEverything);
+        var waiting = tx.State.WaitingServices.Where(s => scope.HasPlaceChanged || services.Contains(s.Id) || HasLeaderIn(tx.State, s, services));
         if (!tx.IsFull)
             PendingTaskScheduler.Apply(tx, waiting, now, context.Schedule.Schedule, placer);
-        VolumeReconciler.Apply(context, services.Union(waiting.Select(s => s.Id)), look.IsEverything);
+        VolumeReconciler.Apply(context, services.Union(waiting.Select(s => s.Id)), scope.IsEverything);
         PortAndSubnetAllocator.Apply(tx, services);
-        foreach (var stack in look.GetStacks(tx.State).TakeWhile(_ => !tx.IsFull))
+        foreach (var stack in scope.GetStacks(tx.State).TakeWhile(_ => !tx.IsFull))
         {
             DeploymentProgressRecorder.Apply(context, stack);
             ReleaseReconciler.EndIfProven(tx, stack);
         }
 
-        if (look.IsEverything && !tx.IsFull)
+        if (scope.IsEverything && !tx.IsFull)
             Rebalancer.PutWhenCalm(tx, now);
         return context.Schedule;
     }
@@ -99,13 +99,13 @@ internal static class ReconcileRound
     private static bool HasLeaderIn(Snapshot state, Service service, SortedSet<ServiceId> moved) =>
         service.Spec.Placement.Affinities.Any(a => state.FindService(service.Stack, a.Service) is { } leader && moved.Contains(leader.Id));
 
-    private static SortedSet<ServiceId> GetServices(Snapshot state, ReconcileScope look)
+    private static SortedSet<ServiceId> GetServices(Snapshot state, ReconcileScope scope)
     {
-        if (look.IsEverything)
+        if (scope.IsEverything)
             return [.. state.Services.Select(s => s.Id)];
 
-        var ids = new SortedSet<ServiceId>(look.Services.Where(id => state.Find(id) is not null));
-        if (look.HasPlaceChanged)
+        var ids = new SortedSet<ServiceId>(scope.Services.Where(id => state.Find(id) is not null));
+        if (scope.HasPlaceChanged)
             ids.UnionWith(state.Services.Where(s => s.Spec.Mode.IsGlobal).Select(s => s.Id));
 
         // Services that wait for a changed one, or for what its tasks hold, may start now; services that restart with it count as changed themselves.

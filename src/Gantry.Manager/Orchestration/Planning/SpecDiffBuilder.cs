@@ -36,9 +36,9 @@ internal static class SpecDiffBuilder
     public static IEnumerable<string> Diff(Service old, Service next) =>
         DiffMembers("", ComparedSpec.FromSpec(old.Spec, old.Overrides), ComparedSpec.FromSpec(next.Spec, next.Overrides));
 
-    public static IEnumerable<string> Diff(NetworkSpec made, NetworkSpec wanted) => DiffMembers("", ComparedSpec.FromSpec(made), ComparedSpec.FromSpec(wanted));
+    public static IEnumerable<string> Diff(NetworkSpec actual, NetworkSpec desired) => DiffMembers("", ComparedSpec.FromSpec(actual), ComparedSpec.FromSpec(desired));
 
-    public static IEnumerable<string> Diff(VolumeSpec made, VolumeSpec wanted) => DiffMembers("", ComparedSpec.FromSpec(made), ComparedSpec.FromSpec(wanted));
+    public static IEnumerable<string> Diff(VolumeSpec actual, VolumeSpec desired) => DiffMembers("", ComparedSpec.FromSpec(actual), ComparedSpec.FromSpec(desired));
 
     private static IEnumerable<string> DiffMembers(string path, ComparedSpec old, ComparedSpec next)
     {
@@ -103,12 +103,12 @@ internal static class SpecDiffBuilder
         next.IsOverridden(name) ? " (override)" : old.IsOverridden(name) ? " (override removed)" : "";
 
     /// <summary>Formats differences between names as <c>+added -gone ~changed</c>.</summary>
-    private static string DiffNames(Dictionary<string, string> old, Dictionary<string, string> next, Func<string, string> markOf)
+    private static string DiffNames(Dictionary<string, string> old, Dictionary<string, string> next, Func<string, string> getMark)
     {
         var added = next.Keys.Except(old.Keys).Select(n => $"+{n}");
         var gone = old.Keys.Except(next.Keys).Select(n => $"-{n}");
         var changed = next.Keys.Where(n => old.TryGetValue(n, out var before) && before != next[n]).Select(n => $"~{n}");
-        var words = added.Concat(gone).Concat(changed).OrderBy(w => w[1..], StringComparer.Ordinal).Select(w => w + markOf(w[1..])).ToList();
+        var words = added.Concat(gone).Concat(changed).OrderBy(w => w[1..], StringComparer.Ordinal).Select(w => w + getMark(w[1..])).ToList();
         return words.Count > 0 ? string.Join(' ', words) : "order changed";
     }
 

@@ -13,13 +13,13 @@ internal static class StackRevisionDiffBuilder
         .. DiffResources("volume", from.Volumes, to.Volumes, v => v.Name, SpecDiffBuilder.Diff),
     ]);
 
-    private static IEnumerable<string> DiffResources<T>(string noun, IReadOnlyList<T> from, IReadOnlyList<T> to, Func<T, string> nameOf, Func<T, T, IEnumerable<string>> compare)
+    private static IEnumerable<string> DiffResources<T>(string noun, IReadOnlyList<T> from, IReadOnlyList<T> to, Func<T, string> getName, Func<T, T, IEnumerable<string>> compare)
         where T : class
     {
-        var (old, next) = (from.ToDictionary(nameOf), to.ToDictionary(nameOf));
+        var (old, next) = (from.ToDictionary(getName), to.ToDictionary(getName));
         foreach (var name in old.Keys.Union(next.Keys).Order(StringComparer.Ordinal))
         {
-            string[] changes = !next.TryGetValue(name, out var becomes) ? ["removed"] : !old.TryGetValue(name, out var was) ? ["added"] : [.. compare(was, becomes)];
+            string[] changes = !next.TryGetValue(name, out var updated) ? ["removed"] : !old.TryGetValue(name, out var previous) ? ["added"] : [.. compare(previous, updated)];
             foreach (var change in changes)
                 yield return $"{noun} {name}: {change}";
         }

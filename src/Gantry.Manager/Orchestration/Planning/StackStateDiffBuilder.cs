@@ -30,7 +30,7 @@ internal static class StackStateDiffBuilder
     /// <summary>A plan without changes.</summary>
     public static StackChangePlan CreateEmpty(string stack, Snapshot before) => new(stack, before.FindStack(stack)?.Revision ?? 0, [], [], [])
     {
-        FromTag = before.FindStack(stack) is { } known ? StackETag.Compute(known) : null,
+        FromTag = before.FindStack(stack) is { } existing ? StackETag.Compute(existing) : null,
     };
 
     private static ImageMissingOnNodes? FindMissingImage(Snapshot after, string stack, PlannedServiceChange change)
@@ -40,11 +40,11 @@ internal static class StackStateDiffBuilder
         var image = ImageLocality.GetImage(after, service);
         if (after.Images.Select(i => i.Find(image)).OfType<NodeImage>().FirstOrDefault() is not { } known)
             return null;
-        var lacking = change.Tasks.Select(t => t.Node).OfType<string>().Distinct()
+        var missing = change.Tasks.Select(t => t.Node).OfType<string>().Distinct()
             .Where(n => after.FindNode(n) is { } node && after.FindImageInventory(node.Id) is { } images && images.Find(image) is null)
             .Order(StringComparer.Ordinal)
             .ToList();
-        return lacking.Count > 0 ? new ImageMissingOnNodes(service.Container.Image, known.Bytes, lacking) : null;
+        return missing.Count > 0 ? new ImageMissingOnNodes(service.Container.Image, known.Bytes, missing) : null;
     }
 
     private static PlannedServiceChange? DiffService(Snapshot before, Snapshot after, Service? old, Service? next)
@@ -52,13 +52,13 @@ internal static class StackStateDiffBuilder
         if ((next ?? old) is not { } either)
             return null;
         var tasks = PlannedTaskChangeFinder.Find(before, old?.Id, after, next?.Id);
-        var was = old is { IsRemoved: false } ? old : null;
-        var becomes = next is { IsRemoved: false } ? next : null;
-        return (was, becomes) switch
+        var previous = old is { IsRemoved: false } ? old : null;
+        var updated = next is { IsRemoved: false } ? next : null;
+        return (previous, updated) switch
         {
             (null, null) => new PlannedServiceChange(either.Name, tasks.Count > 0 ? PlannedChangeType.Remove : PlannedChangeType.None, [], tasks),
             (null, _) => new PlannedServiceChange(either.Name, PlannedChangeType.Create, [], tasks),
-            (_, null) => new PlannedServiceChange(either.Name, PlannedChangeType.Remove, [.. DescribeHandovers(before, was!, after)], tasks),
+            (_, null) => new PlannedServiceChange(either.Name, PlannedChangeType.Remove, [.. DescribeHandovers(before, previous!, after)], tasks),
             var (one, other) => ClassifyChange(one, other, [.. GetReasons(one, other), .. DescribeHandovers(before, one, after), .. DescribeInterruption(one, other)], tasks),
         };
     }
@@ -190,15 +190,15 @@ internal static class StackStateDiffBuilder
     private static IEnumerable<PlannedResourceChange> DiffResources<T>(
         IReadOnlyList<T> old,
         IReadOnlyList<T> next,
-        Func<T, string> nameOf,
+        Func<T, string> getName,
         Func<T, bool> isExternal,
         Func<T, T, bool> isSame,
         Func<string, (PlannedChangeType Kind, string? Note)> whenGone)
     {
-        var before = old.ToDictionary(nameOf);
-        foreach (var resource in next.OrderBy(nameOf, StringComparer.Ordinal))
+        var before = old.ToDictionary(getName);
+        foreach (var resource in next.OrderBy(getName, StringComparer.Ordinal))
         {
-            var name = nameOf(resource);
+            var name = getName(resource);
             before.Remove(name, out var known);
             if (isExternal(resource))
                 yield return new PlannedResourceChange(name, PlannedChangeType.None, "external: must exist, used as it is");
@@ -208,9 +208,9 @@ internal static class StackStateDiffBuilder
                 yield return new PlannedResourceChange(name, isSame(known, resource) ? PlannedChangeType.None : PlannedChangeType.Update);
         }
 
-        foreach (var (name, gone) in before.OrderBy(p => p.Key, StringComparer.Ordinal))
+        foreach (var (name, removed) in before.OrderBy(p => p.Key, StringComparer.Ordinal))
         {
-            var (kind, note) = isExternal(gone) ? (PlannedChangeType.None, "external: kept") : whenGone(name);
+            var (kind, note) = isExternal(removed) ? (PlannedChangeType.None, "external: kept") : whenGone(name);
             yield return new PlannedResourceChange(name, kind, note);
         }
     }

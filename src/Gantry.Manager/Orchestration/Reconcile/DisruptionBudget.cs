@@ -15,7 +15,7 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
     private readonly bool _isBoundless = GetMaxUnavailable(service) == int.MaxValue || HasNowhereToGo(state);
     private int _slotsOut = GetUnavailableSlots(state, service).Count();
 
-    public static int GetMaxUnavailable(Service service) => service.UpdatePolicy.Parallelism is > 0 and var most ? most : int.MaxValue;
+    public static int GetMaxUnavailable(Service service) => service.UpdatePolicy.Parallelism is > 0 and var max ? max : int.MaxValue;
 
     /// <summary>Slots that have no task in service.</summary>
     public static IEnumerable<int> GetUnavailableSlots(Snapshot state, Service service)

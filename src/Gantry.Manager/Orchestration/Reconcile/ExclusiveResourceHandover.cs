@@ -37,8 +37,8 @@ internal static class ExclusiveResourceHandover
             .Except(service.Container.GetFixedAddresses())
             .Select(a => new TaskAddress(a.Network, a.Address));
 
-    private static string? FindTakenAddress(ServiceTask task, ContainerSpec wanted) =>
-        wanted.GetFixedAddresses().Where(a => task.Observed.Addresses.Contains(new TaskAddress(a.Network, a.Address))).Select(a => $"address {a.Address}").FirstOrDefault();
+    private static string? FindTakenAddress(ServiceTask task, ContainerSpec desired) =>
+        desired.GetFixedAddresses().Where(a => task.Observed.Addresses.Contains(new TaskAddress(a.Network, a.Address))).Select(a => $"address {a.Address}").FirstOrDefault();
 
     /// <summary>Whether an outdated task of the service holds what the newest file gives to another service or network.</summary>
     public static bool IsHeldBy(Snapshot state, Service service, ServiceTask outdated) =>
@@ -57,8 +57,8 @@ internal static class ExclusiveResourceHandover
         var running = before.GetTasks(old.Id).Where(t => t is { HoldsResources: true, IsLost: false }).ToList();
         if (running.Count == 0)
             return [];
-        var kept = after.Find(old.Id) is { IsRemoved: false } next ? GetHeldResources(next.Container, []) : [];
-        var moving = GetHeldResources(old.Container, running).Except(kept).ToList();
+        var retained = after.Find(old.Id) is { IsRemoved: false } next ? GetHeldResources(next.Container, []) : [];
+        var moving = GetHeldResources(old.Container, running).Except(retained).ToList();
         var owners = after.GetServices(old.Stack).Where(s => !s.IsRemoved).ToList();
         var moves = from owner in owners
                     where owner.Id != old.Id
@@ -85,19 +85,19 @@ internal static class ExclusiveResourceHandover
     private static ContainerSpec? FindSpec(Snapshot state, ServiceTask task) => state.FindRevision(task.ServiceId, task.Revision)?.Container;
 
     /// <returns>What both cannot have at the same time, for display.</returns>
-    private static string? FindConflict(Snapshot state, ContainerSpec? held, ContainerSpec wanted)
+    private static string? FindConflict(Snapshot state, ContainerSpec? held, ContainerSpec desired)
     {
         if (held is null)
             return null;
-        var addresses = held.GetFixedAddresses().Intersect(wanted.GetFixedAddresses()).Select(a => $"address {a.Address}");
-        return GetPorts(held).Intersect(GetPorts(wanted)).Concat(addresses).FirstOrDefault() ?? FindSharedSubnet(state, held, wanted);
+        var addresses = held.GetFixedAddresses().Intersect(desired.GetFixedAddresses()).Select(a => $"address {a.Address}");
+        return GetPorts(held).Intersect(GetPorts(desired)).Concat(addresses).FirstOrDefault() ?? FindSharedSubnet(state, held, desired);
     }
 
-    private static string? FindSharedSubnet(Snapshot state, ContainerSpec held, ContainerSpec wanted) =>
+    private static string? FindSharedSubnet(Snapshot state, ContainerSpec held, ContainerSpec desired) =>
         (from old in held.Networks
          let subnet = GetSubnet(state, old)
          where subnet is not null
-         where wanted.Networks.Any(n => n.Network != old.Network && GetSubnet(state, n) is { } other && other.Overlaps(subnet.Value))
+         where desired.Networks.Any(n => n.Network != old.Network && GetSubnet(state, n) is { } other && other.Overlaps(subnet.Value))
          select $"subnet {subnet}").FirstOrDefault();
 
     // The engine chooses a free number for a port without one.

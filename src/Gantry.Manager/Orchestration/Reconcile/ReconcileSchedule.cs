@@ -35,19 +35,19 @@ internal sealed class ReconcileSchedule
         return (stacks, services);
     }
 
-    private void Add<TKey>(Dictionary<TKey, DateTimeOffset> noted, TKey key, DateTimeOffset due)
+    private void Add<TKey>(Dictionary<TKey, DateTimeOffset> dueTimes, TKey key, DateTimeOffset due)
         where TKey : notnull
     {
-        if (!noted.TryGetValue(key, out var known) || due < known)
-            noted[key] = due;
+        if (!dueTimes.TryGetValue(key, out var known) || due < known)
+            dueTimes[key] = due;
         Next = Next is { } next && next <= due ? next : due;
     }
 
-    private static List<TKey> RemoveDue<TKey>(Dictionary<TKey, DateTimeOffset> noted, DateTimeOffset now)
+    private static List<TKey> RemoveDue<TKey>(Dictionary<TKey, DateTimeOffset> dueTimes, DateTimeOffset now)
         where TKey : notnull
     {
-        var due = noted.Where(n => n.Value <= now).Select(n => n.Key).ToList();
-        due.ForEach(key => noted.Remove(key));
+        var due = dueTimes.Where(n => n.Value <= now).Select(n => n.Key).ToList();
+        due.ForEach(key => dueTimes.Remove(key));
         return due;
     }
 }

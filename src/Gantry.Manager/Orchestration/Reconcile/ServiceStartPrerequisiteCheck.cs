@@ -26,8 +26,8 @@ internal static class ServiceStartPrerequisiteCheck
                 continue;
             }
 
-            if (DescribeUnmetCondition(state, service, other, dependency.Condition) is { } lacking)
-                return lacking;
+            if (DescribeUnmetCondition(state, service, other, dependency.Condition) is { } missing)
+                return missing;
         }
 
         return ReleaseHold.FindJob(state, service) is { } job ? DescribeIncompleteJob(state, job) : ExclusiveResourceHandover.GetWaitReason(state, service);
@@ -44,15 +44,15 @@ internal static class ServiceStartPrerequisiteCheck
         if (other.Spec.Mode.IsJob && condition == DependencyCondition.CompletedSuccessfully)
             return other.WantedReplicas == 0 ? null : DescribeIncompleteJob(state, other);
         var tasks = FindDecidingTasks(state, service, other, condition).ToList();
-        var wanted = other.Spec.Mode.IsGlobal ? Math.Max(1, tasks.Where(t => t.IsLive).DistinctBy(t => t.NodeId).Count()) : other.WantedReplicas;
-        if (wanted == 0)
+        var desired = other.Spec.Mode.IsGlobal ? Math.Max(1, tasks.Where(t => t.IsLive).DistinctBy(t => t.NodeId).Count()) : other.WantedReplicas;
+        if (desired == 0)
             return null;
 
         var isEnough = condition switch
         {
             DependencyCondition.Started => tasks.Any(HasStarted),
-            DependencyCondition.Healthy => tasks.Count(t => t.IsInService) >= wanted,
-            DependencyCondition.CompletedSuccessfully => CountCompleted(tasks) >= wanted,
+            DependencyCondition.Healthy => tasks.Count(t => t.IsInService) >= desired,
+            DependencyCondition.CompletedSuccessfully => CountCompleted(tasks) >= desired,
             DependencyCondition.Unrecognized => false,
             _ => throw new ArgumentOutOfRangeException(nameof(condition), condition, "No such condition."),
         };

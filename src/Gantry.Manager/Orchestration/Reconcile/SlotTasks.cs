@@ -37,13 +37,13 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
     private IEnumerable<ServiceTask> GetCurrentTasks(int revision)
     {
         var since = 0;
-        for (var at = 0; at < Tasks.Count; at++)
+        for (var index = 0; index < Tasks.Count; index++)
         {
-            if (Tasks[at].Revision != revision && !HasStoodDown(Tasks[at]))
-                since = at + 1;
+            if (Tasks[index].Revision != revision && !HasStoodDown(Tasks[index]))
+                since = index + 1;
         }
 
-        return Tasks.Where((task, at) => task.Revision == revision && (at >= since || task.IsLive));
+        return Tasks.Where((task, index) => task.Revision == revision && (index >= since || task.IsLive));
     }
 
     private static bool HasStoodDown(ServiceTask task) =>
@@ -86,7 +86,7 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
     public static SlotTasks OrderByAge(int slot, NodeId? node, List<ServiceTask> tasks) => new(slot, node, OrderByAge(tasks));
 
     /// <summary>The same slot including a task that was just created for it.</summary>
-    public SlotTasks With(ServiceTask made) => this with { Tasks = [.. Tasks, made] };
+    public SlotTasks With(ServiceTask created) => this with { Tasks = [.. Tasks, created] };
 
     // Tasks of one commit have the same time: the later one has the higher revision or restart count.
     private static List<ServiceTask> OrderByAge(List<ServiceTask> tasks) =>

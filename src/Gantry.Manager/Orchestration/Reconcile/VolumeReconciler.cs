@@ -73,17 +73,17 @@ internal static class VolumeReconciler
         var state = tx.State;
         var declared = container.GetVolumeNames().Select(name => state.FindVolume(name) ?? new Volume(null, new VolumeSpec(name, External: true), []));
         var anonymous = service.GetAnonymousPaths(container).Select(path => new Volume(service.Stack, AnonymousVolume.CreateSpec(service.Stack, service.Name, container, path), []));
-        var wanted = (from template in declared.Concat(anonymous)
+        var desired = (from template in declared.Concat(anonymous)
                       from slot in VolumeNameTemplate.IsTemplate(template.Name) ? state.GetSlots(service).Where(s => s != default) : [default]
                       select new Volume(template.Stack, template.Spec with { Name = VolumeNameTemplate.Expand(template.Name, slot.Number, slot.Node) }, [])).ToList();
-        foreach (var volume in wanted.TakeWhile(_ => !tx.IsFull))
+        foreach (var volume in desired.TakeWhile(_ => !tx.IsFull))
         {
-            var known = state.FindVolume(volume.Name);
-            if (known is null || (known.Stack is null && volume.Stack is not null))
-                tx.Put((known ?? volume) with { Stack = volume.Stack, Spec = volume.Spec });
+            var existing = state.FindVolume(volume.Name);
+            if (existing is null || (existing.Stack is null && volume.Stack is not null))
+                tx.Put((existing ?? volume) with { Stack = volume.Stack, Spec = volume.Spec });
         }
 
-        return wanted.ConvertAll(v => v.Name);
+        return desired.ConvertAll(v => v.Name);
     }
 
     private static void Reconcile(ReconcileContext context, Snapshot state, Volume volume, List<VolumeUse> uses, List<VolumeHolder> holders)

@@ -13,18 +13,18 @@ internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
     private static readonly ILookup<string, Service> NoServices = Array.Empty<Service>().ToLookup(service => service.Name);
 
     private string? _stack;
-    private ILookup<string, Service> _repelling = NoServices;
+    private ILookup<string, Service> _antiAffinities = NoServices;
 
     /// <summary>Finds the services that affect where this service's tasks may run, with the location of their tasks.</summary>
     public IReadOnlyList<ResolvedServiceAffinity> ResolveAffinities(Service service)
     {
         var placement = service.Spec.Placement;
-        var repelling = GetAntiAffinities(service.Stack);
-        if (!HasAffinities(service) && repelling.Count == 0)
+        var antiAffinities = GetAntiAffinities(service.Stack);
+        if (!HasAffinities(service) && antiAffinities.Count == 0)
             return [];
         var own = placement.Affinities.Select(a => ToNeighbour(service, a, AffinityKind.MustBe, a.Weight ?? 0))
             .Concat(placement.AntiAffinities.Select(a => ToNeighbour(service, a, AffinityKind.MustNotBe, -a.Weight ?? 0)));
-        var mirrored = repelling[service.Name].Where(other => other.Id != service.Id)
+        var mirrored = antiAffinities[service.Name].Where(other => other.Id != service.Id)
             .Select(other => new ResolvedServiceAffinity(other.FullName, AffinityKind.MustNotBeForIt, CountTasksByNode(other)));
         return [.. own, .. mirrored];
     }
@@ -76,7 +76,7 @@ internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
     private ILookup<string, Service> GetAntiAffinities(string stack)
     {
         if (_stack == stack)
-            return _repelling;
+            return _antiAffinities;
         List<(string Service, Service By)>? pairs = null;
         foreach (var service in state.GetServices(stack))
         {
@@ -88,8 +88,8 @@ internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
         }
 
         _stack = stack;
-        _repelling = pairs is null ? NoServices : pairs.ToLookup(pair => pair.Service, pair => pair.By);
-        return _repelling;
+        _antiAffinities = pairs is null ? NoServices : pairs.ToLookup(pair => pair.Service, pair => pair.By);
+        return _antiAffinities;
     }
 }
 

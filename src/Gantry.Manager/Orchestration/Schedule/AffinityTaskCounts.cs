@@ -8,33 +8,33 @@ internal sealed class AffinityTaskCounts
 {
     private readonly List<(ResolvedServiceAffinity Of, Dictionary<int, int> Tasks)> _counted = [];
 
-    public AffinityTaskCounts(SchedulingCycle set, IReadOnlyList<ResolvedServiceAffinity> neighbours)
+    public AffinityTaskCounts(SchedulingCycle cycle, IReadOnlyList<ResolvedServiceAffinity> affinities)
     {
-        foreach (var neighbour in neighbours)
+        foreach (var affinity in affinities)
         {
             var tasks = new Dictionary<int, int>();
-            foreach (var (node, live, _) in set.GetTaskCounts(neighbour.Service, neighbour.Present, neighbour.Present.Count).Entries)
+            foreach (var (node, live, _) in cycle.GetTaskCounts(affinity.Service, affinity.Present, affinity.Present.Count).Entries)
             {
                 if (live > 0)
                     tasks[node] = live;
             }
 
-            _counted.Add((neighbour, tasks));
+            _counted.Add((affinity, tasks));
         }
     }
 
-    public bool Allows(int node) => _counted.TrueForAll(neighbour => IsMet(neighbour.Of.Rule, neighbour.Tasks.ContainsKey(node)));
+    public bool Allows(int node) => _counted.TrueForAll(affinity => IsMet(affinity.Of.Rule, affinity.Tasks.ContainsKey(node)));
 
     /// <summary>The sum of the weights of the affinities that apply to the node.</summary>
-    public int GetWeight(int node) => _counted.Sum(neighbour => neighbour.Tasks.ContainsKey(node) ? neighbour.Of.Weight : 0);
+    public int GetWeight(int node) => _counted.Sum(affinity => affinity.Tasks.ContainsKey(node) ? affinity.Of.Weight : 0);
 
     /// <summary>The affinities that the node violates, with the number of such tasks there.</summary>
     public IEnumerable<(ResolvedServiceAffinity Neighbour, int Tasks)> GetViolations(int node)
     {
-        foreach (var (neighbour, tasks) in _counted)
+        foreach (var (affinity, tasks) in _counted)
         {
-            if (!IsMet(neighbour.Rule, tasks.ContainsKey(node)))
-                yield return (neighbour, tasks.GetValueOrDefault(node));
+            if (!IsMet(affinity.Rule, tasks.ContainsKey(node)))
+                yield return (affinity, tasks.GetValueOrDefault(node));
         }
     }
 

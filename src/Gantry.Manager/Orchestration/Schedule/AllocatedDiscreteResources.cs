@@ -7,7 +7,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <param name="held">The reservations of all tasks that have not ended.</param>
 internal sealed class AllocatedDiscreteResources(Node node, IEnumerable<DiscreteResource> held)
 {
-    private readonly List<(DiscreteResource Need, long Amount)> _held = [.. held.Select(need => (need, need.GetRequiredAmount(node.Facts)))];
+    private readonly List<(DiscreteResource Need, long Amount)> _held = [.. held.Select(required => (required, required.GetRequiredAmount(node.Facts)))];
 
     // Resources of leaving tasks that were already credited to their replacements: each is credited only once.
     private readonly List<(TaskId Leaving, DiscreteResource Need, long Amount)> _given = [];
@@ -16,34 +16,34 @@ internal sealed class AllocatedDiscreteResources(Node node, IEnumerable<Discrete
     /// How many are free for a task that starts after <paramref name="replaced"/> have ended. Null when this node does
     /// not count them.
     /// </summary>
-    public long? CountFree(DiscreteResource need, IReadOnlyList<PlacedTask> replaced)
+    public long? CountFree(DiscreteResource required, IReadOnlyList<PlacedTask> replaced)
     {
-        if (need.GetCapacity(node.Facts) is not { } capacity)
+        if (required.GetCapacity(node.Facts) is not { } capacity)
             return null;
-        var taken = _held.Where(of => of.Need.IsAlike(need)).Sum(of => of.Amount);
-        return capacity - taken + replaced.Sum(task => CountReleased(task, need));
+        var taken = _held.Where(entry => entry.Need.IsAlike(required)).Sum(entry => entry.Amount);
+        return capacity - taken + replaced.Sum(task => CountReleased(task, required));
     }
 
-    public void Add(DiscreteResource need, IReadOnlyList<PlacedTask> replaced)
+    public void Add(DiscreteResource required, IReadOnlyList<PlacedTask> replaced)
     {
-        var beyond = need.GetRequiredAmount(node.Facts);
+        var beyond = required.GetRequiredAmount(node.Facts);
         foreach (var task in replaced)
         {
-            var shared = Math.Min(beyond, CountReleased(task, need));
+            var shared = Math.Min(beyond, CountReleased(task, required));
             if (shared <= 0)
                 continue;
-            _given.Add((task.Id, need, shared));
+            _given.Add((task.Id, required, shared));
             beyond -= shared;
         }
 
-        _held.Add((need, beyond));
+        _held.Add((required, beyond));
     }
 
-    private long CountReleased(PlacedTask task, DiscreteResource need)
+    private long CountReleased(PlacedTask task, DiscreteResource required)
     {
         if (task.Node != node.Id)
             return 0;
-        var had = task.Counted.Where(of => of.IsAlike(need)).Sum(of => of.GetRequiredAmount(node.Facts));
-        return Math.Max(0, had - _given.Where(given => given.Leaving == task.Id && given.Need.IsAlike(need)).Sum(given => given.Amount));
+        var had = task.Counted.Where(resource => resource.IsAlike(required)).Sum(resource => resource.GetRequiredAmount(node.Facts));
+        return Math.Max(0, had - _given.Where(given => given.Leaving == task.Id && given.Need.IsAlike(required)).Sum(given => given.Amount));
     }
 }

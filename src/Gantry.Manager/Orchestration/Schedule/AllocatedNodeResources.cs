@@ -6,28 +6,28 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// The resources held by the tasks of one node. A task placed as a replacement only counts for what it needs beyond the
 /// task that it replaces.
 /// </summary>
-internal sealed class AllocatedNodeResources(NodeId node, ResourceAmount held)
+internal sealed class AllocatedNodeResources(NodeId node, ResourceAmount reserved)
 {
     // Resources of leaving tasks that were already credited to their replacements: each is credited only once.
     private List<(TaskId Leaving, ResourceAmount Given)>? _given;
 
-    public ResourceAmount Held { get; private set; } = held;
+    public ResourceAmount Held { get; private set; } = reserved;
 
-    public void Reset(ResourceAmount now) => (Held, _given) = (now, null);
+    public void Reset(ResourceAmount current) => (Held, _given) = (current, null);
 
     /// <summary>The resources released when <paramref name="replaced"/> end. Tasks on other nodes are ignored.</summary>
     public ResourceAmount GetReleased(IReadOnlyList<PlacedTask> replaced)
     {
-        var credit = default(ResourceAmount);
+        var released = default(ResourceAmount);
         for (var i = 0; i < replaced.Count; i++)
-            credit += GetReleased(replaced[i]);
-        return credit;
+            released += GetReleased(replaced[i]);
+        return released;
     }
 
     /// <returns>By how much the resources held on the node increase.</returns>
-    public ResourceAmount Add(ResourceAmount need, IReadOnlyList<PlacedTask> replaced)
+    public ResourceAmount Add(ResourceAmount required, IReadOnlyList<PlacedTask> replaced)
     {
-        var beyond = need;
+        var beyond = required;
         for (var i = 0; i < replaced.Count; i++)
         {
             var shared = ResourceAmount.Min(beyond, GetReleased(replaced[i])).ClampToZero();
@@ -46,13 +46,13 @@ internal sealed class AllocatedNodeResources(NodeId node, ResourceAmount held)
         if (task.Node != node)
             return default;
 
-        var credit = ResourceAmount.FromReservation(task.Reservation, task.DiskBytes);
+        var released = ResourceAmount.FromReservation(task.Reservation, task.DiskBytes);
         foreach (var (leaving, given) in _given ?? [])
         {
             if (leaving == task.Id)
-                credit -= given;
+                released -= given;
         }
 
-        return credit.ClampToZero();
+        return released.ClampToZero();
     }
 }

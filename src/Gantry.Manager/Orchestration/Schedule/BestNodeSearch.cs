@@ -9,17 +9,17 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// </summary>
 internal sealed class BestNodeSearch
 {
-    private readonly SchedulingCycle _set;
+    private readonly SchedulingCycle _cycle;
     private readonly PreparedPlacementRequest _query;
     private readonly EquivalentNodeGroups _groups;
     private readonly TieBreakOrder[] _leaves;
     private readonly int[] _branchTasks;
 
-    public BestNodeSearch(SchedulingCycle set, PreparedPlacementRequest query)
+    public BestNodeSearch(SchedulingCycle cycle, PreparedPlacementRequest query)
     {
-        _set = set;
+        _cycle = cycle;
         _query = query;
-        _groups = new EquivalentNodeGroups(set, query.SpreadMap, query.Preferences);
+        _groups = new EquivalentNodeGroups(cycle, query.SpreadMap, query.Preferences);
         _leaves = BuildLeaves(query.Strategy == SchedulingStrategy.RoundRobin ? query.Class.ByName : query.Class.ByRing);
         _branchTasks = new int[query.SpreadMap.BranchCount];
         for (var i = 0; i < query.Tally.Count; i++)
@@ -54,8 +54,8 @@ internal sealed class BestNodeSearch
     {
         if (_groups.Count == 1)
         {
-            for (var place = 0; place < members.Nodes.Length; place++)
-                _set.Scratch.PlaceOf[members.Nodes[place]] = place;
+            for (var position = 0; position < members.Nodes.Length; position++)
+                _cycle.Scratch.PlaceOf[members.Nodes[position]] = position;
             return [members];
         }
 
@@ -66,7 +66,7 @@ internal sealed class BestNodeSearch
         for (var i = 0; i < members.Nodes.Length; i++)
         {
             var leaf = _groups.GetLeaf(members.Nodes[i]);
-            _set.Scratch.PlaceOf[members.Nodes[i]] = nodes[leaf].Count;
+            _cycle.Scratch.PlaceOf[members.Nodes[i]] = nodes[leaf].Count;
             nodes[leaf].Add(members.Nodes[i]);
             places[leaf].Add(members.Places[i]);
         }
@@ -78,11 +78,11 @@ internal sealed class BestNodeSearch
     {
         for (var leaf = 0; leaf < _leaves.Length; leaf++)
         {
-            var tree = _set.Scratch.GetTree(leaf);
+            var tree = _cycle.Scratch.GetTree(leaf);
             var nodes = _leaves[leaf].Nodes;
             tree.Reset(nodes.Length);
-            for (var place = 0; place < nodes.Length; place++)
-                tree.SetLeaf(place, GetSortKey(nodes[place], null));
+            for (var position = 0; position < nodes.Length; position++)
+                tree.SetLeaf(position, GetSortKey(nodes[position], null));
             tree.Build();
         }
     }
@@ -90,7 +90,7 @@ internal sealed class BestNodeSearch
     private void Evaluate(int node, PendingTask? slot)
     {
         if (_query.Class.Has(node))
-            _set.Scratch.GetTree(_groups.GetLeaf(node)).Update(_set.Scratch.PlaceOf[node], GetSortKey(node, slot));
+            _cycle.Scratch.GetTree(_groups.GetLeaf(node)).Update(_cycle.Scratch.PlaceOf[node], GetSortKey(node, slot));
     }
 
     private ulong GetSortKey(int node, PendingTask? slot)
@@ -104,7 +104,7 @@ internal sealed class BestNodeSearch
     {
         foreach (var task in slot.Replaces)
         {
-            var node = _set.IndexOf(task.Node);
+            var node = _cycle.IndexOf(task.Node);
             if (node < 0)
                 continue;
             Evaluate(node, seenBy);
@@ -124,7 +124,7 @@ internal sealed class BestNodeSearch
         var best = -1;
         for (var leaf = 0; leaf < _leaves.Length; leaf++)
         {
-            if (_set.Scratch.GetTree(leaf).Least != TournamentTree.None && (best < 0 || IsBetter(leaf, best, start)))
+            if (_cycle.Scratch.GetTree(leaf).Least != TournamentTree.None && (best < 0 || IsBetter(leaf, best, start)))
                 best = leaf;
         }
 
@@ -133,7 +133,7 @@ internal sealed class BestNodeSearch
 
     private bool IsBetter(int leaf, int other, ulong start)
     {
-        var (key, otherKey) = (_set.Scratch.GetTree(leaf).Least, _set.Scratch.GetTree(other).Least);
+        var (key, otherKey) = (_cycle.Scratch.GetTree(leaf).Least, _cycle.Scratch.GetTree(other).Least);
         if ((key & NodeSortKey.FailingNodeBit) != (otherKey & NodeSortKey.FailingNodeBit))
             return key < otherKey;
 
@@ -149,11 +149,11 @@ internal sealed class BestNodeSearch
             return _groups.GetScore(leaf) > _groups.GetScore(other);
         if (key != otherKey)
             return key < otherKey;
-        var place = _leaves[leaf].Places[FindPosition(leaf, start)];
+        var position = _leaves[leaf].Places[FindPosition(leaf, start)];
         var otherPlace = _leaves[other].Places[FindPosition(other, start)];
-        return TieBreaker.GetDistance(start, place) < TieBreaker.GetDistance(start, otherPlace);
+        return TieBreaker.GetDistance(start, position) < TieBreaker.GetDistance(start, otherPlace);
     }
 
     private int FindPosition(int leaf, ulong start) =>
-        _set.Scratch.GetTree(leaf).FindFirstMin(_leaves[leaf].FindFirstFrom(start));
+        _cycle.Scratch.GetTree(leaf).FindFirstMin(_leaves[leaf].FindFirstFrom(start));
 }

@@ -9,26 +9,26 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// </summary>
 internal sealed class ComputedNodeClass
 {
-    private readonly SchedulingCycle _set;
+    private readonly SchedulingCycle _cycle;
     private readonly bool[] _has;
     private readonly TournamentTree _byLoad = new();
-    private int[]? _placeOf;
+    private int[]? _positionByNode;
     private TieBreakOrder? _byName;
     private int _seen;
 
-    public ComputedNodeClass(SchedulingCycle set, Placement placement, bool admitsFlapping)
+    public ComputedNodeClass(SchedulingCycle cycle, Placement placement, bool admitsFlapping)
     {
-        _set = set;
+        _cycle = cycle;
         Wants = new LoadIndependentNodeRequirements(placement, admitsFlapping);
-        _has = [.. set.Nodes.Select(node => Wants.AreMetBy(node.Node))];
-        ByRing = TieBreakOrder.CreateByRing(set, Enumerable.Range(0, _has.Length).Where(Has));
+        _has = [.. cycle.Nodes.Select(node => Wants.AreMetBy(node.Node))];
+        ByRing = TieBreakOrder.CreateByRing(cycle, Enumerable.Range(0, _has.Length).Where(Has));
     }
 
     public LoadIndependentNodeRequirements Wants { get; }
 
     public TieBreakOrder ByRing { get; }
 
-    public TieBreakOrder ByName => _byName ??= TieBreakOrder.CreateByName(_set, _set.ByName.Where(Has));
+    public TieBreakOrder ByName => _byName ??= TieBreakOrder.CreateByName(_cycle, _cycle.ByName.Where(Has));
 
     public int Count => ByRing.Nodes.Length;
 
@@ -38,8 +38,8 @@ internal sealed class ComputedNodeClass
     /// </summary>
     public TournamentTree CatchUpByLoad()
     {
-        var changes = _set.Changes;
-        if (_placeOf is null || changes.Count - _seen > Count)
+        var changes = _cycle.Changes;
+        if (_positionByNode is null || changes.Count - _seen > Count)
         {
             FillByLoad();
         }
@@ -48,7 +48,7 @@ internal sealed class ComputedNodeClass
             for (var i = _seen; i < changes.Count; i++)
             {
                 if (Has(changes[i]))
-                    _byLoad.Update(_placeOf[changes[i]], _set.GetLoadKey(changes[i]));
+                    _byLoad.Update(_positionByNode[changes[i]], _cycle.GetLoadKey(changes[i]));
             }
         }
 
@@ -59,16 +59,16 @@ internal sealed class ComputedNodeClass
     public bool Has(int node) => _has[node];
 
     /// <summary>The position of a member in <see cref="ByRing"/>. Call <see cref="CatchUpByLoad"/> first.</summary>
-    public int GetPosition(int node) => _placeOf![node]; // Created by the first CatchUpByLoad.
+    public int GetPosition(int node) => _positionByNode![node]; // Created by the first CatchUpByLoad.
 
     private void FillByLoad()
     {
-        _placeOf ??= new int[_has.Length];
+        _positionByNode ??= new int[_has.Length];
         _byLoad.Reset(Count);
-        for (var place = 0; place < Count; place++)
+        for (var position = 0; position < Count; position++)
         {
-            _placeOf[ByRing.Nodes[place]] = place;
-            _byLoad.SetLeaf(place, _set.GetLoadKey(ByRing.Nodes[place]));
+            _positionByNode[ByRing.Nodes[position]] = position;
+            _byLoad.SetLeaf(position, _cycle.GetLoadKey(ByRing.Nodes[position]));
         }
 
         _byLoad.Build();
@@ -80,10 +80,10 @@ internal sealed class ComputedNodeClass
 /// <param name="Places">Ascending; the sort keys of <see cref="Nodes"/>.</param>
 internal sealed record TieBreakOrder(int[] Nodes, ulong[] Places)
 {
-    public static TieBreakOrder CreateByRing(SchedulingCycle set, IEnumerable<int> nodes) => Create(nodes, node => set.Nodes[node].RingPlace);
+    public static TieBreakOrder CreateByRing(SchedulingCycle cycle, IEnumerable<int> nodes) => Create(nodes, node => cycle.Nodes[node].RingPlace);
 
-    public static TieBreakOrder CreateByName(SchedulingCycle set, IEnumerable<int> nodes) =>
-        Create(nodes, node => (ulong)set.GetNameRank(node));
+    public static TieBreakOrder CreateByName(SchedulingCycle cycle, IEnumerable<int> nodes) =>
+        Create(nodes, node => (ulong)cycle.GetNameRank(node));
 
     /// <returns>The first member at or after <paramref name="start"/>, wrapping around.</returns>
     public int FindFirstFrom(ulong start)
@@ -96,9 +96,9 @@ internal sealed record TieBreakOrder(int[] Nodes, ulong[] Places)
         return found == Places.Length ? 0 : found;
     }
 
-    private static TieBreakOrder Create(IEnumerable<int> nodes, Func<int, ulong> placeOf)
+    private static TieBreakOrder Create(IEnumerable<int> nodes, Func<int, ulong> getPosition)
     {
         int[] members = [.. nodes];
-        return new TieBreakOrder(members, [.. members.Select(placeOf)]);
+        return new TieBreakOrder(members, [.. members.Select(getPosition)]);
     }
 }

@@ -29,8 +29,8 @@ internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = fa
             .ToList();
         var needs = service.GenericResources
             .GroupBy(resource => resource.Kind)
-            .Select(alike => new DiscreteResource(alike.Key, alike.Sum(resource => resource.Value)))
-            .Where(need => need.Count > 0)
+            .Select(group => new DiscreteResource(group.Key, group.Sum(resource => resource.Value)))
+            .Where(required => required.Count > 0)
             .ToList();
         if (gpus.Count > 0)
             needs.Add(new DiscreteResource(Gpu, gpus.Exists(count => count < 0) ? All : gpus.Sum(), IsGpu: true));
@@ -45,9 +45,9 @@ internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = fa
         IsGpu ? $"add {FormatAmount(count)} with the NVIDIA driver" : $"add {FormatAmount(count)} to node-generic-resources in the Docker configuration";
 
     /// <returns>Null when this node does not count them.</returns>
-    public long? GetCapacity(ReportedNodeProperties facts) => IsGpu ? facts.Gpus : facts.GenericResources[Kind];
+    public long? GetCapacity(ReportedNodeProperties properties) => IsGpu ? properties.Gpus : properties.GenericResources[Kind];
 
-    public long GetRequiredAmount(ReportedNodeProperties facts) => Count == All ? Math.Max(1, GetCapacity(facts) ?? 1) : Count;
+    public long GetRequiredAmount(ReportedNodeProperties properties) => Count == All ? Math.Max(1, GetCapacity(properties) ?? 1) : Count;
 
     public bool IsAlike(DiscreteResource other) => Kind == other.Kind && IsGpu == other.IsGpu;
 }

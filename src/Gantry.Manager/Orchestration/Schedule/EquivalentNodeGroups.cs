@@ -7,17 +7,17 @@ namespace Gantry.Manager.Orchestration.Schedule;
 internal sealed class EquivalentNodeGroups
 {
     private readonly SpreadTree _map;
-    private readonly int[]? _leafOf;
+    private readonly int[]? _leafByNode;
     private readonly List<(int Branch, int Score)> _leaves = [];
 
-    public EquivalentNodeGroups(SchedulingCycle set, SpreadTree map, PreferenceScores? preferences)
+    public EquivalentNodeGroups(SchedulingCycle cycle, SpreadTree map, PreferenceScores? preferences)
     {
         _map = map;
         if (preferences is null)
             return;
-        _leafOf = new int[set.Nodes.Length];
+        _leafByNode = new int[cycle.Nodes.Length];
         var known = new Dictionary<(int Branch, int Score), int>();
-        for (var node = 0; node < _leafOf.Length; node++)
+        for (var node = 0; node < _leafByNode.Length; node++)
         {
             var (branch, score) = (map.GetLeaf(node), preferences[node]);
             if (!known.TryGetValue((branch, score), out var leaf))
@@ -26,16 +26,16 @@ internal sealed class EquivalentNodeGroups
                 _leaves.Add((branch, score));
             }
 
-            _leafOf[node] = leaf;
+            _leafByNode[node] = leaf;
         }
     }
 
-    public int Count => _leafOf is null ? _map.LeafCount : _leaves.Count;
+    public int Count => _leafByNode is null ? _map.LeafCount : _leaves.Count;
 
-    public int GetLeaf(int node) => _leafOf is null ? _map.GetLeaf(node) : _leafOf[node];
+    public int GetLeaf(int node) => _leafByNode is null ? _map.GetLeaf(node) : _leafByNode[node];
 
     /// <returns>The leaf's spread branch on every level, outermost first.</returns>
-    public int[] GetPath(int leaf) => _map.GetPath(_leafOf is null ? leaf : _leaves[leaf].Branch);
+    public int[] GetPath(int leaf) => _map.GetPath(_leafByNode is null ? leaf : _leaves[leaf].Branch);
 
-    public int GetScore(int leaf) => _leafOf is null ? 0 : _leaves[leaf].Score;
+    public int GetScore(int leaf) => _leafByNode is null ? 0 : _leaves[leaf].Score;
 }

@@ -6,7 +6,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// Finds the best node of a spread group without looking at all nodes, as long as most run no task of the service:
 /// those are ordered as in <see cref="ComputedNodeClass.CatchUpByLoad"/>, and any of them that fits precedes all other nodes.
 /// </summary>
-internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlacementRequest query)
+internal sealed class LeastLoadedNodeSearch(SchedulingCycle cycle, PreparedPlacementRequest query)
 {
     // This many rejections in a row mean that few nodes fit: then checking each node once is cheaper.
     private const int MaxRejections = 32;
@@ -16,7 +16,7 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlaceme
     private const int NodesPerTask = 2;
 
     private readonly List<int> _setAside = [];
-    private int _refusals;
+    private int _rejections;
 
     public static bool CanHandle(PreparedPlacementRequest query)
     {
@@ -32,20 +32,20 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlaceme
     public int Find(PendingTask slot, ulong start)
     {
         var byLoad = query.Class.CatchUpByLoad();
-        while (_refusals < MaxRejections && byLoad.Least != TournamentTree.None)
+        while (_rejections < MaxRejections && byLoad.Least != TournamentTree.None)
         {
-            var place = byLoad.FindFirstMin(query.Class.ByRing.FindFirstFrom(start));
-            var node = query.Class.ByRing.Nodes[place];
-            var (tasks, failures) = set.GetCountsOnNode(query.Tally, node);
+            var position = byLoad.FindFirstMin(query.Class.ByRing.FindFirstFrom(start));
+            var node = query.Class.ByRing.Nodes[position];
+            var (tasks, failures) = cycle.GetCountsOnNode(query.Tally, node);
             if (tasks == 0 && failures == 0)
             {
                 if (query.Accepts(query.GetCandidate(node, slot)))
                     return query.NodesWithImage.Length == 0 ? node : WithImage(byLoad, slot, start) ?? node;
-                _refusals++;
+                _rejections++;
             }
 
-            byLoad.Update(place, TournamentTree.None);
-            _setAside.Add(place);
+            byLoad.Update(position, TournamentTree.None);
+            _setAside.Add(position);
         }
 
         return -1;
@@ -55,11 +55,11 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlaceme
     private int? WithImage(TournamentTree byLoad, PendingTask slot, ulong start)
     {
         var homes = query.NodesWithImage;
-        var first = Math.Max(0, Array.FindIndex(homes, home => set.Nodes[home].RingPlace >= start));
+        var first = Math.Max(0, Array.FindIndex(homes, home => cycle.Nodes[home].RingPlace >= start));
         for (var i = 0; i < homes.Length; i++)
         {
             var node = homes[(first + i) % homes.Length];
-            var isAsGood = query.Class.Has(node) && byLoad[query.Class.GetPosition(node)] == byLoad.Least && set.GetCountsOnNode(query.Tally, node) is (0, 0);
+            var isAsGood = query.Class.Has(node) && byLoad[query.Class.GetPosition(node)] == byLoad.Least && cycle.GetCountsOnNode(query.Tally, node) is (0, 0);
             if (isAsGood && query.Accepts(query.GetCandidate(node, slot)))
                 return node;
         }
@@ -71,8 +71,8 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle set, PreparedPlaceme
     public void Restore()
     {
         var byLoad = query.Class.CatchUpByLoad();
-        foreach (var place in _setAside)
-            byLoad.Update(place, set.GetLoadKey(query.Class.ByRing.Nodes[place]));
+        foreach (var position in _setAside)
+            byLoad.Update(position, cycle.GetLoadKey(query.Class.ByRing.Nodes[position]));
         _setAside.Clear();
     }
 }

@@ -22,14 +22,14 @@ internal static class MisplacedTaskFinder
         if (service.Spec.Mode != ServiceMode.Replicated || placement is { Constraints.Count: 0, Platform: null, MaxReplicasPerNode: 0, Affinities.Count: 0, AntiAffinities.Count: 0 })
             return ReadOnlySet<TaskId>.Empty;
 
-        var rules = new LoadIndependentNodeRequirements(placement);
+        var requirements = new LoadIndependentNodeRequirements(placement);
         var placed = state.GetTasks(service.Id).Where(t => t is { IsLive: true, NodeId: not null } && t.Revision == service.Revision).ToList();
         var misplaced = new HashSet<TaskId>();
         foreach (var onNode in placed.GroupBy(t => t.NodeId!.Value))
         {
             if (state.Find(onNode.Key) is not { State: NodeState.Ready } node)
                 continue;
-            if ((rules.GetFailedFilters(node) & EvictingFilters) != 0)
+            if ((requirements.GetFailedFilters(node) & EvictingFilters) != 0)
                 misplaced.UnionWith(onNode.Select(t => t.Id));
             else if (placement.MaxReplicasPerNode > 0)
                 misplaced.UnionWith(onNode.OrderBy(t => t.Slot).Skip(placement.MaxReplicasPerNode).Select(t => t.Id));

@@ -8,7 +8,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <summary>The load of a node while a cycle places tasks on it.</summary>
 internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
 {
-    private readonly AllocatedNodeResources _holdings = new(view.Node.Id, ResourceAmount.FromReservation(view.Held, view.HeldDiskBytes));
+    private readonly AllocatedNodeResources _allocated = new(view.Node.Id, ResourceAmount.FromReservation(view.Held, view.HeldDiskBytes));
     private List<PortInUse>? _ports;
     private AllocatedDiscreteResources? _counted;
 
@@ -21,7 +21,7 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
         view.Node.Facts.MemoryBytes,
         view.Node.Facts.DiskBytes);
 
-    public ResourceAmount Held => _holdings.Held;
+    public ResourceAmount Held => _allocated.Held;
 
     // Few tasks ask for a port: ports in use are only read when needed.
     private List<PortInUse> Ports => _ports ??= [.. view.HostPorts];
@@ -35,10 +35,10 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
 
     /// <summary>Discards the placements of the last cycle and sets the resources currently held.</summary>
     /// <returns>Whether the load differs from before.</returns>
-    public bool Reset(ResourceAmount held, int tasks)
+    public bool Reset(ResourceAmount reserved, int tasks)
     {
-        var isOther = held != Held || tasks != Tasks;
-        _holdings.Reset(held);
+        var isOther = reserved != Held || tasks != Tasks;
+        _allocated.Reset(reserved);
         (_ports, _counted, Tasks, CpuNanosPlaced) = (null, null, tasks, 0);
         return isOther;
     }
@@ -59,37 +59,37 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
             live += query.IsCounted(task) ? 1 : 0;
         }
 
-        return tasks == 0 ? default : new FreedResources(_holdings.GetReleased(slot.Replaces), tasks, live);
+        return tasks == 0 ? default : new FreedResources(_allocated.GetReleased(slot.Replaces), tasks, live);
     }
 
-    public bool CanFit(ResourceAmount need, ResourceAmount credit)
+    public bool CanFit(ResourceAmount required, ResourceAmount released)
     {
-        var free = Capacity - Held + credit;
-        return (need.CpuNanos <= free.CpuNanos || need.CpuNanos == 0)
-            && (need.MemoryBytes <= free.MemoryBytes || need.MemoryBytes == 0)
-            && (need.DiskBytes <= free.DiskBytes || need.DiskBytes == 0 || Capacity.DiskBytes == 0);
+        var free = Capacity - Held + released;
+        return (required.CpuNanos <= free.CpuNanos || required.CpuNanos == 0)
+            && (required.MemoryBytes <= free.MemoryBytes || required.MemoryBytes == 0)
+            && (required.DiskBytes <= free.DiskBytes || required.DiskBytes == 0 || Capacity.DiskBytes == 0);
     }
 
     /// <returns>
-    /// What holds the port that <paramref name="wanted"/> needs; null when the port is free, or its holder is being
+    /// What holds the port that <paramref name="desired"/> needs; null when the port is free, or its holder is being
     /// replaced.
     /// </returns>
-    public PortInUse? FindPortHolder(PublishedPort wanted, PendingTask? slot)
+    public PortInUse? FindPortHolder(PublishedPort desired, PendingTask? slot)
     {
         foreach (var port in Ports)
         {
-            if (port.ConflictsWith(wanted) && !IsReplaced(port.Task, slot))
+            if (port.ConflictsWith(desired) && !IsReplaced(port.Task, slot))
                 return port;
         }
 
         return null;
     }
 
-    public int GetReservedShare(ResourceAmount credit) => ReservedShare.Compute(Held - credit, Capacity);
+    public int GetReservedShare(ResourceAmount released) => ReservedShare.Compute(Held - released, Capacity);
 
     public void Assign(PreparedPlacementRequest query, PendingTask slot)
     {
-        var beyond = _holdings.Add(query.Need, slot.Replaces);
+        var beyond = _allocated.Add(query.Need, slot.Replaces);
         CpuNanosPlaced += beyond.CpuNanos;
         Tasks++;
         for (var i = 0; i < query.Request.Counted.Count; i++)
@@ -116,10 +116,10 @@ internal readonly record struct FreedResources(ResourceAmount Amount, int Tasks,
 /// <param name="Task">Null for a port held by a foreign process: it counts as in use until the worker reports otherwise.</param>
 internal sealed record PortInUse(string? HostIp, int Port, string Protocol, string Holder, TaskId? Task = null)
 {
-    public bool ConflictsWith(PublishedPort wanted) =>
-        Port == wanted.Published
-        && string.Equals(Protocol, wanted.Protocol, StringComparison.OrdinalIgnoreCase)
-        && (IsEveryAddress(HostIp) || IsEveryAddress(wanted.HostIp) || HostIp == wanted.HostIp);
+    public bool ConflictsWith(PublishedPort desired) =>
+        Port == desired.Published
+        && string.Equals(Protocol, desired.Protocol, StringComparison.OrdinalIgnoreCase)
+        && (IsEveryAddress(HostIp) || IsEveryAddress(desired.HostIp) || HostIp == desired.HostIp);
 
     public static bool IsEveryAddress(string? hostIp) => hostIp is null or "" or "0.0.0.0" or "::";
 }

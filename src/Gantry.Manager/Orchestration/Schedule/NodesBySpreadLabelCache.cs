@@ -1,23 +1,23 @@
 namespace Gantry.Manager.Orchestration.Schedule;
 
 /// <summary>Caches the <see cref="SpreadTree"/> of each list of properties in this cycle.</summary>
-internal sealed class NodesBySpreadLabelCache(SchedulingCycle set)
+internal sealed class NodesBySpreadLabelCache(SchedulingCycle cycle)
 {
     private const int MaxEntries = 100;
 
-    private readonly Dictionary<string, SpreadTree> _kept = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SpreadTree> _retained = new(StringComparer.Ordinal);
     private SpreadTree? _flat;
 
     public SpreadTree GetOrCreate(IReadOnlyList<string> properties)
     {
         if (properties.Count == 0)
-            return _flat ??= new SpreadTree(set, []);
+            return _flat ??= new SpreadTree(cycle, []);
 
         var key = string.Join('\n', properties);
-        if (_kept.TryGetValue(key, out var known))
+        if (_retained.TryGetValue(key, out var known))
             return known;
-        if (_kept.Count >= MaxEntries)
-            _kept.Clear();
-        return _kept[key] = new SpreadTree(set, properties);
+        if (_retained.Count >= MaxEntries)
+            _retained.Clear();
+        return _retained[key] = new SpreadTree(cycle, properties);
     }
 }

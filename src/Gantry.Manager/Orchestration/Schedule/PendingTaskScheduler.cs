@@ -14,37 +14,37 @@ internal sealed class PendingTaskScheduler
 
     private readonly Transaction _tx;
     private readonly DateTimeOffset _now;
-    private readonly Action<ServiceId, DateTimeOffset> _later;
+    private readonly Action<ServiceId, DateTimeOffset> _schedule;
 
     // Nothing written here affects what is read here, and freezing the draft after each task would copy it each time.
     private readonly Snapshot _state;
     private readonly ObservedTaskStatus _assigned;
     private readonly AffinityIndex _affinities;
     private readonly HashSet<ServiceId> _seen = [];
-    private readonly TaskPlacerCache _kept;
+    private readonly TaskPlacerCache _placerCache;
     private TaskPlacer? _placer;
 
-    private PendingTaskScheduler(Transaction tx, DateTimeOffset now, Action<ServiceId, DateTimeOffset> later, TaskPlacerCache kept)
+    private PendingTaskScheduler(Transaction tx, DateTimeOffset now, Action<ServiceId, DateTimeOffset> schedule, TaskPlacerCache placerCache)
     {
-        _kept = kept;
+        _placerCache = placerCache;
         _tx = tx;
         _now = now;
-        _later = later;
+        _schedule = schedule;
         _state = tx.State;
         _affinities = new AffinityIndex(_state, now);
         _assigned = new ObservedTaskStatus(TaskState.Assigned, now, "Waiting for the worker.");
     }
 
     /// <param name="services">In order of priority for free resources.</param>
-    /// <param name="later">
+    /// <param name="schedule">
     /// Called for each task that waits for a time, with its service and that time. Not called for tasks that did not
     /// fit into the transaction.
     /// </param>
-    /// <param name="kept">A cached placer: makes it faster without changing the result.</param>
-    public static void Apply(Transaction tx, IEnumerable<Service> services, DateTimeOffset now, Action<ServiceId, DateTimeOffset> later, TaskPlacerCache? kept = null)
+    /// <param name="placerCache">A cached placer: makes it faster without changing the result.</param>
+    public static void Apply(Transaction tx, IEnumerable<Service> services, DateTimeOffset now, Action<ServiceId, DateTimeOffset> schedule, TaskPlacerCache? placerCache = null)
     {
-        kept ??= new TaskPlacerCache();
-        var step = new PendingTaskScheduler(tx, now, later, kept);
+        placerCache ??= new TaskPlacerCache();
+        var step = new PendingTaskScheduler(tx, now, schedule, placerCache);
         foreach (var service in services)
         {
             if (tx.IsFull)
@@ -56,7 +56,7 @@ internal sealed class PendingTaskScheduler
         }
 
         if (step._placer is not null)
-            kept.EndCycle();
+            placerCache.EndCycle();
     }
 
     /// <summary>Where a waiting task would be placed now, or why every node rejects it. Changes nothing.</summary>
@@ -200,7 +200,7 @@ internal sealed class PendingTaskScheduler
     private static IEnumerable<List<ServiceTask>> GroupByRevision(List<ServiceTask> waiting) =>
         waiting.Count == 0 ? []
         : waiting.TrueForAll(t => t.Revision == waiting[0].Revision) ? [waiting]
-        : waiting.GroupBy(t => t.Revision).OrderBy(alike => alike.Key).Select(alike => alike.ToList());
+        : waiting.GroupBy(t => t.Revision).OrderBy(group => group.Key).Select(group => group.ToList());
 
     private bool IsWaitingForVolume(Service service, ServiceTask task)
     {
@@ -214,9 +214,9 @@ internal sealed class PendingTaskScheduler
 
     private bool IsEarly(ServiceTask task)
     {
-        if (task.NotBefore is not { } at || at <= _now)
+        if (task.NotBefore is not { } timestamp || timestamp <= _now)
             return false;
-        _later(task.ServiceId, at);
+        _schedule(task.ServiceId, timestamp);
         return true;
     }
 
@@ -225,7 +225,7 @@ internal sealed class PendingTaskScheduler
     /// <returns>The service as stored afterwards.</returns>
     private Service PlaceTasks(Service service, ContainerSpec container, List<ServiceTask> tasks, List<ServiceTask> waiting)
     {
-        _placer ??= _kept.BeginCycle(_state);
+        _placer ??= _placerCache.BeginCycle(_state);
         var request = CreateRequest(_state, service, container, tasks, waiting, _affinities, _now);
         var result = _placer.Place(VolumePlacementRules.Apply(request, _state, service, container, waiting[0].Slot));
         for (var i = 0; i < waiting.Count; i++)
@@ -244,8 +244,8 @@ internal sealed class PendingTaskScheduler
             case PlacementDecision.Scheduled placed:
                 _tx.Put(task with { NodeId = placed.Node, Observed = _assigned });
                 break;
-            case PlacementDecision.Unschedulable unplaced when FormatRejections(unplaced) is var words && words != task.Observed.Message:
-                _tx.Put(task with { Observed = new ObservedTaskStatus(TaskState.Pending, _now, words) });
+            case PlacementDecision.Unschedulable unplaced when FormatRejections(unplaced) is var message && message != task.Observed.Message:
+                _tx.Put(task with { Observed = new ObservedTaskStatus(TaskState.Pending, _now, message) });
                 break;
         }
     }
@@ -255,6 +255,6 @@ internal sealed class PendingTaskScheduler
         ? FormatRejections(unplaced.Refusals)
         : unplaced.Summary;
 
-    private static string FormatRejections(IEnumerable<PlacementRejection> refusals) =>
-        string.Join("; ", refusals.GroupBy(r => r.Reason, r => r.Node).Select(same => $"{string.Join(", ", same)}: {same.Key}"));
+    private static string FormatRejections(IEnumerable<PlacementRejection> rejections) =>
+        string.Join("; ", rejections.GroupBy(r => r.Reason, r => r.Node).Select(group => $"{string.Join(", ", group)}: {group.Key}"));
 }

@@ -3,7 +3,7 @@ using Gantry.Manager.Orchestration.Schedule.Filters;
 namespace Gantry.Manager.Orchestration.Schedule;
 
 /// <summary>Explains why no node fits a slot: counts over all nodes, and details for those closest to fitting.</summary>
-internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacementRequest query, PendingTask slot)
+internal sealed class PlacementFailureReport(SchedulingCycle cycle, PreparedPlacementRequest query, PendingTask slot)
 {
     // The effort of a fix: editing a number, freeing a port, labelling or opening a node, moving data, another image,
     // repairing a machine. Only the order matters, and that two small changes are better than one large.
@@ -20,9 +20,9 @@ internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacem
         foreach (var node in nodes)
         {
             var candidate = query.GetCandidate(node, slot);
-            var refusing = query.GetFailedFilters(candidate);
-            Count(refusing, counts);
-            nearest.Enqueue(node, (EstimateFixCost(refusing, candidate), set.GetNameRank(node)));
+            var failedFilters = query.GetFailedFilters(candidate);
+            Count(failedFilters, counts);
+            nearest.Enqueue(node, (EstimateFixCost(failedFilters, candidate), cycle.GetNameRank(node)));
             if (nearest.Count > Math.Max(1, query.Request.ExplainedNodes))
                 nearest.Dequeue();
         }
@@ -31,9 +31,9 @@ internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacem
         while (nearest.TryDequeue(out var node, out _))
             explained.Add(node);
         explained.Reverse();
-        List<PlacementRejection> refusals = [.. explained.SelectMany(GetRejections)];
-        var change = explained.Count == 0 ? null : SuggestFix(explained[0], refusals);
-        return new PlacementDecision.Unschedulable(slot, Summarize(nodes.Length, counts, change), refusals, change);
+        List<PlacementRejection> rejections = [.. explained.SelectMany(GetRejections)];
+        var change = explained.Count == 0 ? null : SuggestFix(explained[0], rejections);
+        return new PlacementDecision.Unschedulable(slot, Summarize(nodes.Length, counts, change), rejections, change);
     }
 
     /// <summary>Every filter that rejects the node, in filter order.</summary>
@@ -47,59 +47,59 @@ internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacem
     private int[] GetCandidateNodes()
     {
         if (slot.Only is not { } only)
-            return set.ByName;
-        return set.IndexOf(only) is >= 0 and var node ? [node] : [];
+            return cycle.ByName;
+        return cycle.IndexOf(only) is >= 0 and var node ? [node] : [];
     }
 
     private IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetDynamicRejections(CandidateNode candidate)
     {
-        var refusing = query.GetFailedFilters(candidate);
-        if (HasFailed(refusing, NodeFilterKind.Cpu))
+        var failedFilters = query.GetFailedFilters(candidate);
+        if (HasFailed(failedFilters, NodeFilterKind.Cpu))
             yield return WithFilter(NodeFilterKind.Cpu, ResourceFilter.GetCpuRejection(candidate));
-        if (HasFailed(refusing, NodeFilterKind.Memory))
+        if (HasFailed(failedFilters, NodeFilterKind.Memory))
             yield return WithFilter(NodeFilterKind.Memory, ResourceFilter.GetMemoryRejection(candidate));
-        if (HasFailed(refusing, NodeFilterKind.Disk))
+        if (HasFailed(failedFilters, NodeFilterKind.Disk))
             yield return WithFilter(NodeFilterKind.Disk, ResourceFilter.GetDiskRejection(candidate));
-        if (HasFailed(refusing, NodeFilterKind.DiskFull))
+        if (HasFailed(failedFilters, NodeFilterKind.DiskFull))
             yield return WithFilter(NodeFilterKind.DiskFull, DiskFullFilter.GetRejection(candidate));
-        if (HasFailed(refusing, NodeFilterKind.Replicas))
+        if (HasFailed(failedFilters, NodeFilterKind.Replicas))
             yield return (NodeFilterKind.Replicas, ReplicaLimitFilter.DescribeRejection(candidate), ReplicaLimitFilter.SuggestFix(candidate));
-        foreach (var refusal in HostPortFilter.GetRejections(candidate))
-            yield return WithFilter(NodeFilterKind.Port, refusal);
-        foreach (var refusal in VolumeFilter.GetRejections(candidate, set))
-            yield return WithFilter(NodeFilterKind.Volume, refusal);
-        foreach (var refusal in DiscreteResourceFilter.GetRejections(candidate).Concat(AffinityFilter.GetRejections(candidate)))
-            yield return refusal;
+        foreach (var rejection in HostPortFilter.GetRejections(candidate))
+            yield return WithFilter(NodeFilterKind.Port, rejection);
+        foreach (var rejection in VolumeFilter.GetRejections(candidate, cycle))
+            yield return WithFilter(NodeFilterKind.Volume, rejection);
+        foreach (var rejection in DiscreteResourceFilter.GetRejections(candidate).Concat(AffinityFilter.GetRejections(candidate)))
+            yield return rejection;
     }
 
-    private static (NodeFilterKind Filter, string Reason, string Change) WithFilter(NodeFilterKind filter, (string Reason, string Change) refusal) =>
-        (filter, refusal.Reason, refusal.Change);
+    private static (NodeFilterKind Filter, string Reason, string Change) WithFilter(NodeFilterKind filter, (string Reason, string Change) rejection) =>
+        (filter, rejection.Reason, rejection.Change);
 
-    private static bool HasFailed(int refusing, NodeFilterKind filter) => (refusing & (1 << (int)filter)) != 0;
+    private static bool HasFailed(int failedFilters, NodeFilterKind filter) => (failedFilters & (1 << (int)filter)) != 0;
 
-    private static void Count(int refusing, int[] counts)
+    private static void Count(int failedFilters, int[] counts)
     {
         for (var filter = 0; filter < counts.Length; filter++)
-            counts[filter] += (refusing >> filter) & 1;
+            counts[filter] += (failedFilters >> filter) & 1;
     }
 
-    private static double EstimateFixCost(int refusing, in CandidateNode candidate)
+    private static double EstimateFixCost(int failedFilters, in CandidateNode candidate)
     {
         var cost = 0.0;
         for (var filter = 0; filter < Costs.Length; filter++)
-            cost += ((refusing >> filter) & 1) * Costs[filter];
+            cost += ((failedFilters >> filter) & 1) * Costs[filter];
 
         // Reducing a reservation a little is better than reducing it to nothing.
         return cost + (100 * ResourceFilter.GetLargestShortfall(candidate));
     }
 
-    private SuggestedPlacementFix SuggestFix(int node, IReadOnlyList<PlacementRejection> refusals)
+    private SuggestedPlacementFix SuggestFix(int node, IReadOnlyList<PlacementRejection> rejections)
     {
-        var of = set.Nodes[node].Node;
-        var own = refusals.Where(refusal => refusal.NodeId == of.Id).ToList();
+        var of = cycle.Nodes[node].Node;
+        var own = rejections.Where(rejection => rejection.NodeId == of.Id).ToList();
 
         // Raising max_replicas_per_node would put two replicas on one volume.
-        var changes = own.Where(refusal => refusal.Filter != NodeFilterKind.Replicas || !query.Request.HasVolumePerNode).Select(refusal => refusal.Change).DefaultIfEmpty("add a node");
+        var changes = own.Where(rejection => rejection.Filter != NodeFilterKind.Replicas || !query.Request.HasVolumePerNode).Select(rejection => rejection.Change).DefaultIfEmpty("add a node");
         return new SuggestedPlacementFix(of.Id, of.Name, $"{of.Name}: {string.Join(" and ", changes)}");
     }
 
@@ -108,8 +108,8 @@ internal sealed class PlacementFailureReport(SchedulingCycle set, PreparedPlacem
         if (change is null)
             return slot.Only is { } only ? $"node {only} is not in the cluster" : "the cluster has no nodes";
 
-        var refusing = Filters.Where(filter => counts[(int)filter] > 0).Select(filter => $"{DescribeFilter(filter)} {counts[(int)filter]}");
-        return $"0 of {nodes} {(nodes == 1 ? "node" : "nodes")} suitable ({string.Join(", ", refusing)}); closest match: {change.Text}";
+        var rejecting = Filters.Where(filter => counts[(int)filter] > 0).Select(filter => $"{DescribeFilter(filter)} {counts[(int)filter]}");
+        return $"0 of {nodes} {(nodes == 1 ? "node" : "nodes")} suitable ({string.Join(", ", rejecting)}); closest match: {change.Text}";
     }
 
     private static string DescribeFilter(NodeFilterKind filter) => filter switch

@@ -6,7 +6,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <summary>Places the slots of one request; each slot takes the placement of the previous ones into account.</summary>
 internal sealed class PlacementRun
 {
-    private readonly SchedulingCycle _set;
+    private readonly SchedulingCycle _cycle;
     private readonly PreparedPlacementRequest _query;
     private LeastLoadedNodeSearch? _byLoad;
     private BestNodeSearch? _group;
@@ -15,18 +15,18 @@ internal sealed class PlacementRun
     private PlacementDecision.Unschedulable? _lastUnplaced;
     private int _unplacedAt = -1;
 
-    public PlacementRun(SchedulingCycle set, PreparedPlacementRequest query)
+    public PlacementRun(SchedulingCycle cycle, PreparedPlacementRequest query)
     {
-        _set = set;
+        _cycle = cycle;
         _query = query;
-        _byLoad = LeastLoadedNodeSearch.CanHandle(query) ? new LeastLoadedNodeSearch(set, query) : null;
+        _byLoad = LeastLoadedNodeSearch.CanHandle(query) ? new LeastLoadedNodeSearch(cycle, query) : null;
         _cursor = query.Request.RoundRobinCursor;
-        _turn = query.Strategy == SchedulingStrategy.RoundRobin ? (ulong)CountNamesUpTo(set, _cursor) : 0;
+        _turn = query.Strategy == SchedulingStrategy.RoundRobin ? (ulong)CountNamesUpTo(cycle, _cursor) : 0;
     }
 
     /// <summary>The ring position from which ties are broken for the first slot placed.</summary>
-    public static ulong GetStartPosition(SchedulingCycle set, PreparedPlacementRequest query, PendingTask slot) => query.Strategy == SchedulingStrategy.RoundRobin
-        ? (ulong)CountNamesUpTo(set, query.Request.RoundRobinCursor)
+    public static ulong GetStartPosition(SchedulingCycle cycle, PreparedPlacementRequest query, PendingTask slot) => query.Strategy == SchedulingStrategy.RoundRobin
+        ? (ulong)CountNamesUpTo(cycle, query.Request.RoundRobinCursor)
         : TieBreaker.GetStartPosition(query.Service, slot.Slot);
 
     public PlacementResult Place()
@@ -74,21 +74,21 @@ internal sealed class PlacementRun
             return Reject(slot);
 
         var scores = _query.Request.RunnersUp is { } runnersUp
-            ? new NodeRanker(_set, _query, slot, start).RankWithWinner(node, runnersUp)
+            ? new NodeRanker(_cycle, _query, slot, start).RankWithWinner(node, runnersUp)
             : [];
         if (isRoundRobin && isSearched)
         {
-            _cursor = _set.Nodes[node].Node.Name;
-            _turn = (ulong)_set.GetNameRank(node) + 1;
+            _cursor = _cycle.Nodes[node].Node.Name;
+            _turn = (ulong)_cycle.GetNameRank(node) + 1;
         }
 
         Assign(slot, node);
-        return new PlacementDecision.Scheduled(slot, _set.Nodes[node].Node.Id, scores);
+        return new PlacementDecision.Scheduled(slot, _cycle.Nodes[node].Node.Id, scores);
     }
 
     private int FindFixed(PendingTask slot)
     {
-        if ((slot.Only ?? slot.Preferred) is not { } wanted || _set.IndexOf(wanted) is not (>= 0 and var node))
+        if ((slot.Only ?? slot.Preferred) is not { } desired || _cycle.IndexOf(desired) is not (>= 0 and var node))
             return -1;
 
         var candidate = _query.GetCandidate(node, slot);
@@ -107,7 +107,7 @@ internal sealed class PlacementRun
             _byLoad = null;
         }
 
-        _group ??= new BestNodeSearch(_set, _query);
+        _group ??= new BestNodeSearch(_cycle, _query);
         return _group.Find(slot, start);
     }
 
@@ -115,8 +115,8 @@ internal sealed class PlacementRun
     {
         var settlesVolume = false;
         for (var i = 0; i < _query.Volumes.Count; i++)
-            settlesVolume |= _set.Volumes.GetNodes(_query.Volumes[i]).Count == 0;
-        _set.Assign(_query, slot, node);
+            settlesVolume |= _cycle.Volumes.GetNodes(_query.Volumes[i]).Count == 0;
+        _cycle.Assign(_query, slot, node);
         _group?.RecordPlacement(node, settlesVolume);
     }
 
@@ -125,15 +125,15 @@ internal sealed class PlacementRun
         // If a hundred slots find no node, the reason is the same: it is computed once, unless a slot has different
         // options than the rest.
         var isAsOthers = slot.Only is null && slot.Replaces.Count == 0;
-        if (isAsOthers && _lastUnplaced is not null && _unplacedAt == _set.Changes.Count)
+        if (isAsOthers && _lastUnplaced is not null && _unplacedAt == _cycle.Changes.Count)
             return _lastUnplaced with { Slot = slot };
 
-        var unplaced = new PlacementFailureReport(_set, _query, slot).ToDecision();
+        var unplaced = new PlacementFailureReport(_cycle, _query, slot).ToDecision();
         if (isAsOthers)
-            (_lastUnplaced, _unplacedAt) = (unplaced, _set.Changes.Count);
+            (_lastUnplaced, _unplacedAt) = (unplaced, _cycle.Changes.Count);
         return unplaced;
     }
 
-    private static int CountNamesUpTo(SchedulingCycle set, string? cursor) =>
-        cursor is null ? 0 : set.ByName.Count(node => string.CompareOrdinal(set.Nodes[node].Node.Name, cursor) <= 0);
+    private static int CountNamesUpTo(SchedulingCycle cycle, string? cursor) =>
+        cursor is null ? 0 : cycle.ByName.Count(node => string.CompareOrdinal(cycle.Nodes[node].Node.Name, cursor) <= 0);
 }

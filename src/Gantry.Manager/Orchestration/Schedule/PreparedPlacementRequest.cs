@@ -5,7 +5,7 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Orchestration.Schedule;
 
 /// <summary>A placement request, prepared for checking nodes against it.</summary>
-internal sealed class PreparedPlacementRequest(SchedulingCycle set, PlacementRequest request)
+internal sealed class PreparedPlacementRequest(SchedulingCycle cycle, PlacementRequest request)
 {
     // Most requests have none of these, and skip their filters.
     private readonly bool _isPlain = request.Neighbours.Count == 0 && request.Counted.Count == 0;
@@ -25,20 +25,20 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle set, PlacementReq
 
     public IReadOnlyList<string> Volumes => request.Volumes;
 
-    public ComputedNodeClass Class { get; } = set.Classes.GetOrCreate(request.Placement, admitsFlapping: request.IsTiedToData);
+    public ComputedNodeClass Class { get; } = cycle.Classes.GetOrCreate(request.Placement, admitsFlapping: request.IsTiedToData);
 
-    public SpreadTree SpreadMap { get; } = set.SpreadMaps.GetOrCreate(request.Placement.SpreadOver);
+    public SpreadTree SpreadMap { get; } = cycle.SpreadMaps.GetOrCreate(request.Placement.SpreadOver);
 
-    public ServiceTaskCounts Tally { get; } = set.GetTaskCounts(request.Service, request.Present, request.Present.Count + request.Slots.Count);
+    public ServiceTaskCounts Tally { get; } = cycle.GetTaskCounts(request.Service, request.Present, request.Present.Count + request.Slots.Count);
 
     /// <summary>Null when no other service affects the placement.</summary>
-    public AffinityTaskCounts? Neighbourhood { get; } = request.Neighbours.Count == 0 ? null : new AffinityTaskCounts(set, request.Neighbours);
+    public AffinityTaskCounts? Neighbourhood { get; } = request.Neighbours.Count == 0 ? null : new AffinityTaskCounts(cycle, request.Neighbours);
 
     /// <summary>Null when there are no preferences.</summary>
-    public PreferenceScores? Preferences => field ??= request is { Placement.Preferences.Count: 0, Neighbours.Count: 0 } ? null : PreferenceScores.Compute(set, request, Neighbourhood);
+    public PreferenceScores? Preferences => field ??= request is { Placement.Preferences.Count: 0, Neighbours.Count: 0 } ? null : PreferenceScores.Compute(cycle, request, Neighbourhood);
 
     /// <summary>Ring positions, ascending, of the nodes known to have the image; empty when there are none.</summary>
-    public int[] NodesWithImage { get; } = GetHomeIndexes(set, request.NodesWithImage);
+    public int[] NodesWithImage { get; } = GetHomeIndexes(cycle, request.NodesWithImage);
 
     /// <summary>Whether the service's task counts include the task.</summary>
     public bool IsCounted(PlacedTask task) => task.IsLive && task.Service == Service;
@@ -46,10 +46,10 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle set, PlacementReq
     /// <summary>Evaluates a node for a slot. The task counts must be open.</summary>
     public CandidateNode GetCandidate(int node, PendingTask? slot)
     {
-        var load = set.Nodes[node];
-        var (tasks, failures) = set.GetCountsOnNode(Tally, node);
-        var vacated = load.GetFreedResources(this, slot);
-        return new CandidateNode(this, slot, load, node, vacated, tasks - vacated.LiveTasks, failures);
+        var load = cycle.Nodes[node];
+        var (tasks, failures) = cycle.GetCountsOnNode(Tally, node);
+        var freed = load.GetFreedResources(this, slot);
+        return new CandidateNode(this, slot, load, node, freed, tasks - freed.LiveTasks, failures);
     }
 
     /// <summary>Whether the node passes the filters that depend on other placements; <see cref="Class"/> covers the rest.</summary>
@@ -57,7 +57,7 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle set, PlacementReq
         candidate.Load.CanFit(Need, candidate.Vacated.Amount)
         && ReplicaLimitFilter.Accepts(candidate)
         && HostPortFilter.Accepts(candidate)
-        && VolumeFilter.Accepts(candidate, set.Volumes)
+        && VolumeFilter.Accepts(candidate, cycle.Volumes)
         && DiskFullFilter.Accepts(candidate)
         && (_isPlain || (DiscreteResourceFilter.Accepts(candidate) && Neighbourhood?.Allows(candidate.Index) is not false));
 
@@ -68,15 +68,15 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle set, PlacementReq
     /// <summary>The filters that reject the node, as bits <c>1 &lt;&lt; filter</c>.</summary>
     public int GetFailedFilters(in CandidateNode candidate)
     {
-        var refusing = Class.Has(candidate.Index) ? 0 : Class.Wants.GetFailedFilters(candidate.Load.Node);
-        refusing |= ResourceFilter.GetFailedFilters(candidate);
-        refusing |= ReplicaLimitFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.Replicas;
-        refusing |= HostPortFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.Port;
-        refusing |= VolumeFilter.Accepts(candidate, set.Volumes) ? 0 : 1 << (int)NodeFilterKind.Volume;
-        refusing |= DiskFullFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.DiskFull;
-        return _isPlain ? refusing : refusing | DiscreteResourceFilter.GetFailedFilters(candidate) | AffinityFilter.GetFailedFilters(candidate);
+        var failedFilters = Class.Has(candidate.Index) ? 0 : Class.Wants.GetFailedFilters(candidate.Load.Node);
+        failedFilters |= ResourceFilter.GetFailedFilters(candidate);
+        failedFilters |= ReplicaLimitFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.Replicas;
+        failedFilters |= HostPortFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.Port;
+        failedFilters |= VolumeFilter.Accepts(candidate, cycle.Volumes) ? 0 : 1 << (int)NodeFilterKind.Volume;
+        failedFilters |= DiskFullFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.DiskFull;
+        return _isPlain ? failedFilters : failedFilters | DiscreteResourceFilter.GetFailedFilters(candidate) | AffinityFilter.GetFailedFilters(candidate);
     }
 
-    private static int[] GetHomeIndexes(SchedulingCycle set, IReadOnlyList<NodeId> homes) =>
-        homes.Count == 0 ? [] : [.. homes.Select(set.IndexOf).Where(node => node >= 0).Order()];
+    private static int[] GetHomeIndexes(SchedulingCycle cycle, IReadOnlyList<NodeId> homes) =>
+        homes.Count == 0 ? [] : [.. homes.Select(cycle.IndexOf).Where(node => node >= 0).Order()];
 }

@@ -15,7 +15,7 @@ internal sealed class SchedulingCycle
     private readonly Dictionary<NodeId, int> _indexes;
     private readonly Dictionary<string, ServiceTaskCounts> _counts = new(StringComparer.Ordinal);
     private readonly Lazy<NodeNameOrder> _byName;
-    private readonly int[] _entryOf;
+    private readonly int[] _entryByNode;
     private bool _hasPlacedVolumes;
 
     public SchedulingCycle(IReadOnlyList<SchedulerNode> views)
@@ -26,8 +26,8 @@ internal sealed class SchedulingCycle
         Scratch = new NodeSearchBuffers(Nodes.Length);
         Classes = new ComputedNodeClassCache(this);
         SpreadMaps = new NodesBySpreadLabelCache(this);
-        _entryOf = new int[Nodes.Length];
-        Array.Fill(_entryOf, -1);
+        _entryByNode = new int[Nodes.Length];
+        Array.Fill(_entryByNode, -1);
         _indexes = new Dictionary<NodeId, int>(Nodes.Length);
         for (var i = 0; i < Nodes.Length; i++)
             _indexes.Add(Nodes[i].Node.Id, i);
@@ -63,8 +63,8 @@ internal sealed class SchedulingCycle
         _counts.Clear();
         for (var i = 0; i < Nodes.Length; i++)
         {
-            var (held, tasks) = heldOn(Nodes[i].Node.Id);
-            if (Nodes[i].Reset(held, tasks))
+            var (reserved, tasks) = heldOn(Nodes[i].Node.Id);
+            if (Nodes[i].Reset(reserved, tasks))
                 Changes.Add(i);
         }
 
@@ -97,18 +97,18 @@ internal sealed class SchedulingCycle
     public void Open(ServiceTaskCounts counts)
     {
         for (var i = 0; i < counts.Count; i++)
-            _entryOf[counts[i].Node] = i;
+            _entryByNode[counts[i].Node] = i;
     }
 
     public void Close(ServiceTaskCounts counts)
     {
         for (var i = 0; i < counts.Count; i++)
-            _entryOf[counts[i].Node] = -1;
+            _entryByNode[counts[i].Node] = -1;
     }
 
     public (int Tasks, int Failures) GetCountsOnNode(ServiceTaskCounts open, int node)
     {
-        var entry = _entryOf[node];
+        var entry = _entryByNode[node];
         return entry < 0 ? (0, 0) : (open[entry].Tasks, open[entry].Failures);
     }
 
@@ -121,9 +121,9 @@ internal sealed class SchedulingCycle
         for (var i = 0; i < query.Volumes.Count; i++)
             Volumes.Add(query.Volumes[i], node);
         _hasPlacedVolumes |= query.Volumes.Count > 0;
-        if (_entryOf[node] < 0)
-            _entryOf[node] = query.Tally.Add(node, 0, 0);
-        query.Tally.AddTasks(_entryOf[node], 1);
+        if (_entryByNode[node] < 0)
+            _entryByNode[node] = query.Tally.Add(node, 0, 0);
+        query.Tally.AddTasks(_entryByNode[node], 1);
         Changes.Add(node);
     }
 }
@@ -136,9 +136,9 @@ internal sealed record NodeNameOrder(int[] Nodes, int[] RankOf)
     public static NodeNameOrder Create(NodeAllocationState[] ring)
     {
         int[] nodes = [.. Enumerable.Range(0, ring.Length).OrderBy(i => ring[i].Node.Name, StringComparer.Ordinal)];
-        var rankOf = new int[ring.Length];
+        var rankByNode = new int[ring.Length];
         for (var rank = 0; rank < nodes.Length; rank++)
-            rankOf[nodes[rank]] = rank;
-        return new NodeNameOrder(nodes, rankOf);
+            rankByNode[nodes[rank]] = rank;
+        return new NodeNameOrder(nodes, rankByNode);
     }
 }

@@ -8,13 +8,13 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// </summary>
 internal sealed class SpreadTree
 {
-    private readonly int[] _leafOf;
+    private readonly int[] _leafByNode;
     private readonly List<int[]> _paths = [];
 
-    public SpreadTree(SchedulingCycle set, IReadOnlyList<string> properties)
+    public SpreadTree(SchedulingCycle cycle, IReadOnlyList<string> properties)
     {
         Properties = properties;
-        _leafOf = new int[set.Nodes.Length];
+        _leafByNode = new int[cycle.Nodes.Length];
         if (properties.Count == 0)
         {
             _paths.Add([]);
@@ -24,13 +24,13 @@ internal sealed class SpreadTree
         var readers = properties.Select(NodeProperty.TryParse).ToList();
         var branches = new Dictionary<(int Parent, string Value), int>();
         var leaves = new Dictionary<int, int>();
-        for (var node = 0; node < _leafOf.Length; node++)
+        for (var node = 0; node < _leafByNode.Length; node++)
         {
             var path = new int[readers.Count];
             var branch = -1;
             for (var level = 0; level < path.Length; level++)
             {
-                var value = readers[level]?.GetValue(set.Nodes[node].Node) ?? "";
+                var value = readers[level]?.GetValue(cycle.Nodes[node].Node) ?? "";
                 if (!branches.TryGetValue((branch, value), out var next))
                     branches[(branch, value)] = next = branches.Count;
                 path[level] = branch = next;
@@ -42,7 +42,7 @@ internal sealed class SpreadTree
                 _paths.Add(path);
             }
 
-            _leafOf[node] = leaf;
+            _leafByNode[node] = leaf;
         }
 
         BranchCount = branches.Count;
@@ -56,7 +56,7 @@ internal sealed class SpreadTree
     public int LeafCount => _paths.Count;
 
     /// <summary>The innermost branch that contains the node.</summary>
-    public int GetLeaf(int node) => _leafOf[node];
+    public int GetLeaf(int node) => _leafByNode[node];
 
     /// <returns>The leaf's branch on every level, outermost first.</returns>
     public int[] GetPath(int leaf) => _paths[leaf];

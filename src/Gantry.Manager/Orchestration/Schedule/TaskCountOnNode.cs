@@ -33,7 +33,7 @@ internal sealed record TaskCountOnNode(NodeId Node, int Tasks, int RecentFailure
             counts[node] = (tasks + (isLive ? 1 : 0), failures + failed);
         }
 
-        return counts is null ? [] : [.. counts.Select(of => new TaskCountOnNode(of.Key, of.Value.Tasks, of.Value.Failures))];
+        return counts is null ? [] : [.. counts.Select(entry => new TaskCountOnNode(entry.Key, entry.Value.Tasks, entry.Value.Failures))];
     }
 
     private static int CountRecentFailures(ServiceTask task, DateTimeOffset now)

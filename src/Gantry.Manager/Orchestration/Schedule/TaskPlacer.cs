@@ -13,33 +13,33 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <param name="nodes">All nodes of the cluster, in any order.</param>
 internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
 {
-    private readonly SchedulingCycle _set = new(nodes);
+    private readonly SchedulingCycle _cycle = new(nodes);
 
     /// <summary>Starts another cycle on the same nodes with the same volumes, discarding earlier placements.</summary>
     /// <param name="heldOn">Returns the resources held by tasks on a node, and the number of these tasks.</param>
     /// <returns>False when too much state has accumulated: create a new placer instead.</returns>
-    public bool TryReset(Func<NodeId, (ResourceAmount Held, int Tasks)> heldOn) => _set.TryReset(heldOn);
+    public bool TryReset(Func<NodeId, (ResourceAmount Held, int Tasks)> heldOn) => _cycle.TryReset(heldOn);
 
     /// <summary>Assigns a node to every slot of <paramref name="request"/>.</summary>
     public PlacementResult Place(PlacementRequest request)
     {
-        var query = new PreparedPlacementRequest(_set, request);
-        _set.Open(query.Tally);
-        var result = new PlacementRun(_set, query).Place();
-        _set.Close(query.Tally);
+        var query = new PreparedPlacementRequest(_cycle, request);
+        _cycle.Open(query.Tally);
+        var result = new PlacementRun(_cycle, query).Place();
+        _cycle.Close(query.Tally);
         return result;
     }
 
     /// <summary>Rates every node for <paramref name="slot"/>. Places nothing.</summary>
     public NodeRanking RankNodes(PlacementRequest request, PendingTask slot)
     {
-        var query = new PreparedPlacementRequest(_set, request);
-        var report = new PlacementFailureReport(_set, query, slot);
-        _set.Open(query.Tally);
-        List<NodeScore> scores = [.. new NodeRanker(_set, query, slot, PlacementRun.GetStartPosition(_set, query, slot)).Rank(_ => true, _set.Nodes.Length)];
-        List<PlacementRejection> refusals = [.. _set.ByName.SelectMany(report.GetRejections)];
-        _set.Close(query.Tally);
-        return new NodeRanking(scores, refusals, request.Strategy);
+        var query = new PreparedPlacementRequest(_cycle, request);
+        var report = new PlacementFailureReport(_cycle, query, slot);
+        _cycle.Open(query.Tally);
+        List<NodeScore> scores = [.. new NodeRanker(_cycle, query, slot, PlacementRun.GetStartPosition(_cycle, query, slot)).Rank(_ => true, _cycle.Nodes.Length)];
+        List<PlacementRejection> rejections = [.. _cycle.ByName.SelectMany(report.GetRejections)];
+        _cycle.Close(query.Tally);
+        return new NodeRanking(scores, rejections, request.Strategy);
     }
 
     /// <summary>
@@ -49,26 +49,26 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
     /// </summary>
     public EligibleNodes FindEligibleNodes(PlacementRequest request)
     {
-        var query = new PreparedPlacementRequest(_set, request);
-        var report = new PlacementFailureReport(_set, query, new PendingTask(default, 0));
+        var query = new PreparedPlacementRequest(_cycle, request);
+        var report = new PlacementFailureReport(_cycle, query, new PendingTask(default, 0));
         var eligible = new List<NodeId>();
-        var refusals = new List<PlacementRejection>();
-        _set.Open(query.Tally);
-        foreach (var index in _set.ByName)
+        var rejections = new List<PlacementRejection>();
+        _cycle.Open(query.Tally);
+        foreach (var index in _cycle.ByName)
         {
             var candidate = query.GetCandidate(index, null);
             var node = candidate.Load.Node;
-            var refusing = query.GetFailedFilters(candidate);
+            var failedFilters = query.GetFailedFilters(candidate);
             if (candidate.ServiceTasks > 0)
-                refusing &= GetEvictingFilters(node);
-            if (refusing == 0)
+                failedFilters &= GetEvictingFilters(node);
+            if (failedFilters == 0)
                 eligible.Add(node.Id);
             else
-                refusals.AddRange(report.GetRejections(index).Where(refusal => (refusing & (1 << (int)refusal.Filter)) != 0));
+                rejections.AddRange(report.GetRejections(index).Where(rejection => (failedFilters & (1 << (int)rejection.Filter)) != 0));
         }
 
-        _set.Close(query.Tally);
-        return new EligibleNodes(eligible, refusals);
+        _cycle.Close(query.Tally);
+        return new EligibleNodes(eligible, rejections);
     }
 
     private static int GetEvictingFilters(Node node)

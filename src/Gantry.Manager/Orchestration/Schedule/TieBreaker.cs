@@ -15,5 +15,5 @@ internal static class TieBreaker
     public static ulong GetStartPosition(string service, int slot) => StableHash.Compute(service, "", slot);
 
     /// <summary>Lower is better.</summary>
-    public static ulong GetDistance(ulong start, ulong place) => unchecked(place - start);
+    public static ulong GetDistance(ulong start, ulong position) => unchecked(position - start);
 }

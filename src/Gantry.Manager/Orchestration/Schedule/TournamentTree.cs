@@ -9,12 +9,12 @@ internal sealed class TournamentTree
     /// <summary>The key of a position that must not be chosen.</summary>
     public const ulong None = ulong.MaxValue;
 
-    private ulong[] _least = [None, None];
+    private ulong[] _minKeys = [None, None];
     private int _leaves = 1;
 
-    public ulong Least => _least[1];
+    public ulong Least => _minKeys[1];
 
-    public ulong this[int place] => _least[_leaves + place];
+    public ulong this[int position] => _minKeys[_leaves + position];
 
     /// <summary>Clears the tree. Follow with <see cref="SetLeaf"/> for the positions that have a key, then <see cref="Build"/>.</summary>
     public void Reset(int count)
@@ -22,47 +22,47 @@ internal sealed class TournamentTree
         _leaves = 1;
         while (_leaves < count)
             _leaves *= 2;
-        if (_least.Length < 2 * _leaves)
-            _least = new ulong[2 * _leaves];
-        Array.Fill(_least, None, 0, 2 * _leaves);
+        if (_minKeys.Length < 2 * _leaves)
+            _minKeys = new ulong[2 * _leaves];
+        Array.Fill(_minKeys, None, 0, 2 * _leaves);
     }
 
-    public void SetLeaf(int place, ulong key) => _least[_leaves + place] = key;
+    public void SetLeaf(int position, ulong key) => _minKeys[_leaves + position] = key;
 
     public void Build()
     {
         for (var i = _leaves - 1; i > 0; i--)
-            _least[i] = Math.Min(_least[2 * i], _least[(2 * i) + 1]);
+            _minKeys[i] = Math.Min(_minKeys[2 * i], _minKeys[(2 * i) + 1]);
     }
 
-    public void Update(int place, ulong key)
+    public void Update(int position, ulong key)
     {
-        var least = _least;
-        var i = _leaves + place;
-        least[i] = key;
+        var minKeys = _minKeys;
+        var i = _leaves + position;
+        minKeys[i] = key;
         while (i > 1)
         {
-            key = Math.Min(key, least[i ^ 1]);
+            key = Math.Min(key, minKeys[i ^ 1]);
             i >>= 1;
-            if (least[i] == key)
+            if (minKeys[i] == key)
                 return;
-            least[i] = key;
+            minKeys[i] = key;
         }
     }
 
     /// <returns>The first position clockwise from <paramref name="start"/> that has the least key.</returns>
     public int FindFirstMin(int start)
     {
-        var place = FindNextMin(start);
-        return place >= 0 ? place : FindNextMin(0);
+        var position = FindNextMin(start);
+        return position >= 0 ? position : FindNextMin(0);
     }
 
-    private int FindNextMin(int place)
+    private int FindNextMin(int position)
     {
-        var least = _least;
-        var key = least[1];
-        var i = _leaves + place;
-        while (least[i] != key)
+        var minKeys = _minKeys;
+        var key = minKeys[1];
+        var i = _leaves + position;
+        while (minKeys[i] != key)
         {
             // Go up while there is nothing to the right, then one step to the right.
             while ((i & 1) == 1)
@@ -78,7 +78,7 @@ internal sealed class TournamentTree
         while (i < _leaves)
         {
             i *= 2;
-            if (least[i] != key)
+            if (minKeys[i] != key)
                 i++;
         }
 

@@ -20,20 +20,20 @@ internal static class VolumePlacementRules
     {
         if (service.FileSpec.Mode.IsGlobal || !service.GetVolumes(container).Any())
             return request;
-        var (shared, refusals) = (new List<string>(), new Dictionary<NodeId, (string Reason, string Change)>());
+        var (shared, rejections) = (new List<string>(), new Dictionary<NodeId, (string Reason, string Change)>());
         var uses = state.GetUses(service, container, slot, node: null).ToList();
         foreach (var use in uses)
         {
             if (!use.IsPerNode && use.Volume.Homes.Count <= 1)
                 shared.Add(use.Volume.Name);
-            foreach (var (node, refusal) in FindRejections(state, use))
-                refusals.TryAdd(node, refusal);
+            foreach (var (node, rejection) in FindRejections(state, use))
+                rejections.TryAdd(node, rejection);
         }
 
         return request with
         {
             Volumes = shared,
-            VolumeRefusals = refusals,
+            VolumeRefusals = rejections,
             HasVolumePerNode = uses.Exists(use => use.IsPerNode),
             IsTiedToData = uses.Exists(use => FindRequiredHomes(state, use).Any()),
         };
@@ -53,8 +53,8 @@ internal static class VolumePlacementRules
     // Restoring or moving the data to another home would replace that of another slot.
     private static (string Reason, string Change) DescribeOtherHome(Volume volume, List<Node> homes, Node node)
     {
-        var refusal = VolumeFilter.DescribeRejection(volume.Name, homes, node, isPerNode: true);
-        return volume.FindHome(node.Id) is null ? refusal : (refusal.Reason, $"make {homes[0].Name} available, or add a node for this replica's copy of volume {volume.Name}");
+        var rejection = VolumeFilter.DescribeRejection(volume.Name, homes, node, isPerNode: true);
+        return volume.FindHome(node.Id) is null ? rejection : (rejection.Reason, $"make {homes[0].Name} available, or add a node for this replica's copy of volume {volume.Name}");
     }
 
     // A slot without a home takes data that no other slot has, before it starts with none.
@@ -64,9 +64,9 @@ internal static class VolumePlacementRules
             return [bound];
         if (!use.IsPerNode)
             return use.Volume.Homes;
-        var rules = new LoadIndependentNodeRequirements(use.Service.Spec.Placement);
+        var requirements = new LoadIndependentNodeRequirements(use.Service.Spec.Placement);
         return use.Volume.Homes.Where(home => use.Service.Spec.Container.SidecarOf is null && !use.GetSiblings(home).Any()
-            && state.Find(home.Node) is { } node && (rules.GetFailedFilters(node) & ~(1 << (int)NodeFilterKind.State)) == 0);
+            && state.Find(home.Node) is { } node && (requirements.GetFailedFilters(node) & ~(1 << (int)NodeFilterKind.State)) == 0);
     }
 
     private static (string Reason, string Change)? FindNewCopyRejection(VolumeUse use, Node node)

@@ -54,11 +54,11 @@ internal static class StorageSharing
     /// <summary>Returns a warning if the file asks for old and new tasks side by side, and their storage forbids that.</summary>
     private static IEnumerable<string> FindOrderWarnings(Service service)
     {
-        var asked = service.Release.Strategy == ReleaseStrategy.BlueGreen ? "the blue-green strategy"
+        var requested = service.Release.Strategy == ReleaseStrategy.BlueGreen ? "the blue-green strategy"
             : service.Spec.Update?.Order == UpdateOrder.StartFirst || service.Spec.Rollback?.Order == UpdateOrder.StartFirst ? "`order: start-first`"
             : null;
-        return asked is not null && FindExclusiveReason(service) is { } reason
-            ? [$"The old tasks of {service.FullName} stop before the new ones start, in spite of {asked}: {reason}."]
+        return requested is not null && FindExclusiveReason(service) is { } reason
+            ? [$"The old tasks of {service.FullName} stop before the new ones start, in spite of {requested}: {reason}."]
             : [];
     }
 

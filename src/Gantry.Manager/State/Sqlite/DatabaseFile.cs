@@ -12,13 +12,13 @@ internal sealed class DatabaseFile : IDisposable
     private static readonly byte[] Magic = Encoding.ASCII.GetBytes("SQLite format 3\0");
 
     private readonly FileStream _lock;
-    private readonly bool _madeLock;
+    private readonly bool _createdLock;
 
-    private DatabaseFile(string path, FileStream @lock, bool madeLock)
+    private DatabaseFile(string path, FileStream @lock, bool createdLock)
     {
         Path = path;
         _lock = @lock;
-        _madeLock = madeLock;
+        _createdLock = createdLock;
     }
 
     public string Path { get; }
@@ -46,10 +46,10 @@ internal sealed class DatabaseFile : IDisposable
         {
             return new DatabaseFile(path, new FileStream(lockPath, options), makesLock);
         }
-        catch (IOException taken)
+        catch (IOException ex)
         {
             throw new StoreOpenException(
-                $"The database '{path}' is in use by another process. Stop that process, or use a different --data-dir.", taken);
+                $"The database '{path}' is in use by another process. Stop that process, or use a different --data-dir.", ex);
         }
     }
 
@@ -90,14 +90,14 @@ internal sealed class DatabaseFile : IDisposable
         }
     }
 
-    public StoreOpenException CreateCorruptionError(string what, Exception? inner = null) =>
-        new($"The database '{Path}' is damaged: {what}. Nothing was changed. Restore a backup, or move the file away to start with an empty database. Running containers are not affected.", inner);
+    public StoreOpenException CreateCorruptionError(string description, Exception? inner = null) =>
+        new($"The database '{Path}' is damaged: {description}. Nothing was changed. Restore a backup, or move the file away to start with an empty database. Running containers are not affected.", inner);
 
     /// <summary>Releases a store that was refused, and leaves no files beside it.</summary>
     public void Abandon()
     {
         // Deleted while still locked, so that no other process can lock a file that is about to be deleted.
-        if (_madeLock)
+        if (_createdLock)
             File.Delete(_lock.Name);
         Dispose();
     }

@@ -24,10 +24,10 @@ internal sealed class DedicatedThread : IAsyncDisposable
             {
                 done.SetResult(work());
             }
-            catch (Exception reason)
+            catch (Exception ex)
             {
                 // Passed to the caller that awaits the task.
-                done.SetException(reason);
+                done.SetException(ex);
             }
         });
         return done.Task;

@@ -79,13 +79,13 @@ internal sealed class SqliteBackend(string path) : IStateBackend
             _file = file;
             return state;
         }
-        catch (SqliteException busy) when (busy.IsBusy)
+        catch (SqliteException ex) when (ex.IsBusy)
         {
-            throw new StoreOpenException($"The database '{path}' is in use by another process. Stop that process, then start the server again.", busy);
+            throw new StoreOpenException($"The database '{path}' is in use by another process. Stop that process, then start the server again.", ex);
         }
-        catch (SqliteException unreadable)
+        catch (SqliteException ex)
         {
-            throw file.CreateCorruptionError(unreadable.Message, unreadable);
+            throw file.CreateCorruptionError(ex.Message, ex);
         }
         finally
         {

@@ -45,9 +45,9 @@ internal sealed class SqliteBackgroundConnection(DatabaseFile file) : IDisposabl
         {
             return read();
         }
-        catch (SqliteException failed)
+        catch (SqliteException ex)
         {
-            throw new StoreUnavailableException(StoreFailureReason.Io, $"Cannot read the events: {failed.Message}.", failed);
+            throw new StoreUnavailableException(StoreFailureReason.Io, $"Cannot read the events: {ex.Message}.", ex);
         }
     }
 

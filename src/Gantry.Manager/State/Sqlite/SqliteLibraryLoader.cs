@@ -23,9 +23,9 @@ internal static class SqliteLibraryLoader
             raw.SetProvider(new SQLite3Provider_e_sqlite3());
             return true;
         }
-        catch (DllNotFoundException missing)
+        catch (DllNotFoundException ex)
         {
-            throw new StoreOpenException($"{LibraryName} not found on this machine. Install it: apt-get install libsqlite3-0", missing);
+            throw new StoreOpenException($"{LibraryName} not found on this machine. Install it: apt-get install libsqlite3-0", ex);
         }
     }
 }

@@ -115,13 +115,13 @@ internal sealed class StoreWriter : IDisposable
         {
             return work();
         }
-        catch (SqliteException full) when (full.IsFull)
+        catch (SqliteException ex) when (ex.IsFull)
         {
-            throw new StoreUnavailableException(StoreFailureReason.Full, $"The disk with the database is full: {full.Message}. The change was not saved. Free some disk space, then retry.", full);
+            throw new StoreUnavailableException(StoreFailureReason.Full, $"The disk with the database is full: {ex.Message}. The change was not saved. Free some disk space, then retry.", ex);
         }
-        catch (SqliteException failed)
+        catch (SqliteException ex)
         {
-            throw new StoreUnavailableException(StoreFailureReason.Io, $"Cannot write to the database: {failed.Message}. The change was not saved.", failed);
+            throw new StoreUnavailableException(StoreFailureReason.Io, $"Cannot write to the database: {ex.Message}. The change was not saved.", ex);
         }
     }
 

@@ -19,18 +19,18 @@ internal sealed class NameIndex<TOrder, T>(ImmutableSortedDictionary<string, Imm
 
     public T? Find(string group, TOrder order) => groups.TryGetValue(group, out var members) ? members.GetValueOrDefault(order) : null;
 
-    /// <param name="groupOf">Null: belongs to no group.</param>
-    public NameIndex<TOrder, T> With(T? old, T? @new, Func<T, string?> groupOf, Func<T, TOrder> orderOf)
+    /// <param name="getGroup">Null: belongs to no group.</param>
+    public NameIndex<TOrder, T> With(T? old, T? @new, Func<T, string?> getGroup, Func<T, TOrder> getOrder)
     {
         var changed = groups;
-        if (old is not null && groupOf(old) is { } left)
+        if (old is not null && getGroup(old) is { } left)
         {
-            var members = changed[left].Remove(orderOf(old));
+            var members = changed[left].Remove(getOrder(old));
             changed = members.IsEmpty ? changed.Remove(left) : changed.SetItem(left, members);
         }
 
-        if (@new is not null && groupOf(@new) is { } joined)
-            changed = changed.SetItem(joined, (changed.GetValueOrDefault(joined) ?? NoMembers).SetItem(orderOf(@new), @new));
+        if (@new is not null && getGroup(@new) is { } joined)
+            changed = changed.SetItem(joined, (changed.GetValueOrDefault(joined) ?? NoMembers).SetItem(getOrder(@new), @new));
         return new NameIndex<TOrder, T>(changed);
     }
 }

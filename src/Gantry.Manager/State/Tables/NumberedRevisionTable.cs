@@ -3,9 +3,9 @@ using System.Collections.Immutable;
 namespace Gantry.Manager.State.Tables;
 
 /// <summary>Numbered revisions, grouped by the object that they belong to and ordered by number.</summary>
-/// <param name="ownerOf">Returns the part of a key that identifies the owner.</param>
+/// <param name="getOwner">Returns the part of a key that identifies the owner.</param>
 internal sealed class NumberedRevisionTable<TOwner, T>(
-    Func<StoredObjectKey, TOwner> ownerOf,
+    Func<StoredObjectKey, TOwner> getOwner,
     ImmutableSortedDictionary<TOwner, ImmutableSortedDictionary<int, VersionedValue<T>>> owners) : ObjectTable
     where TOwner : notnull
     where T : class
@@ -19,16 +19,16 @@ internal sealed class NumberedRevisionTable<TOwner, T>(
 
     public override VersionedValue<object> Read(in StoredObjectKey key)
     {
-        var row = GetRow(ownerOf(key), key.Number);
+        var row = GetRow(getOwner(key), key.Number);
         return new VersionedValue<object>(row.Value, row.ModifiedAt);
     }
 
     public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit)
     {
-        var owner = ownerOf(key);
+        var owner = getOwner(key);
         var rows = owners.GetValueOrDefault(owner) ?? ImmutableSortedDictionary<int, VersionedValue<T>>.Empty;
         rows = value is null ? rows.Remove(key.Number) : rows.SetItem(key.Number, new VersionedValue<T>((T)value, modifiedAt));
-        return new NumberedRevisionTable<TOwner, T>(ownerOf, rows.IsEmpty ? owners.Remove(owner) : owners.SetItem(owner, rows));
+        return new NumberedRevisionTable<TOwner, T>(getOwner, rows.IsEmpty ? owners.Remove(owner) : owners.SetItem(owner, rows));
     }
 
     private VersionedValue<T> GetRow(TOwner owner, int number) =>

@@ -58,20 +58,20 @@ internal readonly struct PersistentVector<T>
     private static Branch With(Branch branch, int level, int number, T? value, InPlaceEditToken edit)
     {
         var own = branch.ToEditable(edit);
-        var way = GetChildIndex(number, level);
-        own[way] = level == 0 ? value : With((Branch?)own[way] ?? new Branch(edit), level - 1, number, value, edit);
+        var childIndex = GetChildIndex(number, level);
+        own[childIndex] = level == 0 ? value : With((Branch?)own[childIndex] ?? new Branch(edit), level - 1, number, value, edit);
         return own;
     }
 
     private static IEnumerable<T> Enumerate(Branch branch, int level)
     {
-        for (var way = 0; way < WaysPerLevel; way++)
+        for (var childIndex = 0; childIndex < WaysPerLevel; childIndex++)
         {
-            if (branch[way] is T value)
+            if (branch[childIndex] is T value)
             {
                 yield return value;
             }
-            else if (branch[way] is Branch below)
+            else if (branch[childIndex] is Branch below)
             {
                 foreach (var found in Enumerate(below, level - 1))
                     yield return found;
@@ -81,11 +81,11 @@ internal readonly struct PersistentVector<T>
 
     private sealed class Branch(InPlaceEditToken owner)
     {
-        private ChildArray _ways;
+        private ChildArray _children;
 
-        public ref object? this[int way] => ref _ways[way];
+        public ref object? this[int childIndex] => ref _children[childIndex];
 
-        public Branch ToEditable(InPlaceEditToken edit) => owner == edit ? this : new Branch(edit) { _ways = _ways };
+        public Branch ToEditable(InPlaceEditToken edit) => owner == edit ? this : new Branch(edit) { _children = _children };
     }
 
     // Stored inline in its branch: an array would be a second object for each.

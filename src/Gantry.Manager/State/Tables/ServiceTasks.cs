@@ -75,8 +75,8 @@ internal sealed class ServiceTasks : TrieLeaf
         if (_chunks.Count == 0)
             _chunks.Add(new TaskBlock(edit, new ServiceTask[SpareCapacity], 0));
 
-        var at = FindChunk(task);
-        var chunk = GetEditableChunk(at, edit);
+        var index = FindChunk(task);
+        var chunk = GetEditableChunk(index, edit);
         var position = chunk.FindPosition(task);
         if (position >= 0)
         {
@@ -88,7 +88,7 @@ internal sealed class ServiceTasks : TrieLeaf
 
         if (chunk.Count == MaxChunkSize)
         {
-            _chunks.Insert(at + 1, chunk.SplitAt(~position == MaxChunkSize ? MaxChunkSize - 1 : MaxChunkSize / 2, edit));
+            _chunks.Insert(index + 1, chunk.SplitAt(~position == MaxChunkSize ? MaxChunkSize - 1 : MaxChunkSize / 2, edit));
             Put(task, edit);
             return;
         }
@@ -99,13 +99,13 @@ internal sealed class ServiceTasks : TrieLeaf
 
     private void Remove(ServiceTask task, InPlaceEditToken edit)
     {
-        var at = FindChunk(task);
-        var chunk = GetEditableChunk(at, edit);
+        var index = FindChunk(task);
+        var chunk = GetEditableChunk(index, edit);
         var position = chunk.FindPosition(task);
         Count(chunk.Tasks[position], -1);
         chunk.RemoveAt(position);
         if (chunk.Count == 0)
-            _chunks.RemoveAt(at);
+            _chunks.RemoveAt(index);
     }
 
     private void Count(ServiceTask task, int sign) => Waiting += task.WantsNode ? sign : 0;
@@ -126,10 +126,10 @@ internal sealed class ServiceTasks : TrieLeaf
         return low;
     }
 
-    private TaskBlock GetEditableChunk(int at, InPlaceEditToken edit)
+    private TaskBlock GetEditableChunk(int index, InPlaceEditToken edit)
     {
-        var chunk = _chunks[at];
-        return chunk.Owner == edit ? chunk : _chunks[at] = chunk.Copy(edit);
+        var chunk = _chunks[index];
+        return chunk.Owner == edit ? chunk : _chunks[index] = chunk.Copy(edit);
     }
 
     private sealed class TaskBlock(InPlaceEditToken owner, ServiceTask[] tasks, int count)

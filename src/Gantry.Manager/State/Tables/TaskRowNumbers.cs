@@ -10,7 +10,7 @@ internal sealed class TaskRowNumbers
 {
     private const int IdsInChunk = 1_024;
 
-    private readonly Lock _adding = new();
+    private readonly Lock _addLock = new();
     private RandomId[][] _ids = [new RandomId[IdsInChunk]];
 
     // Hash table of number + 1; 0 means empty. At most half full.
@@ -35,7 +35,7 @@ internal sealed class TaskRowNumbers
     {
         if (Find(id) is >= 0 and var known)
             return known;
-        lock (_adding)
+        lock (_addLock)
         {
             if (Find(id) is >= 0 and var added)
                 return added;

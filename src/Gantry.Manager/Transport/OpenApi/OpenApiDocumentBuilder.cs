@@ -32,8 +32,8 @@ internal static class OpenApiDocumentBuilder
             });
             options.AddOperationTransformer((operation, context, _) =>
             {
-                if (context.Description.ActionDescriptor.EndpointMetadata.OfType<RouteMetadata>().FirstOrDefault() is { } rule)
-                    Describe(operation, rule, context.Description.RelativePath ?? "");
+                if (context.Description.ActionDescriptor.EndpointMetadata.OfType<RouteMetadata>().FirstOrDefault() is { } metadata)
+                    Describe(operation, metadata, context.Description.RelativePath ?? "");
                 return Task.CompletedTask;
             });
         });
@@ -49,19 +49,19 @@ internal static class OpenApiDocumentBuilder
         return text.ToArray();
     }
 
-    private static void Describe(OpenApiOperation operation, RouteMetadata rule, string path)
+    private static void Describe(OpenApiOperation operation, RouteMetadata metadata, string path)
     {
-        operation.Summary = rule.Summary;
-        operation.Description = $"Required access: {rule.Access.ToString().ToLowerInvariant()}.";
+        operation.Summary = metadata.Summary;
+        operation.Description = $"Required access: {metadata.Access.ToString().ToLowerInvariant()}.";
         var segments = path.Split('/');
         operation.Tags = new HashSet<OpenApiTagReference> { new(segments.Length > 1 ? segments[1] : path) };
         operation.Parameters =
         [
             .. segments.Where(s => s.StartsWith('{')).Select(s => CreateParameter(s.Trim('{', '}'), ParameterLocation.Path, "ID, unique ID prefix, or name.")),
-            .. rule.Query.Select(q => CreateParameter(q.Name, ParameterLocation.Query, q.Meaning)),
-            .. rule.Headers.Select(h => CreateParameter(h.Name, ParameterLocation.Header, h.Meaning)),
+            .. metadata.Query.Select(q => CreateParameter(q.Name, ParameterLocation.Query, q.Meaning)),
+            .. metadata.Headers.Select(h => CreateParameter(h.Name, ParameterLocation.Header, h.Meaning)),
         ];
-        if (rule.CanWatch && operation.Responses?["200"] is OpenApiResponse { Content: { } content })
+        if (metadata.CanWatch && operation.Responses?["200"] is OpenApiResponse { Content: { } content })
             content["text/event-stream"] = CreateWatchMediaType();
     }
 
@@ -75,32 +75,32 @@ internal static class OpenApiDocumentBuilder
         },
     };
 
-    private static OpenApiParameter CreateParameter(string name, ParameterLocation location, string meaning) => new()
+    private static OpenApiParameter CreateParameter(string name, ParameterLocation location, string description) => new()
     {
         Name = name,
         In = location,
-        Description = meaning,
+        Description = description,
         Required = location == ParameterLocation.Path,
         Schema = new OpenApiSchema { Type = JsonSchemaType.String },
     };
 
-    extension(RouteMetadata rule)
+    extension(RouteMetadata metadata)
     {
         /// <summary>The metadata that the OpenAPI generator reads from a route.</summary>
         public IEnumerable<object> GetOpenApiMetadata()
         {
-            if (rule.IsLink)
+            if (metadata.IsLink)
             {
                 yield return new ExcludeFromDescriptionAttribute();
                 yield break;
             }
 
-            if (rule.Request is { } request)
+            if (metadata.Request is { } request)
                 yield return new AcceptsMetadata(["application/json"], request);
-            yield return new ProducesResponseTypeMetadata(200, rule.Response ?? typeof(void), [rule.ContentType]);
-            if (rule.Response == typeof(StackChangeResponse))
+            yield return new ProducesResponseTypeMetadata(200, metadata.Response ?? typeof(void), [metadata.ContentType]);
+            if (metadata.Response == typeof(StackChangeResponse))
                 yield return new ProducesResponseTypeMetadata(202, typeof(StackChangeResponse), ["application/json"]);
-            foreach (var status in ProblemsOfAnyRoute.Concat(rule.Problems).Order())
+            foreach (var status in ProblemsOfAnyRoute.Concat(metadata.Problems).Order())
                 yield return new ProducesResponseTypeMetadata(status, typeof(ApiProblem), ["application/problem+json"]);
         }
     }

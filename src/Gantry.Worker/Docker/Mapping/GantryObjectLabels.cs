@@ -59,12 +59,12 @@ internal static class GantryObjectLabels
     /// Returns the labels of a network or volume without those that
     /// <see cref="Build(string, string?, IReadOnlyDictionary{string, string})"/> adds.
     /// </summary>
-    /// <param name="wanted">The labels in the compose file. If it sets one of ours, ours overrides it, which is not
+    /// <param name="desired">The labels in the compose file. If it sets one of ours, ours overrides it, which is not
     /// reported as a difference.</param>
-    public static Dictionary<string, string> FromFile(IReadOnlyDictionary<string, string> made, IReadOnlyDictionary<string, string> wanted)
+    public static Dictionary<string, string> FromFile(IReadOnlyDictionary<string, string> created, IReadOnlyDictionary<string, string> desired)
     {
-        var labels = made.Where(l => !IsOwn(l.Key)).ToDictionary();
-        foreach (var (name, value) in wanted.Where(l => IsOwn(l.Key)))
+        var labels = created.Where(l => !IsOwn(l.Key)).ToDictionary();
+        foreach (var (name, value) in desired.Where(l => IsOwn(l.Key)))
             labels[name] = value;
         return labels;
 

@@ -33,5 +33,5 @@ internal static class HealthCheckProbeMapper
     }
 
     private static TimeSpan ToDuration(long? nanoseconds) =>
-        nanoseconds is > 0 and var given ? TimeSpan.FromTicks(given / TimeSpan.NanosecondsPerTick) : DefaultDuration;
+        nanoseconds is > 0 and var specified ? TimeSpan.FromTicks(specified / TimeSpan.NanosecondsPerTick) : DefaultDuration;
 }

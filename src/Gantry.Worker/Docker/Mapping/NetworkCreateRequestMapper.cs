@@ -48,48 +48,48 @@ internal static class NetworkCreateRequestMapper
         : null;
 
     /// <param name="blocks">The engine gives addresses from the first to containers that are not Gantry's.</param>
-    private static IpamAddressPool BuildPool(string subnet, string gateway, IpamSpec? rules, IReadOnlyList<string> blocks) =>
-        new(subnet, gateway, blocks is [var first, ..] ? first : rules?.IpRange, rules is { Reserved.Count: > 0 } ? rules.Reserved : null);
+    private static IpamAddressPool BuildPool(string subnet, string gateway, IpamSpec? ipam, IReadOnlyList<string> blocks) =>
+        new(subnet, gateway, blocks is [var first, ..] ? first : ipam?.IpRange, ipam is { Reserved.Count: > 0 } ? ipam.Reserved : null);
 
     /// <summary>Reconstructs a network's spec from the engine's data, as far as the engine returns it.</summary>
-    /// <param name="wanted">Tells which options to compare if a network has no list of them, because it was created
+    /// <param name="desired">Tells which options to compare if a network has no list of them, because it was created
     /// without options or by an earlier release.</param>
-    public static NetworkSpec ToSpec(NetworkDetails made, NetworkSpec wanted)
+    public static NetworkSpec ToSpec(NetworkDetails existing, NetworkSpec desired)
     {
-        var counted = made.Labels.GetValueOrDefault(OptionNames)?.Split(' ') ?? wanted.Options.Keys;
-        return new NetworkSpec(made.Name)
+        var counted = existing.Labels.GetValueOrDefault(OptionNames)?.Split(' ') ?? desired.Options.Keys;
+        return new NetworkSpec(existing.Name)
         {
-            Driver = made.Driver is null || made.Driver == GetEngineDriver(wanted) ? wanted.Driver : made.Driver,
-            Internal = made.Internal || made.Labels.ContainsKey(ClosedLabel),
-            Attachable = made.Attachable,
-            Subnet = made.Addressing.GetRanges().FirstOrDefault(),
-            Addresses = ToIpamSpec(made, wanted.Addresses, isIpv6: false, hasBlocks: wanted.HasOneSubnet),
-            EnableIpv6 = made.EnableIpv6,
-            Ipv6Subnet = made.EnableIpv6 && wanted.Ipv6Subnet is not null ? FindPool(made, isIpv6: true)?.Subnet : null,
-            Ipv6Addresses = wanted.Ipv6Subnet is null ? null : ToIpamSpec(made, wanted.Ipv6Addresses, isIpv6: true, hasBlocks: wanted.SpansNodes),
-            Options = made.Options.Where(o => counted.Contains(o.Key)).ToDictionary(),
-            Labels = GantryObjectLabels.FromFile(made.Labels, wanted.Labels),
+            Driver = existing.Driver is null || existing.Driver == GetEngineDriver(desired) ? desired.Driver : existing.Driver,
+            Internal = existing.Internal || existing.Labels.ContainsKey(ClosedLabel),
+            Attachable = existing.Attachable,
+            Subnet = existing.Addressing.GetRanges().FirstOrDefault(),
+            Addresses = ToIpamSpec(existing, desired.Addresses, isIpv6: false, hasBlocks: desired.HasOneSubnet),
+            EnableIpv6 = existing.EnableIpv6,
+            Ipv6Subnet = existing.EnableIpv6 && desired.Ipv6Subnet is not null ? FindPool(existing, isIpv6: true)?.Subnet : null,
+            Ipv6Addresses = desired.Ipv6Subnet is null ? null : ToIpamSpec(existing, desired.Ipv6Addresses, isIpv6: true, hasBlocks: desired.SpansNodes),
+            Options = existing.Options.Where(o => counted.Contains(o.Key)).ToDictionary(),
+            Labels = GantryObjectLabels.FromFile(existing.Labels, desired.Labels),
         };
     }
 
     // The engine returns a gateway even if the compose file sets none.
     /// <param name="hasBlocks">The range is one that the manager chose within the file's.</param>
-    private static IpamSpec? ToIpamSpec(NetworkDetails made, IpamSpec? wanted, bool isIpv6, bool hasBlocks)
+    private static IpamSpec? ToIpamSpec(NetworkDetails existing, IpamSpec? desired, bool isIpv6, bool hasBlocks)
     {
-        if (FindPool(made, isIpv6) is not { } pool)
+        if (FindPool(existing, isIpv6) is not { } pool)
             return null;
         var isUsual = pool.Subnet is null || pool.Gateway is null || pool.Gateway == $"{NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(pool.Subnet))}";
-        var rules = new IpamSpec
+        var ipam = new IpamSpec
         {
-            Gateway = wanted?.Gateway is null && isUsual ? null : pool.Gateway,
-            IpRange = hasBlocks ? wanted?.IpRange : pool.IpRange is { Length: > 0 } range ? range : null,
+            Gateway = desired?.Gateway is null && isUsual ? null : pool.Gateway,
+            IpRange = hasBlocks ? desired?.IpRange : pool.IpRange is { Length: > 0 } range ? range : null,
             Reserved = pool.AuxiliaryAddresses ?? new Dictionary<string, string>(),
         };
-        return IpamSpec.AreSame(rules, new IpamSpec()) ? null : rules;
+        return IpamSpec.AreSame(ipam, new IpamSpec()) ? null : ipam;
     }
 
-    private static IpamAddressPool? FindPool(NetworkDetails made, bool isIpv6) =>
-        made.Addressing?.Config?.FirstOrDefault(p => p.Subnet is { } subnet && NetworkSubnetCalculator.IsIpv6(subnet) == isIpv6);
+    private static IpamAddressPool? FindPool(NetworkDetails existing, bool isIpv6) =>
+        existing.Addressing?.Config?.FirstOrDefault(p => p.Subnet is { } subnet && NetworkSubnetCalculator.IsIpv6(subnet) == isIpv6);
 
     private static Dictionary<string, string> BuildLabels(NetworkSpec spec, string? stack, string clusterId)
     {

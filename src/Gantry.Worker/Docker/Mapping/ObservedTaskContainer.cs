@@ -102,5 +102,5 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
     };
 
     // The engine writes the year 1 for "never".
-    private static DateTimeOffset? ToOptionalTime(DateTimeOffset moment) => moment.Year == 1 ? null : moment;
+    private static DateTimeOffset? ToOptionalTime(DateTimeOffset timestamp) => timestamp.Year == 1 ? null : timestamp;
 }

@@ -136,10 +136,10 @@ internal sealed class ContainerUsageReader(string procFolder)
 
     private static string? TrimToContainer(string path, string containerId)
     {
-        var at = path.IndexOf(containerId, StringComparison.Ordinal);
-        if (at < 0)
+        var index = path.IndexOf(containerId, StringComparison.Ordinal);
+        if (index < 0)
             return null;
-        var end = path.IndexOf('/', at);
+        var end = path.IndexOf('/', index);
         return end < 0 ? path : path[..end];
     }
 

@@ -29,10 +29,10 @@ internal sealed class HostUsageSampler(HostUsageReader reader, HostIoReader io, 
     /// <summary>Takes one sample. Called only by the loop and by tests.</summary>
     public void Sample()
     {
-        var now = new HostReading(reader.ReadCpuTimes(), io.Read(), time.GetTimestamp());
+        var current = new HostReading(reader.ReadCpuTimes(), io.Read(), time.GetTimestamp());
         var earlier = _beforeLast ?? _last;
-        Volatile.Write(ref _latest, reader.Read(now.Cpu, earlier?.Cpu) with { Io = earlier is null ? null : ComputeIoRates(earlier, now) });
-        (_beforeLast, _last) = (_last, now);
+        Volatile.Write(ref _latest, reader.Read(current.Cpu, earlier?.Cpu) with { Io = earlier is null ? null : ComputeIoRates(earlier, current) });
+        (_beforeLast, _last) = (_last, current);
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -44,9 +44,9 @@ internal sealed class HostUsageSampler(HostUsageReader reader, HostIoReader io, 
     }
 
     // A device that appeared since the last sample may already have large counters.
-    private IoRates ComputeIoRates(HostReading earlier, HostReading now) => now.Io
+    private IoRates ComputeIoRates(HostReading earlier, HostReading current) => current.Io
         .Aggregate(default(IoCounters), (sum, device) => earlier.Io.TryGetValue(device.Key, out var before) ? sum + device.Value.Subtract(before) : sum)
-        .ToRates(time.GetElapsedTime(earlier.At, now.At));
+        .ToRates(time.GetElapsedTime(earlier.At, current.At));
 
     private sealed record HostReading(CpuTimes Cpu, IReadOnlyDictionary<string, IoCounters> Io, long At);
 }

@@ -38,8 +38,8 @@ internal readonly record struct IoCounters(long Received, long Sent, long Read, 
     {
         // major minor name reads merged sectors ms writes merged sectors. Sectors have 512 bytes on every disk.
         const int sectorBytes = 512;
-        return line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, _, var name, _, _, var read, _, _, _, var written, ..]
-            ? (name, new IoCounters(0, 0, ParseNumber(read) * sectorBytes, ParseNumber(written) * sectorBytes))
+        return line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, _, var name, _, _, var read, _, _, _, var rawText, ..]
+            ? (name, new IoCounters(0, 0, ParseNumber(read) * sectorBytes, ParseNumber(rawText) * sectorBytes))
             : null;
     }
 
@@ -47,8 +47,8 @@ internal readonly record struct IoCounters(long Received, long Sent, long Read, 
     public static IoCounters ParseGroup(string line) => line.Split(' ') switch
     {
         [_, "Read", var read] => new IoCounters(0, 0, ParseNumber(read), 0),
-        [_, "Write", var written] => new IoCounters(0, 0, 0, ParseNumber(written)),
-        [_, ['r', 'b', 'y', 't', 'e', 's', '=', .. var read], ['w', 'b', 'y', 't', 'e', 's', '=', .. var written], ..] => new IoCounters(0, 0, ParseNumber(read), ParseNumber(written)),
+        [_, "Write", var rawText] => new IoCounters(0, 0, 0, ParseNumber(rawText)),
+        [_, ['r', 'b', 'y', 't', 'e', 's', '=', .. var read], ['w', 'b', 'y', 't', 'e', 's', '=', .. var rawText], ..] => new IoCounters(0, 0, ParseNumber(read), ParseNumber(rawText)),
         _ => default,
     };
 

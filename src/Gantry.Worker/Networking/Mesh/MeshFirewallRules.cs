@@ -20,7 +20,7 @@ namespace Gantry.Worker.Networking.Mesh;
 internal sealed record MeshFirewallRules(
     MeshConfig Plan, string Interface, IReadOnlyList<(IPNetwork From, IPNetwork To)> Allowed, IReadOnlyList<(IPAddress From, IPNetwork To, IPAddress As)> Sources)
 {
-    public static MeshFirewallRules Build(AppliedMeshConfig link, IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients)
+    public static MeshFirewallRules Build(AppliedMeshConfig appliedMesh, IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients)
     {
         List<(IPNetwork Own, string Name, List<IPNetwork> Parts)> spanning =
         [
@@ -29,8 +29,8 @@ internal sealed record MeshFirewallRules(
                select (IPNetwork.Parse(network.Subnet ?? ""), network.Spec.Name, network.Parts.Select(p => IPNetwork.Parse(p)).ToList()),
         ];
         return new MeshFirewallRules(
-            link.Plan,
-            link.Interface,
+            appliedMesh.Plan,
+            appliedMesh.Interface,
             [.. spanning.SelectMany(n => n.Parts.Select(part => (part, n.Own)))],
             [
                 .. from client in clients
@@ -38,7 +38,7 @@ internal sealed record MeshFirewallRules(
                    let own = client.Addresses.FirstOrDefault(network.Own.Contains)
                    where own is not null
                    from other in client.Addresses
-                   where !other.Equals(own) && link.Plan.IsOwn(other)
+                   where !other.Equals(own) && appliedMesh.Plan.IsOwn(other)
                    from part in network.Parts
                    where !part.Equals(network.Own) || network.Parts.Count == 1
                    select (other, part, own),

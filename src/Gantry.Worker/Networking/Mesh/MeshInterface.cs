@@ -44,25 +44,25 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     /// <summary>Name of the interface that leads to the other nodes.</summary>
     /// <exception cref="NetworkingException">The address of a node does not resolve.</exception>
-    public async Task<string> ResolveNameAsync(MeshConfig plan, CancellationToken ct) => plan.IsEncrypted ? name : (await FindRouteAsync(plan.Others[0], ct)).Device;
+    public async Task<string> ResolveNameAsync(MeshConfig config, CancellationToken ct) => config.IsEncrypted ? name : (await FindRouteAsync(config.Others[0], ct)).Device;
 
     /// <summary>Makes the kernel agree with the plan. Changes nothing if it already does.</summary>
     /// <returns>Whether anything had to be changed.</returns>
     /// <exception cref="NetworkingException">A tool is missing or was refused; the message says what to do.</exception>
-    public async Task<bool> ApplyAsync(MeshConfig plan, CancellationToken ct)
+    public async Task<bool> ApplyAsync(MeshConfig config, CancellationToken ct)
     {
-        if (!plan.IsEncrypted)
+        if (!config.IsEncrypted)
         {
             await RemoveLinkAsync(ct);
             _mayHaveLoopbackAddress = true;
-            return await ApplyRoutesAsync(plan, Loopback, ct);
+            return await ApplyRoutesAsync(config, Loopback, ct);
         }
 
         var isChanged = !Exists(name);
         if (isChanged)
             await RemoveLoopbackAddressAsync(ct);
-        isChanged |= await EncryptAsync(plan, key ?? throw CreateNotInstalledError("the wg command is missing"), ct);
-        return await ApplyRoutesAsync(plan, name, ct) || isChanged;
+        isChanged |= await EncryptAsync(config, key ?? throw CreateNotInstalledError("the wg command is missing"), ct);
+        return await ApplyRoutesAsync(config, name, ct) || isChanged;
     }
 
     /// <summary>Ends the connections to other nodes. Routes go with the node's own address.</summary>
@@ -89,7 +89,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     private static bool Exists(string device) => Directory.Exists(Path.Combine(Interfaces, device));
 
-    private async Task<bool> EncryptAsync(MeshConfig plan, WireGuardKey secret, CancellationToken ct)
+    private async Task<bool> EncryptAsync(MeshConfig config, WireGuardKey secret, CancellationToken ct)
     {
         if (!Exists(name))
         {
@@ -98,14 +98,14 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         }
 
         // WireGuard would find a node that moved by its next packet, which may be a keepalive in 25 s.
-        var moved = plan.FindMovedPeers(_encrypted ?? plan);
+        var moved = config.FindMovedPeers(_encrypted ?? config);
         var dump = await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["show", name, "dump"], "", ct) is { IsOk: true } shown ? shown.Output : "";
-        var isChanged = moved.Count > 0 || !plan.IsIn(dump, secret);
+        var isChanged = moved.Count > 0 || !config.IsIn(dump, secret);
         if (isChanged)
-            await SyncAsync(plan.FormatWireGuardConfig(secret, MeshConfig.ParseConnectedPeers(dump).Except(moved).ToHashSet()), ct);
+            await SyncAsync(config.FormatWireGuardConfig(secret, MeshConfig.ParseConnectedPeers(dump).Except(moved).ToHashSet()), ct);
         if (isChanged || _encrypted is null)
-            _addresses = await Task.WhenAll(plan.Others.Select(node => ResolveAddressAsync(node, ct)));
-        _encrypted = plan;
+            _addresses = await Task.WhenAll(config.Others.Select(node => ResolveAddressAsync(node, ct)));
+        _encrypted = config;
         await FollowPathMtuAsync(ct);
         return isChanged;
     }
@@ -128,25 +128,25 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     }
 
     /// <param name="device">The interface that gets the node's own address.</param>
-    private async Task<bool> ApplyRoutesAsync(MeshConfig plan, string device, CancellationToken ct)
+    private async Task<bool> ApplyRoutesAsync(MeshConfig config, string device, CancellationToken ct)
     {
-        var wanted = plan.IsEncrypted ? [.. plan.Others.SelectMany(MeshConfig.GetRanges).Select(r => $"{FormatRange(r)} dev {device} src {plan.Address}")] : await BuildDirectRoutesAsync(plan, ct);
+        var desired = config.IsEncrypted ? [.. config.Others.SelectMany(MeshConfig.GetRanges).Select(r => $"{FormatRange(r)} dev {device} src {config.Address}")] : await BuildDirectRoutesAsync(config, ct);
         var known = await RunAsync(["-4", "-o", "route", "show", "table", "main"], ct);
-        var ours = known.Split('\n').Select(NormalizeRoute).Where(r => r.EndsWith($" src {plan.Address}", StringComparison.Ordinal)).ToList();
+        var ours = known.Split('\n').Select(NormalizeRoute).Where(r => r.EndsWith($" src {config.Address}", StringComparison.Ordinal)).ToList();
         var address = await RunAsync(["-4", "-o", "address", "show", "dev", device], ct);
-        var hasAddress = address.Contains($" {plan.Address}/32 ", StringComparison.Ordinal);
-        if (hasAddress && ours.ToHashSet().SetEquals(wanted))
+        var hasAddress = address.Contains($" {config.Address}/32 ", StringComparison.Ordinal);
+        if (hasAddress && ours.ToHashSet().SetEquals(desired))
             return false;
-        var label = plan.IsEncrypted ? device : LoopbackLabel;
+        var label = config.IsEncrypted ? device : LoopbackLabel;
 
         // A node that got another range must give up its earlier address. The kernel removes that one's routes with it.
         if (!hasAddress)
             await RunAsync(["-4", "address", "flush", "dev", device, "label", label], ct);
-        await RunAsync(["address", "replace", $"{plan.Address}/32", "dev", device, "label", label], ct);
+        await RunAsync(["address", "replace", $"{config.Address}/32", "dev", device, "label", label], ct);
         await RunAsync(["link", "set", device, "up"], ct);
-        foreach (var route in ours.Except(wanted))
+        foreach (var route in ours.Except(desired))
             await RunAsync(["route", "delete", .. route.Split(' ')], ct);
-        foreach (var route in wanted)
+        foreach (var route in desired)
             await RunAsync(["route", "replace", .. route.Split(' ')], ct);
         return true;
     }
@@ -157,15 +157,15 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     // A single address is listed without its prefix length.
     private static string FormatRange(string range) => range.EndsWith("/32", StringComparison.Ordinal) ? range[..^3] : range;
 
-    private static async Task<List<string>> BuildDirectRoutesAsync(MeshConfig plan, CancellationToken ct)
+    private static async Task<List<string>> BuildDirectRoutesAsync(MeshConfig config, CancellationToken ct)
     {
         var routes = new List<string>();
-        foreach (var node in plan.Others)
+        foreach (var node in config.Others)
         {
             var (address, device, isDirect) = await FindRouteAsync(node, ct);
             if (!isDirect)
                 throw new NetworkingException($"Node {node.Name} ({address}) is not in the same local network, so it can only be reached through the WireGuard mesh, which is off. Run 'gantry cluster update --mesh wireguard'.");
-            routes.AddRange(MeshConfig.GetRanges(node).Select(r => $"{FormatRange(r)} via {address} dev {device} src {plan.Address}"));
+            routes.AddRange(MeshConfig.GetRanges(node).Select(r => $"{FormatRange(r)} via {address} dev {device} src {config.Address}"));
         }
 
         return routes;
@@ -210,9 +210,9 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         {
             return (await System.Net.Dns.GetHostAddressesAsync(node.Address, ct)).OrderBy(a => a.AddressFamily != AddressFamily.InterNetwork).First();
         }
-        catch (SocketException unknown)
+        catch (SocketException ex)
         {
-            throw new NetworkingException($"Node {node.Name} cannot be reached: its address {node.Address} does not resolve ({unknown.Message}).", unknown);
+            throw new NetworkingException($"Node {node.Name} cannot be reached: its address {node.Address} does not resolve ({ex.Message}).", ex);
         }
     }
 
@@ -237,10 +237,10 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     /// <exception cref="NetworkingException">The tool is missing or failed.</exception>
     public static async Task<string> RunAsync(IReadOnlyList<string> arguments, CancellationToken ct, string input = "")
     {
-        var run = await SystemCommandResult.TryRunAsync(Ip, arguments, input, ct) ?? throw new NetworkingException("Command 'ip' not found, so other nodes cannot be reached. Install the iproute2 package.");
-        return run.IsOk ? run.Output : throw new NetworkingException($"'{Ip} {string.Join(' ', arguments)}' failed: {run.Errors.Trim()}");
+        var result = await SystemCommandResult.TryRunAsync(Ip, arguments, input, ct) ?? throw new NetworkingException("Command 'ip' not found, so other nodes cannot be reached. Install the iproute2 package.");
+        return result.IsOk ? result.Output : throw new NetworkingException($"'{Ip} {string.Join(' ', arguments)}' failed: {result.Errors.Trim()}");
     }
 
-    private static NetworkingException CreateNotInstalledError(string what) =>
-        new($"Containers on other nodes cannot be reached: {what}. Install the packages wireguard-tools and wireguard-go, or, if all nodes are on one trusted network, run 'gantry cluster update --mesh off'.");
+    private static NetworkingException CreateNotInstalledError(string description) =>
+        new($"Containers on other nodes cannot be reached: {description}. Install the packages wireguard-tools and wireguard-go, or, if all nodes are on one trusted network, run 'gantry cluster update --mesh off'.");
 }

@@ -10,10 +10,10 @@ namespace Gantry.Worker.Networking.Mesh;
 /// single node needs no mesh, and gets no interface.
 /// </summary>
 /// <param name="networks">The networks of this node.</param>
-/// <param name="made">Returns a task that completes when this node gets another network.</param>
-/// <param name="joined">Called when the plan is in the kernel, and with null when it no longer is.</param>
+/// <param name="created">Returns a task that completes when this node gets another network.</param>
+/// <param name="onJoined">Called when the plan is in the kernel, and with null when it no longer is.</param>
 internal sealed partial class MeshReconciler(
-    NodeId self, MeshInterface link, Func<IReadOnlyList<AssignedNetwork>> networks, Func<Task> made, Action<AppliedMeshConfig?> joined, TimeProvider time, ILogger<MeshReconciler> log)
+    NodeId self, MeshInterface link, Func<IReadOnlyList<AssignedNetwork>> networks, Func<Task> created, Action<AppliedMeshConfig?> onJoined, TimeProvider time, ILogger<MeshReconciler> log)
     : BackgroundService
 {
     private static readonly TimeSpan RepairInterval = TimeSpan.FromSeconds(3);
@@ -25,11 +25,11 @@ internal sealed partial class MeshReconciler(
     private volatile AssignedMesh? _assigned;
     private AssignedMesh? _applied;
     private IReadOnlyList<string> _foreign = [];
-    private volatile AppliedMeshConfig? _link;
+    private volatile AppliedMeshConfig? _appliedMesh;
     private volatile string? _problem;
 
     /// <summary>Null while there are no other nodes, or none can be reached.</summary>
-    public AppliedMeshConfig? Link => _link;
+    public AppliedMeshConfig? Link => _appliedMesh;
 
     /// <summary>Why other nodes cannot be reached; null if they can, or there are none.</summary>
     public string? Problem => _problem;
@@ -59,7 +59,7 @@ internal sealed partial class MeshReconciler(
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            var (change, network) = (_changed.Next, made());
+            var (change, network) = (_changed.Next, created());
             if (_assigned is { } mesh)
             {
                 await ApplyAsync(mesh, stoppingToken);
@@ -76,26 +76,26 @@ internal sealed partial class MeshReconciler(
         {
             var foreign = await ConfigureSharedSubnetsAsync(mesh, ct);
             var isRepair = mesh == _applied && foreign.SequenceEqual(_foreign);
-            var wanted = isRepair ? _link : MeshConfig.Create(mesh, self, foreign) is { } plan ? new AppliedMeshConfig(plan, await link.ResolveNameAsync(plan, ct)) : null;
-            if (wanted is null)
+            var desired = isRepair ? _appliedMesh : MeshConfig.Create(mesh, self, foreign) is { } config ? new AppliedMeshConfig(config, await link.ResolveNameAsync(config, ct)) : null;
+            if (desired is null)
                 await link.RemoveAsync(ct);
-            else if (await link.ApplyAsync(wanted.Plan, ct) && isRepair)
+            else if (await link.ApplyAsync(desired.Plan, ct) && isRepair)
                 RecordRepair();
-            joined(_link = wanted);
+            onJoined(_appliedMesh = desired);
             (_applied, _foreign, _problem) = (mesh, foreign, null);
         }
-        catch (NetworkingException failure)
+        catch (NetworkingException ex)
         {
             // One check that fails may be a tool that timed out on a busy machine, whose connections are fine.
             if (_problem is not null || mesh != _applied)
             {
-                joined(_link = null);
+                onJoined(_appliedMesh = null);
                 _applied = null;
             }
 
-            if (_problem != failure.Message)
-                LogFailed(failure.Message);
-            _problem = failure.Message;
+            if (_problem != ex.Message)
+                LogFailed(ex.Message);
+            _problem = ex.Message;
         }
     }
 

@@ -23,9 +23,9 @@ internal sealed record WireGuardKey(string Private, WireGuardIdentity Identity)
         // A power cut during the first start of an earlier release may have left it empty.
         if (!File.Exists(path) || new FileInfo(path).Length == 0)
         {
-            if (await SystemCommandResult.TryRunAsync(Executable, ["genkey"], "", ct) is not { IsOk: true } made)
+            if (await SystemCommandResult.TryRunAsync(Executable, ["genkey"], "", ct) is not { IsOk: true } created)
                 return null;
-            DurableFile.Write(path, Encoding.ASCII.GetBytes(made.Output));
+            DurableFile.Write(path, Encoding.ASCII.GetBytes(created.Output));
         }
 
         var secret = (await File.ReadAllTextAsync(path, ct)).Trim();

@@ -18,8 +18,8 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
         var authority = await FetchAuthorityAsync(manager, token.Authority, ct);
         using var connection = new ManagerConnection(manager, ManagerCertificateValidator.CreateOptions([authority], own: null), time);
         var request = new JoinRequest(token.Id, token.Secret, NodeRole.Worker, folder.CreateSigningRequest(), hostname, address);
-        var answer = await connection.CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, ct);
-        return folder.Save(answer.Managers.Count > 0 ? answer : answer with { Managers = [manager.ToString()] });
+        var response = await connection.CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, ct);
+        return folder.Save(response.Managers.Count > 0 ? response : response with { Managers = [manager.ToString()] });
     }
 
     /// <summary>Gets the id of the cluster whose CA a token names. Sends no secret.</summary>
@@ -35,26 +35,26 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
     // The other side is not authenticated yet. We accept only a certificate with the token's fingerprint from it.
     private async Task<X509Certificate2> FetchAuthorityAsync(Uri manager, string fingerprint, CancellationToken ct)
     {
-        var anybody = new SslClientAuthenticationOptions
+        var insecureTlsOptions = new SslClientAuthenticationOptions
         {
 #pragma warning disable CA5359 // The response is compared with the token's fingerprint, and nothing is sent.
             RemoteCertificateValidationCallback = static (_, _, _, _) => true,
 #pragma warning restore CA5359
         };
-        using var connection = new ManagerConnection(manager, anybody, time);
+        using var connection = new ManagerConnection(manager, insecureTlsOptions, time);
         var (text, _) = await connection.ShowAsync(AuthorityPath, ClusterIdHeader.Cluster, MaxCaBundleBytes, ct);
-        var shown = new X509Certificate2Collection();
+        var presented = new X509Certificate2Collection();
         try
         {
-            shown.ImportFromPem(text);
+            presented.ImportFromPem(text);
         }
         catch (CryptographicException)
         {
             throw new WorkerConnectionException($"{manager} did not return a valid CA certificate: check that there is a Gantry manager at that address.") { IsRefused = true };
         }
 
-        var wanted = Convert.FromHexString(fingerprint);
-        return shown.FirstOrDefault(c => CryptographicOperations.FixedTimeEquals(SHA256.HashData(c.RawData), wanted))
+        var desired = Convert.FromHexString(fingerprint);
+        return presented.FirstOrDefault(c => CryptographicOperations.FixedTimeEquals(SHA256.HashData(c.RawData), desired))
             ?? throw new WorkerConnectionException($"The CA of the manager at {manager} does not match the join token: the manager belongs to another cluster, its CA was rotated after the token was created, or someone is intercepting the connection. Nothing secret was sent. Check the address, and create a new token on the manager (gantry node token create).") { IsRefused = true };
     }
 }

@@ -9,7 +9,7 @@ namespace Gantry.Worker.Session.Https;
 /// Exchanges heartbeats over one endless request, one line each way. A request per heartbeat would cost the manager
 /// three times as much.
 /// </summary>
-internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, TimeProvider time) : IDisposable
+internal sealed class HeartbeatStream(ManagerConnection connection, Stream stream, TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ResendDelay = TimeSpan.FromSeconds(1);
@@ -18,13 +18,13 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
     private Task<HeartbeatResponse>? _next;
     private int _unanswered;
 
-    public ManagerConnection Over => over;
+    public ManagerConnection Over => connection;
 
     /// <summary>The latest values from the manager's responses.</summary>
     public HeartbeatResponse Said { get; private set; } = new();
 
-    public static async Task<HeartbeatStream> OpenAsync(ManagerConnection over, NodeId node, TimeProvider time, CancellationToken ct) =>
-        new(over, await over.OpenAsync($"/v1/link/{node}/pulse", ct), time);
+    public static async Task<HeartbeatStream> OpenAsync(ManagerConnection connection, NodeId node, TimeProvider time, CancellationToken ct) =>
+        new(connection, await connection.OpenAsync($"/v1/link/{node}/pulse", ct), time);
 
     /// <summary>
     /// Sends a heartbeat and waits for the response. The response may be delayed by many assignments on the same
@@ -43,13 +43,13 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
             }
             while (!await TryWaitForResponseAsync(ct));
         }
-        catch (TimeoutException late)
+        catch (TimeoutException ex)
         {
-            throw new WorkerConnectionException($"{over.Manager} did not respond within {ResponseTimeout.TotalSeconds:0.#} s.", late);
+            throw new WorkerConnectionException($"{connection.Manager} did not respond within {ResponseTimeout.TotalSeconds:0.#} s.", ex);
         }
-        catch (Exception cut) when (cut is IOException or HttpRequestException or ObjectDisposedException)
+        catch (Exception ex) when (ex is IOException or HttpRequestException or ObjectDisposedException)
         {
-            throw new WorkerConnectionException($"Connection to {over.Manager} lost: {cut.Message}", cut);
+            throw new WorkerConnectionException($"Connection to {connection.Manager} lost: {ex.Message}", ex);
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
             {
                 HandleResponse(await _next.WaitAsync(ResendDelay, time, ct));
             }
-            catch (TimeoutException) when (over.Contact.Silence < ResponseTimeout)
+            catch (TimeoutException) when (connection.Contact.Silence < ResponseTimeout)
             {
                 return false;
             }
@@ -74,14 +74,14 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
         return true;
     }
 
-    private void HandleResponse(HeartbeatResponse answer)
+    private void HandleResponse(HeartbeatResponse response)
     {
         _next = null;
         _unanswered--;
-        over.Contact.RecordContact();
-        if (answer.Problem is { } problem)
-            throw new WorkerConnectionException(problem) { IsRefused = answer.IsRefused };
-        Said = new HeartbeatResponse(answer.Authorities ?? Said.Authorities) { HeartbeatEvery = answer.HeartbeatEvery ?? Said.HeartbeatEvery };
+        connection.Contact.RecordContact();
+        if (response.Problem is { } problem)
+            throw new WorkerConnectionException(problem) { IsRefused = response.IsRefused };
+        Said = new HeartbeatResponse(response.Authorities ?? Said.Authorities) { HeartbeatEvery = response.HeartbeatEvery ?? Said.HeartbeatEvery };
     }
 
     private async Task<HeartbeatResponse> ReadAsync(CancellationToken ct)
@@ -91,14 +91,14 @@ internal sealed class HeartbeatStream(ManagerConnection over, Stream stream, Tim
             var read = await _answers.ReadAsync(ct);
             if (read.Buffer.PositionOf((byte)'\n') is { } end)
             {
-                var answer = JsonWithoutDefaults.Read<HeartbeatResponse>(read.Buffer.Slice(0, end).ToArray());
+                var response = JsonWithoutDefaults.Read<HeartbeatResponse>(read.Buffer.Slice(0, end).ToArray());
                 _answers.AdvanceTo(read.Buffer.GetPosition(1, end));
-                return answer;
+                return response;
             }
 
             _answers.AdvanceTo(read.Buffer.Start, read.Buffer.End);
             if (read.IsCompleted)
-                throw new WorkerConnectionException($"{over.Manager} closed the session.");
+                throw new WorkerConnectionException($"{connection.Manager} closed the session.");
         }
     }
 }

@@ -26,12 +26,12 @@ internal sealed class HttpDuplexStream(Stream answer, Stream request, PushStream
     public override async ValueTask DisposeAsync()
     {
         body.Close();
-        using var patience = new CancellationTokenSource(CloseTimeout, time);
+        using var timeoutCts = new CancellationTokenSource(CloseTimeout, time);
         try
         {
-            await answer.CopyToAsync(Null, patience.Token);
+            await answer.CopyToAsync(Null, timeoutCts.Token);
         }
-        catch (Exception gone) when (gone is IOException or HttpRequestException or OperationCanceledException)
+        catch (Exception ex) when (ex is IOException or HttpRequestException or OperationCanceledException)
         {
             // The other side disconnected first or hangs, so the rest can be dropped.
         }

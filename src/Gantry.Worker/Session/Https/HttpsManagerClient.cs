@@ -29,7 +29,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     private readonly List<ManagerConnection> _left = [];
     private ManagerConnection? _main;
     private ManagerConnection? _streams;
-    private HeartbeatStream? _pulse;
+    private HeartbeatStream? _heartbeats;
     private TaskCompletionSource _behind = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _turn;
 
@@ -40,9 +40,9 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         var main = Dial();
         try
         {
-            var welcome = await main.CallAsync<WorkerHello, WorkerHelloResponse>(HttpMethod.Post, BuildPath(hello.NodeId, "hello"), hello, ct);
-            SaveManagers(welcome);
-            return welcome;
+            var helloResponse = await main.CallAsync<WorkerHello, WorkerHelloResponse>(HttpMethod.Post, BuildPath(hello.NodeId, "hello"), hello, ct);
+            SaveManagers(helloResponse);
+            return helloResponse;
         }
         catch (WorkerConnectionException)
         {
@@ -63,9 +63,9 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
             {
                 read = await reader.ReadAsync(ct);
             }
-            catch (Exception cut) when (cut is IOException or HttpRequestException)
+            catch (Exception ex) when (ex is IOException or HttpRequestException)
             {
-                throw new WorkerConnectionException($"Connection to {main.Manager} lost: {cut.Message}", cut);
+                throw new WorkerConnectionException($"Connection to {main.Manager} lost: {ex.Message}", ex);
             }
 
             main.Contact.RecordContact();
@@ -80,7 +80,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         }
     }
 
-    public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => Main.PostAsync(BuildPath(report.NodeId, "reports"), report, within: null, ct);
+    public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => Main.PostAsync(BuildPath(report.NodeId, "reports"), report, timeout: null, ct);
 
     /// <summary>Tells the manager that this worker stops. Call it after the session has ended.</summary>
     /// <exception cref="WorkerConnectionException">The manager cannot be reached.</exception>
@@ -93,12 +93,12 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
 
     public async Task<HeartbeatResponse> SendHeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct)
     {
-        var pulse = await GetHeartbeatStreamAsync(node, ct);
-        await pulse.SendHeartbeatAsync(heartbeat, ct);
+        var heartbeats = await GetHeartbeatStreamAsync(node, ct);
+        await heartbeats.SendHeartbeatAsync(heartbeat, ct);
         var known = Credentials;
-        if (pulse.Said.Authorities is { } announced && (announced != known.Fingerprints || !known.IsOfNewest))
+        if (heartbeats.Said.Authorities is { } announced && (announced != known.Fingerprints || !known.IsOfNewest))
             Volatile.Read(ref _behind).TrySetResult();
-        return pulse.Said;
+        return heartbeats.Said;
     }
 
     /// <summary>
@@ -107,7 +107,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     /// </summary>
     public Task WaitForCaChangeAsync() => Volatile.Read(ref _behind).Task;
 
-    public Task ReportAsync(NodeReport report, CancellationToken ct) => Main.PostAsync(BuildPath(report.NodeId, "tell"), report, within: null, ct);
+    public Task ReportAsync(NodeReport report, CancellationToken ct) => Main.PostAsync(BuildPath(report.NodeId, "tell"), report, timeout: null, ct);
 
     public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
         Main.FindAsync<RegistryLogin>(BuildPath(node, $"logins/{Uri.EscapeDataString(registryHost)}"), ct);
@@ -128,10 +128,10 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         var id = Credentials.Id;
         Volatile.Write(ref _behind, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         using var connection = Connect();
-        var answer = await connection.CallAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, BuildPath(id, "renew"), new CertificateRenewalRequest(folder.CreateSigningRequest()), ct);
+        var response = await connection.CallAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, BuildPath(id, "renew"), new CertificateRenewalRequest(folder.CreateSigningRequest()), ct);
         lock (_lock)
         {
-            Volatile.Write(ref _credentials, folder.Save(answer));
+            Volatile.Write(ref _credentials, folder.Save(response));
             ChangeOver();
         }
     }
@@ -165,10 +165,10 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     private async Task<HeartbeatStream> GetHeartbeatStreamAsync(NodeId node, CancellationToken ct)
     {
         var main = Main;
-        if (_pulse is { } pulse && pulse.Over == main)
-            return pulse;
-        _pulse?.Dispose();
-        return _pulse = await HeartbeatStream.OpenAsync(main, node, time, ct);
+        if (_heartbeats is { } heartbeats && heartbeats.Over == main)
+            return heartbeats;
+        _heartbeats?.Dispose();
+        return _heartbeats = await HeartbeatStream.OpenAsync(main, node, time, ct);
     }
 
     // Closes the previous session's connections: one that hangs would also block the next session.
@@ -202,10 +202,10 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     {
         _left.ForEach(c => c.Dispose());
         _left.Clear();
-        _pulse?.Dispose();
+        _heartbeats?.Dispose();
         _main?.Dispose();
         _streams?.Dispose();
-        (_main, _streams, _pulse) = (null, null, null);
+        (_main, _streams, _heartbeats) = (null, null, null);
     }
 
     private ManagerConnection Connect()
@@ -216,21 +216,21 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     }
 
     // Managers and their CAs change: store the current ones for the time when the known ones are gone.
-    private void SaveManagers(WorkerHelloResponse welcome)
+    private void SaveManagers(WorkerHelloResponse helloResponse)
     {
         lock (_lock)
         {
             var known = Credentials;
             var held = known.Authorities.ExportCertificatePems();
-            var answer = new JoinResponse(
-                known.Id, welcome.NodeName, known.ClusterId, known.Certificate.ExportCertificatePem(),
-                welcome.Authorities.Length > 0 ? welcome.Authorities : held, welcome.Managers)
+            var response = new JoinResponse(
+                known.Id, helloResponse.NodeName, known.ClusterId, known.Certificate.ExportCertificatePem(),
+                helloResponse.Authorities.Length > 0 ? helloResponse.Authorities : held, helloResponse.Managers)
             {
                 IssuedAt = known.IssuedAt,
             };
-            var isNews = !welcome.Managers.SequenceEqual(known.Managers) || welcome.NodeName != known.Name || RemoveLineEndings(answer.Authorities) != RemoveLineEndings(held);
-            if (welcome.Managers.Count > 0 && isNews)
-                Volatile.Write(ref _credentials, folder.Save(answer));
+            var isNews = !helloResponse.Managers.SequenceEqual(known.Managers) || helloResponse.NodeName != known.Name || RemoveLineEndings(response.Authorities) != RemoveLineEndings(held);
+            if (helloResponse.Managers.Count > 0 && isNews)
+                Volatile.Write(ref _credentials, folder.Save(response));
         }
     }
 

@@ -41,40 +41,40 @@ internal sealed class ManagerConnection : IDisposable
     /// <summary>When data last arrived on this connection. Readers of endless streams must update it.</summary>
     public ManagerContactTracker Contact { get; }
 
-    public async Task<TAnswer> CallAsync<TAsked, TAnswer>(HttpMethod method, string path, TAsked asked, CancellationToken ct)
+    public async Task<TAnswer> CallAsync<TAsked, TAnswer>(HttpMethod method, string path, TAsked request, CancellationToken ct)
     {
-        using var answer = await SendAsync(method, path, JsonWithoutDefaults.WriteBytes(asked), ct);
-        return await ReadAsync<TAnswer>(answer, ct);
+        using var response = await SendAsync(method, path, JsonWithoutDefaults.WriteBytes(request), ct);
+        return await ReadAsync<TAnswer>(response, ct);
     }
 
-    public async Task PostAsync<T>(string path, T told, TimeSpan? within, CancellationToken ct)
+    public async Task PostAsync<T>(string path, T reported, TimeSpan? timeout, CancellationToken ct)
     {
-        using var answer = await SendAsync(HttpMethod.Post, path, JsonWithoutDefaults.WriteBytes(told), ct, within);
+        using var response = await SendAsync(HttpMethod.Post, path, JsonWithoutDefaults.WriteBytes(reported), ct, timeout);
     }
 
     /// <summary>Reads a public resource of the manager: its text, and the value of one response header.</summary>
-    public async Task<(string Text, string? Said)> ShowAsync(string path, string header, int most, CancellationToken ct)
+    public async Task<(string Text, string? Said)> ShowAsync(string path, string header, int max, CancellationToken ct)
     {
-        using var answer = await SendAsync(HttpMethod.Get, path, body: null, ct);
-        await using var text = await answer.Content.ReadAsStreamAsync(ct);
-        var bytes = new byte[most];
+        using var response = await SendAsync(HttpMethod.Get, path, body: null, ct);
+        await using var text = await response.Content.ReadAsStreamAsync(ct);
+        var bytes = new byte[max];
         var length = await text.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
-        return (System.Text.Encoding.ASCII.GetString(bytes, 0, length), GetHeader(answer, header));
+        return (System.Text.Encoding.ASCII.GetString(bytes, 0, length), GetHeader(response, header));
     }
 
     /// <returns>Null if the manager does not have it.</returns>
     public async Task<TAnswer?> FindAsync<TAnswer>(string path, CancellationToken ct)
         where TAnswer : class
     {
-        using var answer = await SendAsync(HttpMethod.Get, path, body: null, ct);
-        return answer.StatusCode == HttpStatusCode.NoContent ? null : await ReadAsync<TAnswer>(answer, ct);
+        using var response = await SendAsync(HttpMethod.Get, path, body: null, ct);
+        return response.StatusCode == HttpStatusCode.NoContent ? null : await ReadAsync<TAnswer>(response, ct);
     }
 
     /// <summary>Opens an endless response.</summary>
     public async Task<Stream> ListenAsync(string path, CancellationToken ct)
     {
-        var answer = await SendAsync(HttpMethod.Get, path, body: null, ct);
-        return await answer.Content.ReadAsStreamAsync(ct);
+        var response = await SendAsync(HttpMethod.Get, path, body: null, ct);
+        return await response.Content.ReadAsStreamAsync(ct);
     }
 
     /// <summary>Opens a bidirectional stream: the request body stays open while the response is read.</summary>
@@ -83,69 +83,69 @@ internal sealed class ManagerConnection : IDisposable
         var body = new PushStreamContent();
         var request = CreateRequest(HttpMethod.Post, path);
         request.Content = body;
-        var answer = await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), ResponseTimeout, ct);
+        var response = await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), ResponseTimeout, ct);
         try
         {
             var opened = await body.Opened.WaitAsync(ResponseTimeout, _time, ct);
-            return new HttpDuplexStream(await answer.Content.ReadAsStreamAsync(ct), opened, body, answer, _time);
+            return new HttpDuplexStream(await response.Content.ReadAsStreamAsync(ct), opened, body, response, _time);
         }
-        catch (Exception cut)
+        catch (Exception ex)
         {
-            answer.Dispose();
+            response.Dispose();
             if (ct.IsCancellationRequested)
                 throw;
-            throw new WorkerConnectionException($"Connection to {Manager} lost: {cut.Message}", cut);
+            throw new WorkerConnectionException($"Connection to {Manager} lost: {ex.Message}", ex);
         }
     }
 
     public void Dispose() => _client.Dispose();
 
-    private static string? GetHeader(HttpResponseMessage answer, string header) =>
-        answer.Headers.TryGetValues(header, out var values) ? string.Join(',', values) : null;
+    private static string? GetHeader(HttpResponseMessage response, string header) =>
+        response.Headers.TryGetValues(header, out var values) ? string.Join(',', values) : null;
 
     private static HttpRequestMessage CreateRequest(HttpMethod method, string path) =>
         new(method, path) { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
 
-    private static async Task<T> ReadAsync<T>(HttpResponseMessage answer, CancellationToken ct) =>
-        JsonWithoutDefaults.Read<T>(await answer.Content.ReadAsByteArrayAsync(ct));
+    private static async Task<T> ReadAsync<T>(HttpResponseMessage response, CancellationToken ct) =>
+        JsonWithoutDefaults.Read<T>(await response.Content.ReadAsByteArrayAsync(ct));
 
-    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, byte[]? body, CancellationToken ct, TimeSpan? within = null)
+    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, byte[]? body, CancellationToken ct, TimeSpan? timeout = null)
     {
         var request = CreateRequest(method, path);
         if (body is not null)
             request.Content = new ByteArrayContent(body) { Headers = { ContentType = Json } };
-        return await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), within ?? ResponseTimeout, ct);
+        return await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), timeout ?? ResponseTimeout, ct);
     }
 
-    private async Task<HttpResponseMessage> EnsureSuccessAsync(Task<HttpResponseMessage> sent, TimeSpan within, CancellationToken ct)
+    private async Task<HttpResponseMessage> EnsureSuccessAsync(Task<HttpResponseMessage> sent, TimeSpan timeout, CancellationToken ct)
     {
         try
         {
-            var answer = await sent.WaitAsync(within, _time, ct);
-            if (answer.IsSuccessStatusCode)
-                return answer;
-            using (answer)
-                throw await ToExceptionAsync(answer, ct);
+            var response = await sent.WaitAsync(timeout, _time, ct);
+            if (response.IsSuccessStatusCode)
+                return response;
+            using (response)
+                throw await ToExceptionAsync(response, ct);
         }
-        catch (TimeoutException late)
+        catch (TimeoutException ex)
         {
-            throw new WorkerConnectionException($"{Manager} did not respond within {within.TotalSeconds:0.#} s.", late);
+            throw new WorkerConnectionException($"{Manager} did not respond within {timeout.TotalSeconds:0.#} s.", ex);
         }
-        catch (HttpRequestException failed) when (GetInnermostException(failed) is AuthenticationException)
+        catch (HttpRequestException ex) when (GetInnermostException(ex) is AuthenticationException)
         {
-            throw new WorkerConnectionException($"{Manager} has a certificate from an unknown CA: the cluster's CA was rotated while this machine was offline, or someone is intercepting the connection. If the CA was rotated, join again with a new token (gantry node token create). The machine then joins as the same node.", failed);
+            throw new WorkerConnectionException($"{Manager} has a certificate from an unknown CA: the cluster's CA was rotated while this machine was offline, or someone is intercepting the connection. If the CA was rotated, join again with a new token (gantry node token create). The machine then joins as the same node.", ex);
         }
-        catch (HttpRequestException failed)
+        catch (HttpRequestException ex)
         {
-            throw new WorkerConnectionException($"Cannot reach {Manager}: {GetInnermostException(failed).Message}", failed);
+            throw new WorkerConnectionException($"Cannot reach {Manager}: {GetInnermostException(ex).Message}", ex);
         }
     }
 
-    private async Task<WorkerConnectionException> ToExceptionAsync(HttpResponseMessage answer, CancellationToken ct)
+    private async Task<WorkerConnectionException> ToExceptionAsync(HttpResponseMessage response, CancellationToken ct)
     {
-        var body = await answer.Content.ReadAsByteArrayAsync(ct);
-        var isRefused = answer.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized or HttpStatusCode.BadRequest;
-        return new WorkerConnectionException(ReadProblemDetail(body) ?? $"{Manager} returned status {(int)answer.StatusCode}.") { IsRefused = isRefused };
+        var body = await response.Content.ReadAsByteArrayAsync(ct);
+        var isRefused = response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized or HttpStatusCode.BadRequest;
+        return new WorkerConnectionException(ReadProblemDetail(body) ?? $"{Manager} returned status {(int)response.StatusCode}.") { IsRefused = isRefused };
     }
 
     // Reads a problem document (RFC 9457); any other response is reported by its status.

@@ -8,7 +8,7 @@ namespace Gantry.Worker.Session.Https;
 /// Renews the node's certificate after two thirds of its lifetime, and at once when the manager reports that the
 /// cluster's CA was replaced. Needs no restart and does not end the session.
 /// </summary>
-internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient link, TimeProvider time, ILogger<NodeCertificateRenewalLoop> log) : BackgroundService
+internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient managerClient, TimeProvider time, ILogger<NodeCertificateRenewalLoop> log) : BackgroundService
 {
     // The clock may be set forward, which a timer does not notice, so check it regularly.
     private static readonly TimeSpan PollInterval = TimeSpan.FromHours(1);
@@ -19,25 +19,25 @@ internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient link
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var leastWait = TimeSpan.Zero;
+        var minWait = TimeSpan.Zero;
         while (true)
         {
-            var behind = link.WaitForCaChangeAsync();
-            var due = link.Credentials.RenewAt - time.GetUtcNow();
-            var left = due > leastWait ? due : leastWait;
-            if (left <= TimeSpan.Zero || behind.IsCompleted)
+            var behind = managerClient.WaitForCaChangeAsync();
+            var due = managerClient.Credentials.RenewAt - time.GetUtcNow();
+            var remaining = due > minWait ? due : minWait;
+            if (remaining <= TimeSpan.Zero || behind.IsCompleted)
             {
                 // If this clock is ahead of the manager's by more than a short certificate's lifetime, every
                 // certificate looks expired.
-                leastWait = await TryRenewAsync(stoppingToken) ? MinRenewalInterval : TimeSpan.Zero;
+                minWait = await TryRenewAsync(stoppingToken) ? MinRenewalInterval : TimeSpan.Zero;
                 await Task.Delay(RetryDelay, time, stoppingToken);
                 continue;
             }
 
-            using var look = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-            await Task.WhenAny(behind, Task.Delay(left < PollInterval ? left : PollInterval, time, look.Token));
-            await look.CancelAsync();
-            leastWait = TimeSpan.Zero;
+            using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+            await Task.WhenAny(behind, Task.Delay(remaining < PollInterval ? remaining : PollInterval, time, timeoutCts.Token));
+            await timeoutCts.CancelAsync();
+            minWait = TimeSpan.Zero;
             stoppingToken.ThrowIfCancellationRequested();
         }
     }
@@ -46,13 +46,13 @@ internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient link
     {
         try
         {
-            await link.RenewAsync(ct);
-            LogRenewed(link.Credentials.Certificate.NotAfter.ToUniversalTime());
+            await managerClient.RenewAsync(ct);
+            LogRenewed(managerClient.Credentials.Certificate.NotAfter.ToUniversalTime());
             return true;
         }
-        catch (WorkerConnectionException failure)
+        catch (WorkerConnectionException ex)
         {
-            LogFailed(link.Credentials.Certificate.NotAfter.ToUniversalTime(), failure.Message);
+            LogFailed(managerClient.Credentials.Certificate.NotAfter.ToUniversalTime(), ex.Message);
             return false;
         }
     }

@@ -38,21 +38,21 @@ internal sealed class NodeCredentialsStore(string path)
             return null;
         try
         {
-            var answer = JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(GetPath(JoinResponseFile)));
-            return CreateCredentials(answer, File.ReadAllText(GetPath(KeyFile)));
+            var response = JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(GetPath(JoinResponseFile)));
+            return CreateCredentials(response, File.ReadAllText(GetPath(KeyFile)));
         }
-        catch (Exception damaged) when (damaged is System.Text.Json.JsonException or CryptographicException or FileNotFoundException)
+        catch (Exception ex) when (ex is System.Text.Json.JsonException or CryptographicException or FileNotFoundException)
         {
-            throw new InvalidDataException($"Cannot read the identity of this node in {Path}: {damaged.Message} Move {JoinResponseFile} away, and join again with a new token.", damaged);
+            throw new InvalidDataException($"Cannot read the identity of this node in {Path}: {ex.Message} Move {JoinResponseFile} away, and join again with a new token.", ex);
         }
     }
 
     /// <summary>Stores the manager's response. After a crash in between, the previous files are still valid.</summary>
-    public NodeCredentials Save(JoinResponse answer)
+    public NodeCredentials Save(JoinResponse response)
     {
-        var credentials = CreateCredentials(answer, File.ReadAllText(GetPath(KeyFile)));
+        var credentials = CreateCredentials(response, File.ReadAllText(GetPath(KeyFile)));
         SaveKnownAuthorities(credentials.Fingerprints);
-        Write(JoinResponseFile, JsonWithoutDefaults.WriteBytes(answer));
+        Write(JoinResponseFile, JsonWithoutDefaults.WriteBytes(response));
         return credentials;
     }
 
@@ -71,14 +71,14 @@ internal sealed class NodeCredentialsStore(string path)
             Write(AuthoritiesFile, Encoding.ASCII.GetBytes(string.Join('\n', all)));
     }
 
-    private static NodeCredentials CreateCredentials(JoinResponse answer, string key)
+    private static NodeCredentials CreateCredentials(JoinResponse response, string key)
     {
         var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPem(answer.Authorities);
-        var certificate = X509Certificate2.CreateFromPem(answer.Certificate, key);
-        return new NodeCredentials(answer.NodeId, answer.NodeName, answer.ClusterId, certificate, authorities, answer.Managers)
+        authorities.ImportFromPem(response.Authorities);
+        var certificate = X509Certificate2.CreateFromPem(response.Certificate, key);
+        return new NodeCredentials(response.NodeId, response.NodeName, response.ClusterId, certificate, authorities, response.Managers)
         {
-            IssuedAt = answer.IssuedAt ?? new DateTimeOffset(certificate.NotBefore.ToUniversalTime()),
+            IssuedAt = response.IssuedAt ?? new DateTimeOffset(certificate.NotBefore.ToUniversalTime()),
         };
     }
 

@@ -20,10 +20,10 @@ internal sealed class PushStreamContent : HttpContent
         {
             await stream.FlushAsync(cancellationToken);
         }
-        catch (Exception cut)
+        catch (Exception ex)
         {
             // The answer may have arrived already, and its reader waits for this.
-            _opened.TrySetException(cut);
+            _opened.TrySetException(ex);
             throw;
         }
 

@@ -79,11 +79,11 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         var next = new SentFile(entry.Type, (status.Inode, status.Bytes, status.ModifiedAt, status.ChangedAt));
         if (sent is not null && IsUnchanged(sent, next))
             return sent;
-        var isKept = sent?.Type == entry.Type && entry.Type is FileEntryType.File or FileEntryType.Directory;
-        if (!isKept)
+        var isRetained = sent?.Type == entry.Type && entry.Type is FileEntryType.File or FileEntryType.Directory;
+        if (!isRetained)
             WriteEntry(writer, FolderSyncOperation.Create, entry);
         if (file.Content is { } content)
-            next = next with { Blocks = SendContent(writer, entry, content, isKept ? sent?.Blocks : null, ct) };
+            next = next with { Blocks = SendContent(writer, entry, content, isRetained ? sent?.Blocks : null, ct) };
         if (entry.Type is not (FileEntryType.Directory or FileEntryType.HardLink))
             WriteEntry(writer, FolderSyncOperation.SetMetadata, entry);
         return next;

@@ -122,14 +122,14 @@ internal sealed class FolderTarReader(Stream archive)
 
     private static void ParseRecords(string text, Dictionary<string, string> records)
     {
-        for (var at = 0; at < text.Length;)
+        for (var index = 0; index < text.Length;)
         {
-            var space = text.IndexOf(' ', at);
-            var end = at + int.Parse(text[at..space], CultureInfo.InvariantCulture);
+            var space = text.IndexOf(' ', index);
+            var end = index + int.Parse(text[index..space], CultureInfo.InvariantCulture);
             var record = text[(space + 1)..(end - 1)];
             var equals = record.IndexOf('=', StringComparison.Ordinal);
             records[record[..equals]] = record[(equals + 1)..];
-            at = end;
+            index = end;
         }
     }
 

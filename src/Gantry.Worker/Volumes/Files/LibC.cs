@@ -56,8 +56,8 @@ internal static partial class LibC
     public static IOException CreateException(string action, string name)
     {
         var error = LastError;
-        var shown = Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(name));
-        return new IOException($"Cannot {action} '{shown}': {Marshal.GetPInvokeErrorMessage(error)}.", error);
+        var displayText = Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(name));
+        return new IOException($"Cannot {action} '{displayText}': {Marshal.GetPInvokeErrorMessage(error)}.", error);
     }
 
     /// <exception cref="IOException">The result is negative.</exception>

@@ -67,10 +67,10 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
     // A file that only waits for keys to come is compared in the others.
     private static (YamlNode.Mapping Config, HashSet<string> Later)? Ours(CorpusFile file)
     {
-        var log = new ComposeProblemCollector();
-        if (new ComposeReadPipeline(file.Bundle, log).Run("stack") is not { } stack)
+        var problems = new ComposeProblemCollector();
+        if (new ComposeReadPipeline(file.Bundle, problems).Run("stack") is not { } stack)
             return null;
-        var errors = log.ToSortedList([]).Where(p => p.Severity is ProblemSeverity.Error).ToList();
+        var errors = problems.ToSortedList([]).Where(p => p.Severity is ProblemSeverity.Error).ToList();
         if (!errors.TrueForAll(e => e.Code.StartsWith("unsupported_", StringComparison.Ordinal)))
             return null;
         return (Parse(ComposeFileWriter.Write(stack, ComposeOutputFormat.Json)), [.. errors.Where(e => e.Code == "unsupported_key").Select(e => e.Message.Split('\'')[1])]);

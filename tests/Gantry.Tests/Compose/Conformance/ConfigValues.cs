@@ -64,9 +64,9 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
     /// <summary>The name that a key of the top level stands for, without the stack's.</summary>
     public string GetName(YamlNode.Mapping root, string section, string key)
     {
-        var made = (root[section] as YamlNode.Mapping)?[key] as YamlNode.Mapping;
-        var given = (made?["external"] as YamlNode.Mapping)?["name"] ?? made?["name"];
-        var name = given is YamlNode.Scalar { Text.Length: > 0 } ? GetText(given) : key;
+        var created = (root[section] as YamlNode.Mapping)?[key] as YamlNode.Mapping;
+        var specified = (created?["external"] as YamlNode.Mapping)?["name"] ?? created?["name"];
+        var name = specified is YamlNode.Scalar { Text.Length: > 0 } ? GetText(specified) : key;
         return name.StartsWith(OurStack, StringComparison.Ordinal) ? name[OurStack.Length..] : name;
     }
 
@@ -77,7 +77,7 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
     {
         var key = node is YamlNode.Mapping named ? GetText(named["source"]) : GetText(node);
         var map = node as YamlNode.Mapping ?? NoMap;
-        var target = map["target"] is { IsNull: false } given ? GetText(given) : key;
+        var target = map["target"] is { IsNull: false } specified ? GetText(specified) : key;
         var others = map.Entries.Where(e => e.Key is not ("source" or "target")).Select(e => $"{e.Key}={(e.Key is "mode" ? Mode(GetText(e.Value)) : GetText(e.Value))}");
         return string.Join(' ', others.Order(StringComparer.Ordinal).Prepend(target.StartsWith('/') ? target : folder + target).Prepend(GetName(root, section, key)));
     }
@@ -95,7 +95,7 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
     {
         if (node is YamlNode.Mapping map)
         {
-            string Member(string key, string otherwise) => map[key] is { IsNull: false } given ? GetText(given) : otherwise;
+            string Member(string key, string fallback) => map[key] is { IsNull: false } specified ? GetText(specified) : fallback;
             return [Port(Member("host_ip", ""), Member("published", ""), Member("target", ""), Member("protocol", "tcp"), Member("mode", "ingress"))];
         }
 

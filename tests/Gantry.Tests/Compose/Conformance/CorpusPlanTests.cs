@@ -26,14 +26,14 @@ public sealed partial class CorpusPlanTests(ITestOutputHelper output)
         {
             accepted++;
             var request = ApiRig.Compose("") with { Bundle = file.Bundle };
-            using var answer = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/stack?dryRun=true", JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest));
-            if (answer.StatusCode is HttpStatusCode.OK)
+            using var response = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/stack?dryRun=true", JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest));
+            if (response.StatusCode is HttpStatusCode.OK)
             {
                 planned++;
                 continue;
             }
 
-            var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+            var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
             var others = string.Concat((problem.Problems ?? [problem.Detail]).Select(p => Known().Replace(p, "").Trim()));
             Assert.True(problem.Status is 422 && (others.Length == 0 || file.Path.EndsWith(EmptyConstraint, StringComparison.Ordinal)), $"{file.Path}: {problem.Status} {others}");
         }

@@ -20,10 +20,10 @@ public sealed class CorpusTests(ITestOutputHelper output)
         foreach (var file in corpus.Files())
         {
             total++;
-            if (Reasons(file) is not { Count: > 0 } given)
+            if (Reasons(file) is not { Count: > 0 } specified)
                 accepted++;
             else
-                given.ForEach(r => reasons[r] = reasons.GetValueOrDefault(r) + 1);
+                specified.ForEach(r => reasons[r] = reasons.GetValueOrDefault(r) + 1);
         }
 
         output.WriteLine($"{accepted} of {total} files accepted. Why others are not:");
@@ -38,18 +38,18 @@ public sealed class CorpusTests(ITestOutputHelper output)
         var corpus = Corpus.Find();
         Assert.SkipWhen(corpus is null, "The corpus is not here: set GANTRY_CORPUS.");
 
-        var refused = new List<string>();
+        var rejected = new List<string>();
         var (accepted, total) = (0, 0);
         foreach (var file in corpus.Files().Where(f => f.Oracles.Count > 0))
         {
             total++;
             var reasons = Reasons(file);
             accepted += reasons.Count == 0 ? 1 : 0;
-            refused.AddRange(reasons.Select(r => $"{file.Path["files/".Length..]} {r}"));
+            rejected.AddRange(reasons.Select(r => $"{file.Path["files/".Length..]} {r}"));
         }
 
         output.WriteLine($"Of {total} files that an oracle accepts {accepted} are accepted.");
-        ReasonedList.AssertIs("refused.txt", refused);
+        ReasonedList.AssertIs("refused.txt", rejected);
         Assert.True(accepted >= MinOfOracles, $"Only {accepted} files of the oracles are accepted, fewer than {MinOfOracles} before.");
     }
 
@@ -65,9 +65,9 @@ public sealed class CorpusTests(ITestOutputHelper output)
                 continue;
             foreach (var format in Enum.GetValues<ComposeOutputFormat>())
             {
-                var written = ComposeFileWriter.Write(accepted.Stack, format);
-                var again = ComposeReader.Read(null, new Bundle([new BundleFile(file.Path, written)], [], new Dictionary<string, string>(), []));
-                Assert.Equal(written, ComposeFileWriter.Write(again.AssertAccepted(), format));
+                var rawText = ComposeFileWriter.Write(accepted.Stack, format);
+                var again = ComposeReader.Read(null, new Bundle([new BundleFile(file.Path, rawText)], [], new Dictionary<string, string>(), []));
+                Assert.Equal(rawText, ComposeFileWriter.Write(again.AssertAccepted(), format));
                 Assert.Equal([], again.Problems().Select(p => p.Code).Except(accepted.Warnings.Select(w => w.Code)).Except(["unused", "bad_image"]));
             }
         }
@@ -84,9 +84,9 @@ public sealed class CorpusTests(ITestOutputHelper output)
     {
         var result = ComposeReader.Read("stack", file.Bundle);
 
-        if (result is not ComposeReadResult.ValidationFailure refused)
+        if (result is not ComposeReadResult.ValidationFailure failure)
             return [];
-        var errors = refused.Problems.Where(p => p.Severity is ProblemSeverity.Error).ToList();
+        var errors = failure.Problems.Where(p => p.Severity is ProblemSeverity.Error).ToList();
         Assert.NotEmpty(errors);
         Assert.All(errors, e => Assert.True(e.Line > 0 && e.Column > 0 && e.Message.Length > 0, $"{file.Path}: {e}"));
         return [.. errors.Select(e => e.Code is "unsupported_key" or "unknown_key" ? $"{e.Code} {e.Message.Split('\'')[1]}" : e.Code).Distinct()];

@@ -12,7 +12,7 @@ internal sealed class MountFact(YamlNode.Mapping root, ConfigValues values)
     private (string Target, string Fact) ParseLong(YamlNode.Mapping mount)
     {
         var type = values.GetText(mount["type"]);
-        var source = mount["source"] is { IsNull: false } given ? values.GetText(given) : "";
+        var source = mount["source"] is { IsNull: false } specified ? values.GetText(specified) : "";
         var options = new List<string>();
         if (mount["read_only"] is { } readOnly && values.GetText(readOnly) is "true")
             options.Add("ro");

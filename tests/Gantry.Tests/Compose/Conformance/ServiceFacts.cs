@@ -67,8 +67,8 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
         {
             foreach (var mount in ConfigValues.Items(service[key]))
             {
-                var (target, fact) = new MountFact(root, values).Parse(mount, kind);
-                _facts[$"volumes.{target}"] = fact;
+                var (target, detail) = new MountFact(root, values).Parse(mount, kind);
+                _facts[$"volumes.{target}"] = detail;
             }
         }
     }
@@ -118,11 +118,11 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
             ("mem_limit", "limits.memory"), ("cpus", "limits.cpus"), ("pids_limit", "limits.pids"), ("mem_reservation", "reservations.memory"),
         })
         {
-            if (service[key] is { IsNull: false } given && !_facts.ContainsKey($"deploy.resources.{place}"))
-                Put($"deploy.resources.{place}", given);
+            if (service[key] is { IsNull: false } specified && !_facts.ContainsKey($"deploy.resources.{place}"))
+                Put($"deploy.resources.{place}", specified);
         }
 
-        var mode = deploy["mode"] is { IsNull: false } written ? values.GetText(written) : "replicated";
+        var mode = deploy["mode"] is { IsNull: false } declared ? values.GetText(declared) : "replicated";
         _facts["deploy.mode"] = mode;
         if (!mode.StartsWith("global", StringComparison.Ordinal))
             _facts["deploy.replicas"] = (deploy["replicas"] ?? service["scale"]) is { IsNull: false } count ? values.GetText(count) : "1";

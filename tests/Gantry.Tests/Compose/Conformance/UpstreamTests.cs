@@ -27,13 +27,13 @@ public sealed class UpstreamTests(ITestOutputHelper output)
     public void Cases_give_what_compose_go_expects()
     {
         var cases = Texts();
-        var wrong = new List<string>();
+        var invalid = new List<string>();
         var paragraphs = File.ReadAllText(GetSiblingPath("upstream.txt")).Split("\n\n").Where(p => !p.StartsWith('#') && p.Length > 0).ToList();
         foreach (var expectation in paragraphs.Select(p => UpstreamExpectation.Parse(p, cases)))
-            wrong.AddRange(Wrong(expectation, cases).Select(w => $"{expectation.Test} {expectation.Texts}: {w}"));
+            invalid.AddRange(Wrong(expectation, cases).Select(w => $"{expectation.Test} {expectation.Texts}: {w}"));
 
         output.WriteLine($"{paragraphs.Count} expectations.");
-        Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+        Assert.True(invalid.Count == 0, string.Join('\n', invalid));
         Assert.True(paragraphs.Count >= MinExpectations, $"{paragraphs.Count} expectations, fewer than {MinExpectations} before.");
     }
 
@@ -43,11 +43,11 @@ public sealed class UpstreamTests(ITestOutputHelper output)
         var cases = Texts().Keys.ToList();
         var expected = ReadExpected().Select(GetCase).Where(c => cases.Contains(c)).ToHashSet();
         var byHand = cases.Where(IsByHand).ToHashSet();
-        var refused = ReasonedList.Read("upstream-refused.txt").Keys.Select(GetCase).Except(expected).ToHashSet();
+        var rejected = ReasonedList.Read("upstream-refused.txt").Keys.Select(GetCase).Except(expected).ToHashSet();
 
-        var silent = cases.Except(expected).Except(byHand).Except(refused).Order(StringComparer.Ordinal).ToList();
+        var silent = cases.Except(expected).Except(byHand).Except(rejected).Order(StringComparer.Ordinal).ToList();
 
-        output.WriteLine($"Of {cases.Count} cases {expected.Count} have upstream's result, {byHand.Count} are asked by hand, {refused.Count} are refused for a reason, {silent.Count} are read alone.");
+        output.WriteLine($"Of {cases.Count} cases {expected.Count} have upstream's result, {byHand.Count} are asked by hand, {rejected.Count} are refused for a reason, {silent.Count} are read alone.");
         Assert.Equal(Otherwise.Order(StringComparer.Ordinal), silent);
         Assert.True(expected.Count >= MinCases, $"{expected.Count} cases have upstream's result, fewer than {MinCases} before.");
     }

@@ -223,10 +223,10 @@ public sealed class UpstreamValueTests
     [InlineData("", null)]
     public void Volumes(string written, string? expected)
     {
-        var log = new ComposeProblemCollector();
+        var problems = new ComposeProblemCollector();
         var list = new YamlNode.Sequence(default, [YamlNode.CreateText(default, written)]);
 
-        var volume = ((YamlNode.Sequence)VolumeNormalizer.ToLong(new YamlValue(list, "volumes", log))).Items.OfType<YamlNode.Mapping>().FirstOrDefault();
+        var volume = ((YamlNode.Sequence)VolumeNormalizer.ToLong(new YamlValue(list, "volumes", problems))).Items.OfType<YamlNode.Mapping>().FirstOrDefault();
 
         Assert.Equal(expected, volume is null ? null : string.Join('|', VolumeKeys.Select(k => (volume[k] as YamlNode.Scalar)?.Text)));
     }

@@ -14,9 +14,9 @@ public sealed class EncryptionKeyStoreTests : IDisposable
     [Fact]
     public void A_passphrase_is_needed_from_then_on_until_it_is_removed()
     {
-        var box = Keys.CreateKeys();
-        var value = box.Seal("value"u8);
-        Keys.SetPassphrase(box, "open sesame");
+        var cipher = Keys.CreateKeys();
+        var value = cipher.Seal("value"u8);
+        Keys.SetPassphrase(cipher, "open sesame");
 
         Assert.Equal(["protected.key"], Files);
         Assert.Null(Keys.FindCipher("open"));
@@ -31,22 +31,22 @@ public sealed class EncryptionKeyStoreTests : IDisposable
     [Fact]
     public void A_new_data_key_is_protected_too()
     {
-        var box = Keys.CreateKeys();
-        Keys.SetPassphrase(box, "open sesame");
+        var cipher = Keys.CreateKeys();
+        Keys.SetPassphrase(cipher, "open sesame");
 
-        box.AddKey();
-        box.DropOldKeys();
+        cipher.AddKey();
+        cipher.DropOldKeys();
 
         Assert.Equal(["protected.key"], Files);
-        Assert.Equal("value"u8, Keys.FindCipher("open sesame")!.Open(box.Seal("value"u8)));
+        Assert.Equal("value"u8, Keys.FindCipher("open sesame")!.Open(cipher.Seal("value"u8)));
     }
 
     [Fact]
     public void What_a_crash_left_beside_the_protected_keys_goes_at_the_next_start()
     {
-        var box = Keys.CreateKeys();
+        var cipher = Keys.CreateKeys();
         var left = Directory.EnumerateFiles(Keys.Path).ToDictionary(f => f, File.ReadAllBytes);
-        Keys.SetPassphrase(box, "open sesame");
+        Keys.SetPassphrase(cipher, "open sesame");
         foreach (var (path, bytes) in left)
             File.WriteAllBytes(path, bytes);
 
@@ -59,14 +59,14 @@ public sealed class EncryptionKeyStoreTests : IDisposable
     [Fact]
     public void Locked_secrets_are_neither_read_nor_written_until_they_are_unlocked()
     {
-        var box = DataKeyCipher.CreateLocked();
-        Assert.Throws<SecretsLockedException>(() => box.Seal("value"u8));
-        Assert.Throws<SecretsLockedException>(() => box.Open(new DataKeyCipher(new byte[32]).Seal("value"u8)));
+        var cipher = DataKeyCipher.CreateLocked();
+        Assert.Throws<SecretsLockedException>(() => cipher.Seal("value"u8));
+        Assert.Throws<SecretsLockedException>(() => cipher.Open(new DataKeyCipher(new byte[32]).Seal("value"u8)));
 
-        box.Unlock(Keys.CreateKeys());
+        cipher.Unlock(Keys.CreateKeys());
 
-        Assert.False(box.IsLocked);
-        Assert.Equal("value"u8, Keys.FindCipher()!.Open(box.Seal("value"u8)));
+        Assert.False(cipher.IsLocked);
+        Assert.Equal("value"u8, Keys.FindCipher()!.Open(cipher.Seal("value"u8)));
     }
 
     public void Dispose() => _folder.Delete(recursive: true);

@@ -104,11 +104,11 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
         Assert.DoesNotContain("HTTP/", Encoding.ASCII.GetString(await ExchangeAsync("GET /v1/ready HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray())), StringComparison.Ordinal);
 
     /// <returns>All that the listener says before it closes.</returns>
-    private async Task<byte[]> ExchangeAsync(byte[] said)
+    private async Task<byte[]> ExchangeAsync(byte[] reported)
     {
         using var socket = new TcpClient();
         await socket.ConnectAsync(IPAddress.Loopback, new Uri(_listener.Urls.Single()).Port, Ct);
-        await socket.GetStream().WriteAsync(said, Ct);
+        await socket.GetStream().WriteAsync(reported, Ct);
         using var answer = new MemoryStream();
         try
         {

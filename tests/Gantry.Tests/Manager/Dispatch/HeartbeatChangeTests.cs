@@ -19,18 +19,18 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();
     private readonly NodeId _node = IdGenerator.CreateSeeded(1).CreateNodeId();
-    private readonly NodeHeartbeatTracker _pulse;
-    private readonly HeartbeatMonitor _silence;
+    private readonly NodeHeartbeatTracker _heartbeats;
+    private readonly HeartbeatMonitor _monitor;
     private StateStore _store = null!;
     private TaskStatusInbox _inbox = null!;
-    private InProcessManagerClient _link = null!;
-    private TimeSpan _every;
-    private DateTimeOffset _heardAt;
+    private InProcessManagerClient _managerClient = null!;
+    private TimeSpan _interval;
+    private DateTimeOffset _lastContactAt;
 
     public HeartbeatChangeTests()
     {
-        _pulse = new NodeHeartbeatTracker(_time);
-        _silence = new HeartbeatMonitor(_pulse);
+        _heartbeats = new NodeHeartbeatTracker(_time);
+        _monitor = new HeartbeatMonitor(_heartbeats);
     }
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -42,8 +42,8 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
         var authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(folder.FullName), _time.GetUtcNow());
         folder.Delete(recursive: true);
         _inbox = new TaskStatusInbox(_store, _time, NullLogger<TaskStatusInbox>.Instance);
-        _link = new InProcessManagerClient(new WorkerSessions(
-            _store, _inbox, new NodeRecordUpdater(_store, _time), _pulse, new NodeResourceUsageCache(), new PendingWorkerStreams(), _ => null, value => value,
+        _managerClient = new InProcessManagerClient(new WorkerSessions(
+            _store, _inbox, new NodeRecordUpdater(_store, _time), _heartbeats, new NodeResourceUsageCache(), new PendingWorkerStreams(), _ => null, value => value,
             () => [], authority, new ImageRelay(_store, _time, NullLogger<ImageRelay>.Instance), _time));
     }
 
@@ -64,7 +64,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
         await SetAsync(after);
         await BeatAsync(seconds: 200);
 
-        Assert.Equal(TimeSpan.FromSeconds(after), _every);
+        Assert.Equal(TimeSpan.FromSeconds(after), _interval);
     }
 
     [Fact]
@@ -74,10 +74,10 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
         await SetAsync(every: 1);
 
         _time.Advance(TimeSpan.FromSeconds(31));
-        Assert.Empty(_silence.Evaluate(_store.Current).Turns);
+        Assert.Empty(_monitor.Evaluate(_store.Current).Turns);
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(NodeState.Suspected, Assert.Single(_silence.Evaluate(_store.Current).Turns).To);
+        Assert.Equal(NodeState.Suspected, Assert.Single(_monitor.Evaluate(_store.Current).Turns).To);
     }
 
     private async Task SetAsync(int every) => await _store.UpdateAsync(
@@ -91,8 +91,8 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
     {
         await SetAsync(every);
         await new NodeRecordUpdater(_store, _time).AdmitOwnAsync(_node, "n1", "192.0.2.1", Ct);
-        _every = (await _link.RegisterAsync(new WorkerHello(_node, "n1", "192.0.2.1", 1, 1, ReportedNodeProperties.Unknown), Ct)).HeartbeatEvery;
-        _heardAt = _time.GetUtcNow();
+        _interval = (await _managerClient.RegisterAsync(new WorkerHello(_node, "n1", "192.0.2.1", 1, 1, ReportedNodeProperties.Unknown), Ct)).HeartbeatEvery;
+        _lastContactAt = _time.GetUtcNow();
     }
 
     /// <summary>As a worker does, while the manager looks every second.</summary>
@@ -101,13 +101,13 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
         for (var second = 0; second < seconds; second++)
         {
             _time.Advance(TimeSpan.FromSeconds(1));
-            if (_time.GetUtcNow() - _heardAt >= _every)
+            if (_time.GetUtcNow() - _lastContactAt >= _interval)
             {
-                _every = (await _link.SendHeartbeatAsync(_node, new Heartbeat(1, 1), Ct)).HeartbeatEvery ?? _every;
-                _heardAt = _time.GetUtcNow();
+                _interval = (await _managerClient.SendHeartbeatAsync(_node, new Heartbeat(1, 1), Ct)).HeartbeatEvery ?? _interval;
+                _lastContactAt = _time.GetUtcNow();
             }
 
-            Assert.Empty(_silence.Evaluate(_store.Current).Turns);
+            Assert.Empty(_monitor.Evaluate(_store.Current).Turns);
         }
     }
 }

@@ -25,14 +25,14 @@ public sealed class HeartbeatMonitorTests
         var samples = new SampleObjects();
         var nodes = Enumerable.Range(1, 3).Select(n => samples.Node($"n{n}") with { Index = n }).ToList();
         await store.UpdateAsync(tx => nodes.ForEach(tx.Put), Ct);
-        var pulse = new NodeHeartbeatTracker(_time);
-        nodes.ForEach(n => pulse.RecordHeartbeat(n.Id));
-        var monitor = new HeartbeatMonitor(pulse);
+        var heartbeats = new NodeHeartbeatTracker(_time);
+        nodes.ForEach(n => heartbeats.RecordHeartbeat(n.Id));
+        var monitor = new HeartbeatMonitor(heartbeats);
 
         _time.Advance(TimeSpan.FromSeconds(5));
         await ForceRetryAsync(monitor, store, backend, "one");
-        pulse.RecordHeartbeat(nodes[0].Id);
-        pulse.RecordHeartbeat(nodes[1].Id);
+        heartbeats.RecordHeartbeat(nodes[0].Id);
+        heartbeats.RecordHeartbeat(nodes[1].Id);
         await ForceRetryAsync(monitor, store, backend, "two");
 
         var events = (await store.ReadEventsAsync(new(default, 100), Ct)).Select(e => e.Event.Type);

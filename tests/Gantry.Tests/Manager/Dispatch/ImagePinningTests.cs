@@ -88,10 +88,10 @@ public sealed class ImagePinningTests : IAsyncLifetime
     public async Task A_node_that_waits_for_the_tag_is_told_the_image()
     {
         var (first, second) = (await _rig.AddTaskAsync(1, _rig.Here), await _rig.AddTaskAsync(2, _rig.There));
-        var told = NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id);
+        var lastSent = NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id);
         await ReportAsync(first, Digest);
 
-        var next = NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id).ToIncrementalUpdate(told, term: 1, version: 2);
+        var next = NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id).ToIncrementalUpdate(lastSent, term: 1, version: 2);
 
         Assert.Equal((second.Id, Digest), (Assert.Single(next!.Tasks).Id, next.Tasks[0].Image));
     }

@@ -62,8 +62,8 @@ internal sealed class InboxRig : IAsyncDisposable
         return task;
     }
 
-    public async Task ReportAsync(params (Node Node, ServiceTask Task, ObservedTaskStatus Observed)[] said) => await Store.UpdateAsync(
-        tx => _inbox.Apply(tx, [.. said.Select(s => (s.Node.Id, new ReportedTaskStatus(s.Task.Id, s.Observed)))]), Ct);
+    public async Task ReportAsync(params (Node Node, ServiceTask Task, ObservedTaskStatus Observed)[] reported) => await Store.UpdateAsync(
+        tx => _inbox.Apply(tx, [.. reported.Select(s => (s.Node.Id, new ReportedTaskStatus(s.Task.Id, s.Observed)))]), Ct);
 
     public async ValueTask DisposeAsync()
     {

@@ -41,10 +41,10 @@ public sealed class NodeAssignmentsTests
     public void Who_answers_on_a_network_is_told_again_only_where_it_changed()
     {
         var shared = ClusterWideAssignments.Build(_tx.State);
-        var told = NodeAssignments.Build(shared, _here.Id);
+        var lastSent = NodeAssignments.Build(shared, _here.Id);
 
         Run(_db, _there, "10.128.64.130");
-        var next = NodeAssignments.Build(ClusterWideAssignments.Build(_tx.State, shared), _here.Id).ToIncrementalUpdate(told, term: 1, version: 2);
+        var next = NodeAssignments.Build(ClusterWideAssignments.Build(_tx.State, shared), _here.Id).ToIncrementalUpdate(lastSent, term: 1, version: 2);
 
         Assert.NotNull(next?.Networks);
         Assert.Equal([Back, Front], next.Networks.Select(n => n.Spec.Name));
@@ -80,11 +80,11 @@ public sealed class NodeAssignmentsTests
         var first = Spread("10.128.0.128/25", "10.128.64.128/25");
         var second = Spread("10.128.0.128/25", "10.128.128.128/25");
 
-        var told = OnBack(first, second);
+        var reported = OnBack(first, second);
 
-        Assert.Equal(["10.128.128.128/25"], told.Parts);
-        Assert.Equal(["10.128.64.128/25"], told.GoneParts ?? []);
-        Assert.Equal(["10.128.0.128/25", "10.128.128.128/25"], told.ApplyTo(On(first, Back)).Parts);
+        Assert.Equal(["10.128.128.128/25"], reported.Parts);
+        Assert.Equal(["10.128.64.128/25"], reported.GoneParts ?? []);
+        Assert.Equal(["10.128.0.128/25", "10.128.128.128/25"], reported.ApplyTo(On(first, Back)).Parts);
     }
 
     [Fact]
@@ -105,14 +105,14 @@ public sealed class NodeAssignmentsTests
     {
         var lone = Service("lone");
         var shared = ClusterWideAssignments.Build(_tx.State);
-        var told = NodeAssignments.Build(shared, _here.Id);
+        var lastSent = NodeAssignments.Build(shared, _here.Id);
 
         Run(lone, _there, address: null);
         var later = ClusterWideAssignments.Build(_tx.State, shared);
 
-        Assert.True(told.IsUpToDate(later, _here.Id) && told.HasSameDnsNames(later));
+        Assert.True(lastSent.IsUpToDate(later, _here.Id) && lastSent.HasSameDnsNames(later));
         Assert.False(NodeAssignments.Build(shared, _there.Id).IsUpToDate(later, _there.Id));
-        Assert.Null(NodeAssignments.Build(later, _here.Id).ToIncrementalUpdate(told, term: 1, version: 2));
+        Assert.Null(NodeAssignments.Build(later, _here.Id).ToIncrementalUpdate(lastSent, term: 1, version: 2));
     }
 
     [Fact]
@@ -120,50 +120,50 @@ public sealed class NodeAssignmentsTests
     {
         var task = Run(_web, _here, "10.128.0.3");
         var shared = ClusterWideAssignments.Build(_tx.State);
-        var told = NodeAssignments.Build(shared, _here.Id);
+        var lastSent = NodeAssignments.Build(shared, _here.Id);
 
         _tx.Put(task with { Desired = DesiredTaskState.Shutdown });
         var later = ClusterWideAssignments.Build(_tx.State, shared);
 
-        Assert.False(told.IsUpToDate(later, _here.Id));
-        Assert.Equal([(task.Id, DesiredTaskState.Shutdown)], NodeAssignments.Build(later, _here.Id).ToIncrementalUpdate(told, term: 1, version: 2)?.Tasks.Select(t => (t.Id, t.Desired)) ?? []);
+        Assert.False(lastSent.IsUpToDate(later, _here.Id));
+        Assert.Equal([(task.Id, DesiredTaskState.Shutdown)], NodeAssignments.Build(later, _here.Id).ToIncrementalUpdate(lastSent, term: 1, version: 2)?.Tasks.Select(t => (t.Id, t.Desired)) ?? []);
     }
 
     [Fact]
     public void Names_wait_for_their_turn_and_tasks_do_not()
     {
         var time = new ManualTime();
-        var pace = new DnsUpdateThrottle(time);
-        var feed = new AssignmentUpdateBuilder(_here.Id, pace, time);
+        var throttle = new DnsUpdateThrottle(time);
+        var updateBuilder = new AssignmentUpdateBuilder(_here.Id, throttle, time);
         var shared = ClusterWideAssignments.Build(_tx.State);
-        Assert.True(feed.BuildNext(shared, Ct)?.IsFull);
-        var others = pace.ReserveDelay(replicas: 1_000_000);
+        Assert.True(updateBuilder.BuildNext(shared, Ct)?.IsFull);
+        var others = throttle.ReserveDelay(replicas: 1_000_000);
 
         Run(_db, _there, "10.128.64.130");
         var added = Run(_web, _here, "10.128.0.3");
         shared = ClusterWideAssignments.Build(_tx.State, shared);
-        var task = feed.BuildNext(shared, Ct);
-        var held = feed.NamesDue;
+        var task = updateBuilder.BuildNext(shared, Ct);
+        var held = updateBuilder.NamesDue;
         time.Advance(TimeSpan.FromSeconds(2));
-        var names = feed.BuildNext(shared, Ct);
+        var names = updateBuilder.BuildNext(shared, Ct);
 
         Assert.Equal(TimeSpan.Zero, others);
         Assert.Equal([added.Id], task?.Tasks.Select(t => t.Id) ?? []);
         Assert.Null(task?.Networks);
         Assert.NotNull(held);
         Assert.Equal(2, names?.Networks?[0].Services?.Single(s => s.Service == "db").Replicas.Count);
-        Assert.Null(feed.NamesDue);
-        Assert.Null(feed.BuildNext(shared, Ct));
+        Assert.Null(updateBuilder.NamesDue);
+        Assert.Null(updateBuilder.BuildNext(shared, Ct));
     }
 
     [Fact]
     public void A_worker_of_the_release_before_is_told_all_subnets_of_a_changed_network()
     {
         var time = new ManualTime();
-        var feed = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time) { Version = WorkerProtocolVersion.Oldest };
-        feed.BuildNext(Spread("10.128.0.128/25", "10.128.64.128/25"), Ct);
+        var updateBuilder = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time) { Version = WorkerProtocolVersion.Oldest };
+        updateBuilder.BuildNext(Spread("10.128.0.128/25", "10.128.64.128/25"), Ct);
 
-        var back = feed.BuildNext(Spread("10.128.0.128/25", "10.128.128.128/25"), Ct)?.Networks?.Single(n => n.Spec.Name == Back);
+        var back = updateBuilder.BuildNext(Spread("10.128.0.128/25", "10.128.128.128/25"), Ct)?.Networks?.Single(n => n.Spec.Name == Back);
 
         Assert.Equal(["10.128.0.128/25", "10.128.128.128/25"], back?.Parts ?? []);
         Assert.Null(back?.GoneParts);
@@ -173,14 +173,14 @@ public sealed class NodeAssignmentsTests
     public void Who_dials_anew_while_names_are_told_to_others_hears_its_tasks_first()
     {
         var time = new ManualTime();
-        var pace = new DnsUpdateThrottle(time);
-        var feed = new AssignmentUpdateBuilder(_here.Id, pace, time);
-        pace.ReserveDelay(replicas: 1_000_000);
+        var throttle = new DnsUpdateThrottle(time);
+        var updateBuilder = new AssignmentUpdateBuilder(_here.Id, throttle, time);
+        throttle.ReserveDelay(replicas: 1_000_000);
         var shared = ClusterWideAssignments.Build(_tx.State);
 
-        var full = feed.BuildNext(shared, Ct);
+        var full = updateBuilder.BuildNext(shared, Ct);
         time.Advance(TimeSpan.FromSeconds(2));
-        var names = feed.BuildNext(shared, Ct);
+        var names = updateBuilder.BuildNext(shared, Ct);
 
         Assert.True(full is { IsFull: true, Tasks.Count: 2, Networks.Count: 2 });
         Assert.All(full.Networks, n => Assert.Null(n.Services));
@@ -192,19 +192,19 @@ public sealed class NodeAssignmentsTests
     public void A_task_that_leaves_learns_when_no_node_leads_clients_to_it_any_more()
     {
         var (time, isEverywhere) = (new ManualTime(), false);
-        var feed = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time, _ => isEverywhere);
+        var updateBuilder = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time, _ => isEverywhere);
         var shared = ClusterWideAssignments.Build(_tx.State);
-        feed.BuildNext(shared, Ct);
+        updateBuilder.BuildNext(shared, Ct);
 
         _tx.Put(_tx.State.GetTasksOnNode(_here.Id).First() with { Desired = DesiredTaskState.Shutdown });
         shared = ClusterWideAssignments.Build(_tx.State, shared);
-        Assert.True(Assert.Single(feed.BuildNext(shared, Ct)?.Tasks ?? []).IsAnnounced);
-        Assert.True(feed.IsUpToDate(shared));
+        Assert.True(Assert.Single(updateBuilder.BuildNext(shared, Ct)?.Tasks ?? []).IsAnnounced);
+        Assert.True(updateBuilder.IsUpToDate(shared));
 
         isEverywhere = true;
-        Assert.False(feed.IsUpToDate(shared));
-        Assert.False(Assert.Single(feed.BuildNext(shared, Ct)?.Tasks ?? []).IsAnnounced);
-        Assert.Null(feed.BuildNext(shared, Ct));
+        Assert.False(updateBuilder.IsUpToDate(shared));
+        Assert.False(Assert.Single(updateBuilder.BuildNext(shared, Ct)?.Tasks ?? []).IsAnnounced);
+        Assert.Null(updateBuilder.BuildNext(shared, Ct));
     }
 
     // Other sessions ask from their own threads, at the moment of the same commit.
@@ -232,11 +232,11 @@ public sealed class NodeAssignmentsTests
 
         for (var round = 0; round < rounds && !asking.IsCompleted; round++)
         {
-            var feed = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(TimeProvider.System), TimeProvider.System);
-            feed.BuildNext(before, Ct);
-            feed.Acknowledge(1);
-            Volatile.Write(ref current, feed);
-            feed.BuildNext(after, Ct);
+            var updateBuilder = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(TimeProvider.System), TimeProvider.System);
+            updateBuilder.BuildNext(before, Ct);
+            updateBuilder.Acknowledge(1);
+            Volatile.Write(ref current, updateBuilder);
+            updateBuilder.BuildNext(after, Ct);
         }
 
         Volatile.Write(ref isOver, true);
@@ -274,8 +274,8 @@ public sealed class NodeAssignmentsTests
 
     private Service Service(string name, params string[] networks)
     {
-        var made = _samples.Service(name);
-        var service = made with { FileSpec = made.FileSpec with { Container = made.FileSpec.Container with { Networks = [.. networks.Select(n => new NetworkAttachment(n, []))] } } };
+        var created = _samples.Service(name);
+        var service = created with { FileSpec = created.FileSpec with { Container = created.FileSpec.Container with { Networks = [.. networks.Select(n => new NetworkAttachment(n, []))] } } };
         _tx.Put(service);
         _tx.Put(SampleObjects.Revision(service.Id, 1) with { Container = service.Container });
         foreach (var network in networks)

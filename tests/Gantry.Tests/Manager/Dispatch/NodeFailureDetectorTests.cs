@@ -30,9 +30,9 @@ public sealed class NodeFailureDetectorTests
         var node = new SampleObjects().Node("n1") with { State = NodeState.Ready };
         await store.UpdateAsync(tx => tx.Put(node), Ct);
         using var leadership = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var pulse = new NodeHeartbeatTracker(_time);
-        pulse.RecordHeartbeat(node.Id);
-        var watching = new NodeFailureDetector(store, pulse, _time, NullLogger<NodeFailureDetector>.Instance).RunAsync(leadership.Token);
+        var heartbeats = new NodeHeartbeatTracker(_time);
+        heartbeats.RecordHeartbeat(node.Id);
+        var watching = new NodeFailureDetector(store, heartbeats, _time, NullLogger<NodeFailureDetector>.Instance).RunAsync(leadership.Token);
         await AsleepAsync();
 
         if (isPaused)

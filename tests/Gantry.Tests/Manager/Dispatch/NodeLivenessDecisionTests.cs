@@ -16,9 +16,9 @@ public sealed class NodeLivenessDecisionTests
     [InlineData(20, NodeState.Down)]
     internal void A_node_that_was_not_heard_since_the_manager_started_has_the_longer_grace(double secondsSinceStart, NodeState? expected)
     {
-        var turns = Turns(silence: null, secondsSinceStart);
+        var changes = Turns(heartbeatAge: null, secondsSinceStart);
 
-        Assert.Equal(expected, turns.Count == 0 ? null : turns[0].To);
+        Assert.Equal(expected, changes.Count == 0 ? null : changes[0].To);
     }
 
     [Theory]
@@ -27,11 +27,11 @@ public sealed class NodeLivenessDecisionTests
     [InlineData(8, NodeState.Down)]
     internal void One_that_was_heard_has_the_usual_time(double silentSeconds, NodeState? expected)
     {
-        var turns = Turns(TimeSpan.FromSeconds(silentSeconds), secondsSinceStart: 1_000);
+        var changes = Turns(TimeSpan.FromSeconds(silentSeconds), secondsSinceStart: 1_000);
 
-        Assert.Equal(expected, turns.Count == 0 ? null : turns[0].To);
+        Assert.Equal(expected, changes.Count == 0 ? null : changes[0].To);
     }
 
-    private IReadOnlyList<NodeStateChange> Turns(TimeSpan? silence, double secondsSinceStart) =>
-        NodeLivenessDecision.Decide([_samples.Node("n1") with { State = NodeState.Ready }], _ => silence, TimeSpan.FromSeconds(secondsSinceStart), HeartbeatSettings.Default).Turns;
+    private IReadOnlyList<NodeStateChange> Turns(TimeSpan? heartbeatAge, double secondsSinceStart) =>
+        NodeLivenessDecision.Decide([_samples.Node("n1") with { State = NodeState.Ready }], _ => heartbeatAge, TimeSpan.FromSeconds(secondsSinceStart), HeartbeatSettings.Default).Turns;
 }

@@ -34,10 +34,10 @@ public sealed class NodeRecordUpdaterTests : IAsyncLifetime
 
         await Registration.AdmitOwnAsync(id, "here", "192.0.2.9", Ct);
         var admitted = Rig.Store.Current.Find(id);
-        var welcome = await Registration.RegisterAsync(new WorkerHello(id, "here", "192.0.2.9", 1, 1, Rig.Here.Facts), Ct);
+        var helloResponse = await Registration.RegisterAsync(new WorkerHello(id, "here", "192.0.2.9", 1, 1, Rig.Here.Facts), Ct);
 
         Assert.Equal(("here", NodeState.Unknown, ReportedNodeProperties.Unknown, true), (admitted?.Name, admitted?.State, admitted?.Facts, admitted?.IsManager));
-        Assert.Equal(("here", NodeState.Ready, admitted?.Index, true), (welcome.Name, welcome.State, welcome.Index, welcome.IsManager));
+        Assert.Equal(("here", NodeState.Ready, admitted?.Index, true), (helloResponse.Name, helloResponse.State, helloResponse.Index, helloResponse.IsManager));
     }
 
     [Fact]
@@ -57,9 +57,9 @@ public sealed class NodeRecordUpdaterTests : IAsyncLifetime
         var hello = new WorkerHello(Rig.Here.Id, "n1", "192.0.2.1", 1, 1, Rig.Here.Facts);
         await Rig.Store.UpdateAsync(tx => tx.Remove(Rig.Here.Id), Ct);
 
-        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() => Registration.RegisterAsync(hello, Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => Registration.RegisterAsync(hello, Ct));
 
-        Assert.True(refused.IsRefused);
+        Assert.True(rejected.IsRefused);
         Assert.Null(Rig.Store.Current.Find(Rig.Here.Id));
     }
 

@@ -30,9 +30,9 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
 
     public static DeployStackOperation Deployer(params ServerListeningPort[] reserved)
     {
-        var secrets = new DataKeyCipher(new byte[32]);
+        var cipher = new DataKeyCipher(new byte[32]);
         return new DeployStackOperation(
-            null!, new StackAdmissionChecks(reserved), secrets, new EncryptedRegistryLoginWriter(secrets, TimeProvider.System), null!, null!);
+            null!, new StackAdmissionChecks(reserved), cipher, new EncryptedRegistryLoginWriter(cipher, TimeProvider.System), null!, null!);
     }
 
     public async Task<StackChangeOutcome> DeployAsync(StackSpec spec, StackEtagPrecondition? condition = null, params ServerListeningPort[] reserved) =>
@@ -50,8 +50,8 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
         return await ApplyAsync(context => Deployer().Apply(context, request));
     }
 
-    public async Task AddNodeAsync(string name, ReportedNodeProperties facts) => await store.UpdateAsync(
-        tx => tx.Put(new Node(_ids.CreateNodeId(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", facts, State.Nodes.Count(), ConvergedCluster.Now)),
+    public async Task AddNodeAsync(string name, ReportedNodeProperties properties) => await store.UpdateAsync(
+        tx => tx.Put(new Node(_ids.CreateNodeId(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", properties, State.Nodes.Count(), ConvergedCluster.Now)),
         TestContext.Current.CancellationToken);
 
     /// <summary>As a worker's report does it.</summary>

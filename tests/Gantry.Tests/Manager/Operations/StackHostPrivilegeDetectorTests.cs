@@ -86,9 +86,9 @@ public sealed class StackHostPrivilegeDetectorTests
 
         foreach (var query in (string[])["", "?dryRun=true"])
         {
-            using var refused = await PutAsync(rig, compose, query);
-            Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
-            Assert.Contains(field, await refused.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+            using var denied = await PutAsync(rig, compose, query);
+            Assert.Equal(HttpStatusCode.Forbidden, denied.StatusCode);
+            Assert.Contains(field, await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
         }
 
         Assert.Empty(rig.Store.Current.Stacks);
@@ -103,16 +103,16 @@ public sealed class StackHostPrivilegeDetectorTests
     {
         await using var rig = await ApiRig.StartAsync();
         var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "deployer:shop"));
-        using var refused = await PutAsync(rig, compose, "?dryRun=true", dora);
-        var refusal = (await refused.Content.ReadFromJsonAsync(ApiJsonContext.Default.ApiProblem, TestContext.Current.CancellationToken))!.Detail;
-        Assert.Contains(field, refusal, StringComparison.Ordinal);
-        List<string> rules = [.. refusal.Split(" --allow-add ").Skip(1).Select(quoted => quoted.Trim('\''))];
+        using var denied = await PutAsync(rig, compose, "?dryRun=true", dora);
+        var rejection = (await denied.Content.ReadFromJsonAsync(ApiJsonContext.Default.ApiProblem, TestContext.Current.CancellationToken))!.Detail;
+        Assert.Contains(field, rejection, StringComparison.Ordinal);
+        List<string> rules = [.. rejection.Split(" --allow-add ").Skip(1).Select(quoted => quoted.Trim('\''))];
 
         foreach (var (change, expected) in new[] { (new PutUserRequest(AllowAdd: rules), HttpStatusCode.OK), (new PutUserRequest(AllowRemove: rules), HttpStatusCode.Forbidden) })
         {
             (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", JsonSerializer.Serialize(change, ApiJsonContext.Default.PutUserRequest))).EnsureSuccessStatusCode().Dispose();
-            using var answer = await PutAsync(rig, compose, "?dryRun=true", dora);
-            Assert.Equal(expected, answer.StatusCode);
+            using var response = await PutAsync(rig, compose, "?dryRun=true", dora);
+            Assert.Equal(expected, response.StatusCode);
         }
     }
 
@@ -134,9 +134,9 @@ public sealed class StackHostPrivilegeDetectorTests
         var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "viewer:shop"));
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"groups":["devs"]}""")).EnsureSuccessStatusCode().Dispose();
 
-        using var answer = await PutAsync(rig, Web(setting) + "\nnetworks: {proxy: {external: true}}", "?dryRun=true", dora);
+        using var response = await PutAsync(rig, Web(setting) + "\nnetworks: {proxy: {external: true}}", "?dryRun=true", dora);
 
-        Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, answer.StatusCode);
+        Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, response.StatusCode);
     }
 
     [Theory]
@@ -153,9 +153,9 @@ public sealed class StackHostPrivilegeDetectorTests
         await using var rig = await ApiRig.StartAsync();
         await UserTests.TokenAsync(rig, "dora", "deployer");
 
-        using var answer = await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", change);
+        using var response = await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", change);
 
-        Assert.InRange((int)answer.StatusCode, 400, 422);
+        Assert.InRange((int)response.StatusCode, 400, 422);
         Assert.Empty(rig.Store.Current.FindUser("dora")!.AllowRules);
     }
 
@@ -165,9 +165,9 @@ public sealed class StackHostPrivilegeDetectorTests
         await using var rig = await ApiRig.StartAsync();
         rig.Rights = AccessLevel.Write;
 
-        using var answer = await PutAsync(rig, Plain, "");
+        using var response = await PutAsync(rig, Plain, "");
 
-        Assert.Equal(HttpStatusCode.Accepted, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
     }
 
     [Theory]
@@ -191,10 +191,10 @@ public sealed class StackHostPrivilegeDetectorTests
         rig.Rights = AccessLevel.Write;
         var revision = rig.Store.Current.Revision;
 
-        using var refused = await rig.SendAsync(new HttpMethod(method), path, body);
+        using var denied = await rig.SendAsync(new HttpMethod(method), path, body);
 
-        var text = await refused.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-        Assert.True(refused.StatusCode == HttpStatusCode.Forbidden, $"{(int)refused.StatusCode}: {text}");
+        var text = await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+        Assert.True(denied.StatusCode == HttpStatusCode.Forbidden, $"{(int)denied.StatusCode}: {text}");
         Assert.Contains("volumes.shop_v: driver local with device=/", text, StringComparison.Ordinal);
         Assert.Empty(rig.Store.GetChangesAfter(revision).SelectMany(s => s.Changes));
         rig.Rights = AccessLevel.Operate;
@@ -215,9 +215,9 @@ public sealed class StackHostPrivilegeDetectorTests
         await rig.WhenInServiceAsync("shop", 2);
         rig.Rights = AccessLevel.Write;
 
-        using var answer = await rig.SendAsync(new HttpMethod(method), path, body);
+        using var response = await rig.SendAsync(new HttpMethod(method), path, body);
 
-        Assert.Equal(expected, answer.StatusCode);
+        Assert.Equal(expected, response.StatusCode);
     }
 
     [Theory]
@@ -236,10 +236,10 @@ public sealed class StackHostPrivilegeDetectorTests
         await rig.WhenAsync(state => state.Services.Count() == 2);
         rig.Rights = AccessLevel.Write;
 
-        using var asked = await rig.SendAsync(HttpMethod.Get, $"/v1/images/digest?name={Uri.EscapeDataString(image)}");
+        using var requested = await rig.SendAsync(HttpMethod.Get, $"/v1/images/digest?name={Uri.EscapeDataString(image)}");
         using var updated = await rig.SendAsync(HttpMethod.Post, "/v1/services/shop_web/update?dryRun=true", $$"""{"image":"{{image}}"}""");
 
-        Assert.All([asked, updated], answer => Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, answer.StatusCode));
+        Assert.All([requested, updated], response => Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, response.StatusCode));
     }
 
     [Theory]
@@ -254,9 +254,9 @@ public sealed class StackHostPrivilegeDetectorTests
         var (request, images) = (ApiRig.Compose(Web("environment: {A: b}")), new Dictionary<string, string> { ["web"] = image });
         request = request with { Bundle = isBuilt ? request.Bundle with { BuiltImages = images } : request.Bundle with { LocalImages = images } };
 
-        using var answer = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop?dryRun=true", JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest));
+        using var response = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop?dryRun=true", JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest));
 
-        Assert.Equal(expected, answer.StatusCode);
+        Assert.Equal(expected, response.StatusCode);
     }
 
     [Theory]
@@ -276,8 +276,8 @@ public sealed class StackHostPrivilegeDetectorTests
         rig.Rights = AccessLevel.Write;
         foreach (var path in (string[])["/v1/stacks/shop/rollback", "/v1/services/shop_web/rollback"])
         {
-            using var refused = await rig.SendAsync(HttpMethod.Post, path);
-            Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
+            using var denied = await rig.SendAsync(HttpMethod.Post, path);
+            Assert.Equal(HttpStatusCode.Forbidden, denied.StatusCode);
         }
 
         rig.Rights = AccessLevel.Operate;
@@ -307,9 +307,9 @@ public sealed class StackHostPrivilegeDetectorTests
         await rig.WhenAsync(state => state.Tasks.Any(t => t.Revision == 3 && t.NodeId is not null));
 
         var state = rig.Store.Current;
-        var told = NodeAssignments.Build(ClusterWideAssignments.Build(state), state.FindNode("n1")!.Id).Tasks.Values.Single(t => t.Revision == 3);
-        Assert.Equal(["pid: host", "volumes: /srv of the node"], told.GrantedAccess);
-        Assert.Contains("privileged: true", HostPrivilegeDetector.Detect(told.Container).Select(p => p.Description));
+        var reported = NodeAssignments.Build(ClusterWideAssignments.Build(state), state.FindNode("n1")!.Id).Tasks.Values.Single(t => t.Revision == 3);
+        Assert.Equal(["pid: host", "volumes: /srv of the node"], reported.GrantedAccess);
+        Assert.Contains("privileged: true", HostPrivilegeDetector.Detect(reported.Container).Select(p => p.Description));
     }
 
     [Theory]
@@ -325,10 +325,10 @@ public sealed class StackHostPrivilegeDetectorTests
         await rig.WhenInServiceAsync("other", 1);
         rig.Rights = AccessLevel.Write;
 
-        using var refused = await PutAsync(rig, $"{Web("volumes: ['v:/v']")}\nvolumes: {{v: {volume}}}", "");
+        using var denied = await PutAsync(rig, $"{Web("volumes: ['v:/v']")}\nvolumes: {{v: {volume}}}", "");
 
-        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
-        Assert.Contains("device=/etc", await refused.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.Forbidden, denied.StatusCode);
+        Assert.Contains("device=/etc", await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -370,10 +370,10 @@ public sealed class StackHostPrivilegeDetectorTests
         foreach (var (rights, expected) in new[] { (AccessLevel.Write, HttpStatusCode.Forbidden), (AccessLevel.Admin, HttpStatusCode.UnprocessableEntity) })
         {
             rig.Rights = rights;
-            using var refused = await PutAsync(rig, Web($"{key}: 'container:other'"), "");
+            using var denied = await PutAsync(rig, Web($"{key}: 'container:other'"), "");
 
-            Assert.Equal(expected, refused.StatusCode);
-            Assert.Contains($"{key}: container:other", await refused.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+            Assert.Equal(expected, denied.StatusCode);
+            Assert.Contains($"{key}: container:other", await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
         }
     }
 
@@ -388,9 +388,9 @@ public sealed class StackHostPrivilegeDetectorTests
         }
 
         rig.Rights = AccessLevel.Write;
-        using var refused = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/rollback");
+        using var denied = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/rollback");
 
-        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, denied.StatusCode);
     }
 
     /// <summary>S51.</summary>
@@ -410,11 +410,11 @@ public sealed class StackHostPrivilegeDetectorTests
         var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "deployer"));
         (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}""")).EnsureSuccessStatusCode().Dispose();
 
-        using var answer = await PutAsync(rig, Web(setting), "?dryRun=true", dora);
+        using var response = await PutAsync(rig, Web(setting), "?dryRun=true", dora);
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"allowAdd":["user=root"]}""")).EnsureSuccessStatusCode().Dispose();
         using var allowed = await PutAsync(rig, Web(setting), "?dryRun=true", dora);
 
-        Assert.Equal((isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, HttpStatusCode.OK), (answer.StatusCode, allowed.StatusCode));
+        Assert.Equal((isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, HttpStatusCode.OK), (response.StatusCode, allowed.StatusCode));
     }
 
     [Fact]
@@ -427,9 +427,9 @@ public sealed class StackHostPrivilegeDetectorTests
         (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}""")).EnsureSuccessStatusCode().Dispose();
         rig.Rights = AccessLevel.Write;
 
-        using var answer = await PutAsync(rig, Pair.Replace("USER", "user: '1000', security_opt: [no-new-privileges]", StringComparison.Ordinal), "?dryRun=true");
+        using var response = await PutAsync(rig, Pair.Replace("USER", "user: '1000', security_opt: [no-new-privileges]", StringComparison.Ordinal), "?dryRun=true");
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
 
     [Fact]
@@ -440,9 +440,9 @@ public sealed class StackHostPrivilegeDetectorTests
         await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeNetworks = [new("shop_default") { Options = options }] }), TestContext.Current.CancellationToken);
         rig.Rights = AccessLevel.Write;
 
-        using var refused = await PutAsync(rig, Web("init: true"), "");
+        using var denied = await PutAsync(rig, Web("init: true"), "");
 
-        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, denied.StatusCode);
     }
 
     private static string Web(string line) => $"services: {{web: {{image: a, {line}}}}}";

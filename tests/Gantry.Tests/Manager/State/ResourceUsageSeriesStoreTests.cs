@@ -83,18 +83,18 @@ public sealed class ResourceUsageSeriesStoreTests
         const int kilobytesPerSeries = 13;
 
         // Fewer samples than in a real day: the test would take 20 seconds.
-        var (every, rounds) = (TimeSpan.FromMinutes(5), 24 * 12);
+        var (interval, rounds) = (TimeSpan.FromMinutes(5), 24 * 12);
         var services = Enumerable.Range(0, 500).Select(i => AddService($"s{i}")).ToList();
         foreach (var (index, node) in Enumerable.Range(0, 50).Select(i => Add($"n{i}")).Index())
             Report(node, 0.5, [.. services.Skip(10 * index).Take(10).Select(s => Add(s, node))]);
 
         var before = GC.GetAllocatedBytesForCurrentThread();
-        Record(every);
+        Record(interval);
         var first = GC.GetAllocatedBytesForCurrentThread() - before;
-        Record(every);
+        Record(interval);
         var second = GC.GetAllocatedBytesForCurrentThread() - before - first;
         for (var i = 2; i < rounds; i++)
-            Record(every);
+            Record(interval);
         var day = GC.GetAllocatedBytesForCurrentThread() - before - first;
 
         // What the later rounds allocate is their own sums, which none keeps.

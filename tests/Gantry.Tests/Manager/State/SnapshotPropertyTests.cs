@@ -43,7 +43,7 @@ public sealed class SnapshotPropertyTests
         private readonly Random _random = new(seed);
         private readonly SampleObjects _samples = new(seed);
         private readonly List<(Transaction Tx, SnapshotModel Base, SnapshotModel State, HashSet<StoredObjectKey> Touched)> _open = [];
-        private readonly List<(Snapshot Snapshot, SnapshotModel Model)> _kept = [];
+        private readonly List<(Snapshot Snapshot, SnapshotModel Model)> _retained = [];
         private readonly SnapshotModel _model = SnapshotModel.Empty;
 
         public int Conflicts { get; private set; }
@@ -69,7 +69,7 @@ public sealed class SnapshotPropertyTests
 
         public void AssertUntouched()
         {
-            foreach (var (snapshot, model) in _kept)
+            foreach (var (snapshot, model) in _retained)
                 model.AssertSameAs(snapshot);
         }
 
@@ -86,7 +86,7 @@ public sealed class SnapshotPropertyTests
                 Rebased += isOld ? 1 : 0;
                 _model.AssertSameAs(after);
                 if (_random.Next(10) == 0)
-                    _kept.Add((after, _model.Copy()));
+                    _retained.Add((after, _model.Copy()));
             }
             catch (StoreConflictException)
             {

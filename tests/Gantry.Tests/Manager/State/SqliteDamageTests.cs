@@ -45,12 +45,12 @@ public sealed class SqliteDamageTests : IDisposable
         var truth = await _file.FillAsync();
         var sound = await File.ReadAllBytesAsync(_file.Path, Ct);
         var random = new Random(1);
-        var refused = 0;
+        var rejected = 0;
 
-        for (var place = 0; place < 200; place++)
+        for (var position = 0; position < 200; position++)
         {
             var damaged = (byte[])sound.Clone();
-            damaged[place < 40 ? place * 3 : random.Next(damaged.Length)] ^= (byte)(1 << random.Next(8));
+            damaged[position < 40 ? position * 3 : random.Next(damaged.Length)] ^= (byte)(1 << random.Next(8));
             await File.WriteAllBytesAsync(_file.Path, damaged, Ct);
             try
             {
@@ -58,14 +58,14 @@ public sealed class SqliteDamageTests : IDisposable
             }
             catch (StoreOpenException)
             {
-                refused++;
+                rejected++;
                 Assert.Equal(damaged, await File.ReadAllBytesAsync(_file.Path, Ct));
             }
 
             Assert.DoesNotContain("gantry.db-wal", _file.FilesThere().Keys);
         }
 
-        Assert.InRange(refused, 50, 200);
+        Assert.InRange(rejected, 50, 200);
     }
 
     [Fact]

@@ -27,8 +27,8 @@ internal sealed class SqliteFileRig : IDisposable
     /// <summary>Everything that a reader can see, as text.</summary>
     public static string Dump(StateStore store)
     {
-        var now = store.Current;
-        return $"{now.Revision} {now.Settings} {string.Join(' ', now.Stacks.Select(s => $"{s.Name}:{s.UpdatedBy}:{s.Revision}"))}";
+        var current = store.Current;
+        return $"{current.Revision} {current.Settings} {string.Join(' ', current.Stacks.Select(s => $"{s.Name}:{s.UpdatedBy}:{s.Revision}"))}";
     }
 
     public Task<StateStore> OpenAsync() =>
@@ -82,10 +82,10 @@ internal sealed class SqliteFileRig : IDisposable
     {
         var before = FilesThere();
 
-        var refused = await Assert.ThrowsAsync<StoreOpenException>(OpenAsync);
+        var rejected = await Assert.ThrowsAsync<StoreOpenException>(OpenAsync);
 
         Assert.Equal(before, FilesThere());
-        return refused;
+        return rejected;
     }
 
     /// <summary>The hash of each file by its name.</summary>

@@ -37,10 +37,10 @@ public sealed class SqliteFileTests : IDisposable
     {
         await using var store = await _file.OpenAsync();
 
-        var refused = await Assert.ThrowsAsync<StoreOpenException>(_file.OpenAsync);
+        var rejected = await Assert.ThrowsAsync<StoreOpenException>(_file.OpenAsync);
 
-        Assert.Contains("in use", refused.Message);
-        Assert.Contains("gantry.db", refused.Message);
+        Assert.Contains("in use", rejected.Message);
+        Assert.Contains("gantry.db", rejected.Message);
     }
 
     [Fact]
@@ -49,9 +49,9 @@ public sealed class SqliteFileTests : IDisposable
         await _file.FillAsync();
         _file.Change(database => database.Execute($"PRAGMA user_version={Schema.Version + 1}"));
 
-        var refused = await _file.RefusedUntouchedAsync();
+        var rejected = await _file.RefusedUntouchedAsync();
 
-        Assert.Contains("newer version", refused.Message);
+        Assert.Contains("newer version", rejected.Message);
     }
 
     [Fact]
@@ -60,9 +60,9 @@ public sealed class SqliteFileTests : IDisposable
         await _file.FillAsync();
         await _file.CrashAsync(database => database.Execute($"PRAGMA user_version={Schema.Version + 1}"));
 
-        var refused = await _file.RefusedUntouchedAsync();
+        var rejected = await _file.RefusedUntouchedAsync();
 
-        Assert.Contains("newer version", refused.Message);
+        Assert.Contains("newer version", rejected.Message);
     }
 
     [Fact]

@@ -127,9 +127,9 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
         var task = Made.Task(Made.Service("web"), slot: 1, Made.Ids.CreateNodeId(), TaskState.Running);
         await WriteAsync(tx => tx.Put(task));
 
-        var refused = Assert.Throws<InvalidOperationException>(() => Store.Begin().Put(SampleObjects.Moved(task, TaskState.Ready)));
-        Assert.Contains("Running", refused.Message);
-        Assert.Contains("Ready", refused.Message);
+        var rejected = Assert.Throws<InvalidOperationException>(() => Store.Begin().Put(SampleObjects.Moved(task, TaskState.Ready)));
+        Assert.Contains("Running", rejected.Message);
+        Assert.Contains("Ready", rejected.Message);
         Assert.Throws<InvalidOperationException>(() =>
         {
             var tx = Store.Begin();

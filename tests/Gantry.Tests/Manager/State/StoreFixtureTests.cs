@@ -146,22 +146,22 @@ public sealed class StoreFixtureTests : IDisposable
 
     private static async Task<string> DescribeAsync(StateStore store)
     {
-        var now = store.Current;
+        var current = store.Current;
         object[] samples =
         [
-            now.Settings, .. now.Stacks, .. now.Stacks.SelectMany(s => now.GetRevisions(s.Name)), .. now.Services,
-            .. now.Services.SelectMany(s => now.GetRevisions(s.Id)), .. now.Tasks, .. now.Nodes, .. now.Networks, .. now.Volumes,
-            .. now.Deployments, .. now.Registries,
+            current.Settings, .. current.Stacks, .. current.Stacks.SelectMany(s => current.GetRevisions(s.Name)), .. current.Services,
+            .. current.Services.SelectMany(s => current.GetRevisions(s.Id)), .. current.Tasks, .. current.Nodes, .. current.Networks, .. current.Volumes,
+            .. current.Deployments, .. current.Registries,
         ];
-        var text = new StringBuilder($"revision {now.Revision}\n");
+        var text = new StringBuilder($"revision {current.Revision}\n");
         foreach (var stored in samples)
         {
             var key = StoredObjectKey.FromObject(stored);
-            text.Append($"{now.GetModifiedRevision(key)} {key} {Encoding.UTF8.GetString(ObjectTypeRegistry.GetDescriptor(key.Kind).Write(stored))}\n");
+            text.Append($"{current.GetModifiedRevision(key)} {key} {Encoding.UTF8.GetString(ObjectTypeRegistry.GetDescriptor(key.Kind).Write(stored))}\n");
         }
 
-        foreach (var told in await store.ReadEventsAsync(new EventQuery(ClusterRevision.None, 100), Ct))
-            text.Append($"{told.Revision} event {told.Event.Type} {told.Event.Message} {told.Event.TaskId} {told.Event.Actor}\n");
+        foreach (var reported in await store.ReadEventsAsync(new EventQuery(ClusterRevision.None, 100), Ct))
+            text.Append($"{reported.Revision} event {reported.Event.Type} {reported.Event.Message} {reported.Event.TaskId} {reported.Event.Actor}\n");
         return text.ToString();
     }
 }

@@ -46,10 +46,10 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
     [Fact]
     public async Task A_watch_from_a_foreign_or_future_revision_is_told_to_list_again()
     {
-        var now = Store.Current.Revision;
+        var current = Store.Current.Revision;
 
-        await GoneAsync(now with { Epoch = 2 });
-        await GoneAsync(now.Next);
+        await GoneAsync(current with { Epoch = 2 });
+        await GoneAsync(current.Next);
 
         async Task GoneAsync(ClusterRevision revision) => await Assert.ThrowsAsync<RevisionCompactedException>(
             async () => await Store.WatchAsync(revision, Ct).FirstAsync(Ct));
@@ -107,16 +107,16 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
     [Fact]
     public async Task A_watcher_misses_nothing_when_events_are_removed_and_after_a_restart_is_sent_to_list_again()
     {
-        var seen = Store.Current.Revision;
+        var seenRevision = Store.Current.Revision;
         await WriteEventsAsync("a");
         var last = await WriteEventsAsync("b");
 
         await Store.RemoveEventsAsync(last.Revision.Number, Ct);
         Assert.Equal("", await ReadAsync(new EventQuery(ClusterRevision.None, 100)));
-        Assert.Equal(["a", "b"], Store.GetChangesAfter(seen).SelectMany(s => s.Events).Select(e => e.Message));
+        Assert.Equal(["a", "b"], Store.GetChangesAfter(seenRevision).SelectMany(s => s.Events).Select(e => e.Message));
 
         await ReopenAsync();
-        Assert.Throws<RevisionCompactedException>(() => Store.GetChangesAfter(seen));
+        Assert.Throws<RevisionCompactedException>(() => Store.GetChangesAfter(seenRevision));
         Assert.Empty(Store.GetChangesAfter(last.Revision));
     }
 

@@ -15,10 +15,10 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
         second.Put(SampleObjects.Stack("shop", revision: 3));
 
         await Store.CommitAsync(first, Ct);
-        var refused = await Assert.ThrowsAsync<StoreConflictException>(async () => await Store.CommitAsync(second, Ct));
+        var rejected = await Assert.ThrowsAsync<StoreConflictException>(async () => await Store.CommitAsync(second, Ct));
 
-        Assert.Equal(StoredObjectKey.FromStack("shop"), refused.Key);
-        Assert.Contains("stack 'shop'", refused.Message);
+        Assert.Equal(StoredObjectKey.FromStack("shop"), rejected.Key);
+        Assert.Contains("stack 'shop'", rejected.Message);
         Assert.Equal(2, Store.Current.FindStack("shop")?.Revision);
     }
 

@@ -54,11 +54,11 @@ public sealed class TaskTableTests
         var added = Enumerable.Range(0, 20_000).Select(_ => ids.CreateTaskId().Value).ToList();
         var numbers = new TaskRowNumbers();
 
-        var given = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() => added.ConvertAll(numbers.FindOrAdd))));
+        var specified = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() => added.ConvertAll(numbers.FindOrAdd))));
 
-        Assert.All(given, one => Assert.Equal(given[0], one));
-        Assert.Equal(Enumerable.Range(0, added.Count), given[0].Order());
-        Assert.Equal(given[0], added.ConvertAll(numbers.Find));
+        Assert.All(specified, one => Assert.Equal(specified[0], one));
+        Assert.Equal(Enumerable.Range(0, added.Count), specified[0].Order());
+        Assert.Equal(specified[0], added.ConvertAll(numbers.Find));
         Assert.Equal(-1, numbers.Find(ids.CreateTaskId().Value));
     }
 }

@@ -8,14 +8,14 @@ namespace Gantry.Tests.Manager.State;
 public sealed class TestedBackend : IDisposable
 {
     private readonly Func<IStateBackend> _open;
-    private readonly IDisposable? _kept;
+    private readonly IDisposable? _retained;
 
-    private TestedBackend(Func<IStateBackend> open, IDisposable? kept) => (_open, _kept) = (open, kept);
+    private TestedBackend(Func<IStateBackend> open, IDisposable? retained) => (_open, _retained) = (open, retained);
 
     public static TestedBackend Memory()
     {
         var backend = new MemoryBackend();
-        return new TestedBackend(() => backend, kept: null);
+        return new TestedBackend(() => backend, retained: null);
     }
 
     public static TestedBackend Sqlite()
@@ -24,7 +24,7 @@ public sealed class TestedBackend : IDisposable
         return new TestedBackend(() => new SqliteBackend(folder.File("gantry.db")), folder);
     }
 
-    public void Dispose() => _kept?.Dispose();
+    public void Dispose() => _retained?.Dispose();
 
     internal IStateBackend Open() => _open();
 }

@@ -57,17 +57,17 @@ public sealed class ApiFuzzTests
             if (route.Method != HttpMethod.Get)
                 request.Content = new StringContent(body, Encoding.UTF8, "application/json");
 
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-            patience.CancelAfter(WaitTimeout);
-            using var answer = await rig.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, patience.Token);
+            using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+            timeoutCts.CancelAfter(WaitTimeout);
+            using var response = await rig.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeoutCts.Token);
 
             // 503 is the answer when no worker can be asked, as here.
-            if ((int)answer.StatusCode is >= 500 and not 503)
-                Assert.Fail($"Seed {seed}, request {i}: {route.Method} {request.RequestUri} answered {await answer.Content.ReadAsStringAsync(patience.Token)}\n{request.Headers}\n{body}");
-            if (answer.Content.Headers.ContentType?.MediaType is "application/json" or "application/problem+json")
-                AssertHidden(await answer.Content.ReadAsStringAsync(patience.Token));
+            if ((int)response.StatusCode is >= 500 and not 503)
+                Assert.Fail($"Seed {seed}, request {i}: {route.Method} {request.RequestUri} answered {await response.Content.ReadAsStringAsync(timeoutCts.Token)}\n{request.Headers}\n{body}");
+            if (response.Content.Headers.ContentType?.MediaType is "application/json" or "application/problem+json")
+                AssertHidden(await response.Content.ReadAsStringAsync(timeoutCts.Token));
             if (i % 50 == 0 || i == count - 1)
-                Assert.All((await rig.Backend.LoadAsync(patience.Token)).Objects, stored => AssertHidden(Encoding.UTF8.GetString(stored.Bytes)));
+                Assert.All((await rig.Backend.LoadAsync(timeoutCts.Token)).Objects, stored => AssertHidden(Encoding.UTF8.GetString(stored.Bytes)));
         }
 
         void AssertHidden(string text) => Assert.False(text.Contains(Secret, StringComparison.Ordinal) || text.Contains(encoded, StringComparison.Ordinal), $"Seed {seed}: {text}");
@@ -76,9 +76,9 @@ public sealed class ApiFuzzTests
     private static string Path(Random random, ApiRoute route) => string.Join('/', (random.Next(3) > 0 ? route.Path : route.Pattern).Split('/')
         .Select((part, index) => part.StartsWith('{') || (index > 1 && random.Next(40) == 0) ? PickEscapedWord(random) : part));
 
-    private static string Query(Random random, RouteMetadata rule)
+    private static string Query(Random random, RouteMetadata metadata)
     {
-        var names = rule.Query.Select(q => q.Name).Where(_ => random.Next(3) == 0).Concat(random.Next(20) == 0 ? ["nope"] : Array.Empty<string>()).ToList();
+        var names = metadata.Query.Select(q => q.Name).Where(_ => random.Next(3) == 0).Concat(random.Next(20) == 0 ? ["nope"] : Array.Empty<string>()).ToList();
         return names.Count == 0 ? "" : $"?{string.Join('&', names.Select(n => $"{n}={PickEscapedWord(random)}"))}";
     }
 

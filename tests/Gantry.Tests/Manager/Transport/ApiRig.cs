@@ -33,7 +33,7 @@ namespace Gantry.Tests.Manager.Transport;
 /// <summary>The control API on a real socket, with the real reconcile duty, a store in memory and workers that obey.</summary>
 internal sealed class ApiRig : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _ending = new();
+    private readonly CancellationTokenSource _stopCts = new();
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-api-");
     private readonly List<Task> _loops = [];
     private TaskStatusInbox? _inbox;
@@ -70,7 +70,7 @@ internal sealed class ApiRig : IAsyncDisposable
         var (ids, backend) = (IdGenerator.CreateSeeded(1), new MemoryBackend());
         var rig = new ApiRig(backend, await StateStore.OpenAsync(backend, ids, TimeProvider.System, NullLogger<StateStore>.Instance, Ct));
         await rig.AddNodeAsync(ids);
-        rig._loops.Add(new ReconcileLoop(rig.Store, (tx, look, now) => ReconcileRound.Advance(tx, look, now, ids), TimeProvider.System, NullLogger<ReconcileLoop>.Instance).RunAsync(rig._ending.Token));
+        rig._loops.Add(new ReconcileLoop(rig.Store, (tx, scope, now) => ReconcileRound.Advance(tx, scope, now, ids), TimeProvider.System, NullLogger<ReconcileLoop>.Instance).RunAsync(rig._stopCts.Token));
         rig._loops.Add(rig.ObeyAsync());
         await rig.ListenAsync(ids);
         return rig;
@@ -112,24 +112,24 @@ internal sealed class ApiRig : IAsyncDisposable
 
     public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type)
     {
-        using var answer = await SendAsync(HttpMethod.Get, path);
-        return await ReadAsync(answer, type);
+        using var response = await SendAsync(HttpMethod.Get, path);
+        return await ReadAsync(response, type);
     }
 
-    public static async Task<T> ReadAsync<T>(HttpResponseMessage answer, JsonTypeInfo<T> type, bool mayFail = false)
+    public static async Task<T> ReadAsync<T>(HttpResponseMessage response, JsonTypeInfo<T> type, bool mayFail = false)
     {
-        var text = await answer.Content.ReadAsStringAsync(Ct);
-        Assert.True(mayFail || answer.IsSuccessStatusCode || typeof(T) == typeof(ApiProblem), $"{(int)answer.StatusCode}: {text}");
+        var text = await response.Content.ReadAsStringAsync(Ct);
+        Assert.True(mayFail || response.IsSuccessStatusCode || typeof(T) == typeof(ApiProblem), $"{(int)response.StatusCode}: {text}");
         return JsonSerializer.Deserialize(text, type)!;
     }
 
     /// <summary>Waits until the store looks so.</summary>
     public async Task WhenAsync(Func<Snapshot, bool> isSo, int seconds = 30)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        patience.CancelAfter(TimeSpan.FromSeconds(seconds));
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        timeoutCts.CancelAfter(TimeSpan.FromSeconds(seconds));
         for (var state = Store.Current; !isSo(state); state = Store.Current)
-            await Store.WaitForChangeAsync(state.Revision, patience.Token);
+            await Store.WaitForChangeAsync(state.Revision, timeoutCts.Token);
     }
 
     public Task WhenInServiceAsync(string stack, int tasks) =>
@@ -160,10 +160,10 @@ internal sealed class ApiRig : IAsyncDisposable
     {
         Http.Dispose();
         await App.DisposeAsync();
-        await _ending.CancelAsync();
+        await _stopCts.CancelAsync();
         foreach (var loop in _loops)
             await loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _ending.Dispose();
+        _stopCts.Dispose();
         if (_inbox is not null)
             await _inbox.StopAsync(CancellationToken.None);
         _inbox?.Dispose();
@@ -181,20 +181,20 @@ internal sealed class ApiRig : IAsyncDisposable
         var inbox = new TaskStatusInbox(Store, TimeProvider.System, NullLogger<TaskStatusInbox>.Instance);
         await inbox.StartAsync(Ct);
         _inbox = inbox;
-        var link = new WorkerSessions(
+        var sessions = new WorkerSessions(
             Store, inbox, new NodeRecordUpdater(Store, TimeProvider.System), new NodeHeartbeatTracker(TimeProvider.System), Usages, new PendingWorkerStreams(), _ => null, value => value,
             () => Managers, authority, new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance), TimeProvider.System);
         var seals = EventSealSigner.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName));
         var node = Store.Current.Nodes.First().Id;
         var system = new ServerRuntimeStatus("1.2.3", "memory", TimeProvider.System.GetUtcNow(), () => node, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([new ServerSelfCheckResult("engine", null)]));
         var keys = EncryptionKeyStore.FromDataDirectory(_folder.FullName);
-        var api = new ControlApiDependencies(Store, streams, system, authority, link, Usages, () => Managers, TimeProvider.System);
+        var api = new ControlApiDependencies(Store, streams, system, authority, sessions, Usages, () => Managers, TimeProvider.System);
         builder.Services.AddControlApi(api, ids, keys, new DataKeyCipher([new byte[32]], _ => { }), [new ServerListeningPort(4000, "tcp", null, "the control API")]).AddSingleton(new EventIntegrityVerifier(Store, seals));
         App = builder.Build();
-        var callers = new RequestAuthenticator(AdminToken.Open(keys), App.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(authority, Store, TimeProvider.System));
+        var authenticator = new RequestAuthenticator(AdminToken.Open(keys), App.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(authority, Store, TimeProvider.System));
         App.MapControlApi(
             http => http.Request.Headers["X-Caller"] == "nobody" ? null
-                : http.Request.Headers.Authorization.Count + http.Request.Headers.Cookie.Count > 0 ? callers.AuthenticateUser(http)
+                : http.Request.Headers.Authorization.Count + http.Request.Headers.Cookie.Count > 0 ? authenticator.AuthenticateUser(http)
                 : new Caller("ann", Rights) { Node = Node });
         await App.StartAsync(Ct);
         Http = new HttpClient(Handler()) { BaseAddress = new Uri("http://localhost") };
@@ -214,23 +214,23 @@ internal sealed class ApiRig : IAsyncDisposable
         await Store.UpdateAsync(
             tx =>
             {
-                var facts = ReportedNodeProperties.Unknown with { Os = "linux", Architecture = "amd64", Cpus = 4, MemoryBytes = 4L << 30, EngineVersion = "20.10.24" };
-                tx.Put(new Node(ids.CreateNodeId(), "n1", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", facts, 0, TimeProvider.System.GetUtcNow()) { IsManager = true });
+                var properties = ReportedNodeProperties.Unknown with { Os = "linux", Architecture = "amd64", Cpus = 4, MemoryBytes = 4L << 30, EngineVersion = "20.10.24" };
+                tx.Put(new Node(ids.CreateNodeId(), "n1", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", properties, 0, TimeProvider.System.GetUtcNow()) { IsManager = true });
             },
             Ct);
 
     private async Task ObeyAsync()
     {
-        while (!_ending.IsCancellationRequested)
+        while (!_stopCts.IsCancellationRequested)
         {
-            var seen = Store.Current.Revision;
+            var seenRevision = Store.Current.Revision;
             await Store.UpdateAsync(
                 tx =>
                 {
                     WorkerSimulator.Apply(tx, [.. tx.State.Tasks], TimeProvider.System.GetUtcNow());
                 },
-                _ending.Token);
-            await Store.WaitForChangeAsync(seen, _ending.Token);
+                _stopCts.Token);
+            await Store.WaitForChangeAsync(seenRevision, _stopCts.Token);
         }
     }
 }

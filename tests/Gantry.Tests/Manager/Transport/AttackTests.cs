@@ -78,9 +78,9 @@ public sealed class AttackTests
             foreach (var caller in callers)
             {
                 // The parameter is refused once the caller is admitted: so nothing is changed, and no stream is opened.
-                using var answer = await rig.SendAsync(route.Method, $"{route.Path}?unknown=1", route.Body, caller);
-                Assert.True(answer.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden, $"{route} answered {(int)answer.StatusCode}");
-                table.Append(answer.StatusCode == HttpStatusCode.BadRequest ? " yes |" : " |");
+                using var response = await rig.SendAsync(route.Method, $"{route.Path}?unknown=1", route.Body, caller);
+                Assert.True(response.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden, $"{route} answered {(int)response.StatusCode}");
+                table.Append(response.StatusCode == HttpStatusCode.BadRequest ? " yes |" : " |");
             }
 
             table.Append('\n');
@@ -104,11 +104,11 @@ public sealed class AttackTests
 
         foreach (var route in ApiRoute.ListAll(rig).Where(r => r.Rule.Access > AccessLevel.Self))
         {
-            using var answer = await rig.SendAsync(route.Method, route.Path, route.Body, eve);
+            using var response = await rig.SendAsync(route.Method, route.Path, route.Body, eve);
 
-            var text = await answer.Content.ReadAsStringAsync(Ct);
-            Assert.True(answer.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.NotFound || route.Rule.ForStacks != StackScopedRoleAccess.None, $"{route} answered {(int)answer.StatusCode}: {text}");
-            Assert.False(answer.IsSuccessStatusCode && text.Contains("shop", StringComparison.Ordinal), $"{route} says {text}");
+            var text = await response.Content.ReadAsStringAsync(Ct);
+            Assert.True(response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.NotFound || route.Rule.ForStacks != StackScopedRoleAccess.None, $"{route} answered {(int)response.StatusCode}: {text}");
+            Assert.False(response.IsSuccessStatusCode && text.Contains("shop", StringComparison.Ordinal), $"{route} says {text}");
         }
 
         // Only that eve tried is on record.
@@ -175,16 +175,16 @@ public sealed class AttackTests
         var token = header["Bearer ".Length..];
         var rest = token["gantry-token".Length..];
 
-        foreach (var wrong in new[] { "", "x", "eyJhbGciOiJub25lIn0.eyJzdWIiOiJhZG1pbiJ9.", $"gantry-session{rest}", $"gantry-key{rest}", $"{token}0", token[..^1], token[..^1] + (token[^1] == '0' ? '1' : '0'), token.ToUpperInvariant() })
-            Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, "/v1/me", (name, $"Bearer {wrong}")));
+        foreach (var invalid in new[] { "", "x", "eyJhbGciOiJub25lIn0.eyJzdWIiOiJhZG1pbiJ9.", $"gantry-session{rest}", $"gantry-key{rest}", $"{token}0", token[..^1], token[..^1] + (token[^1] == '0' ? '1' : '0'), token.ToUpperInvariant() })
+            Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, "/v1/me", (name, $"Bearer {invalid}")));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, "/v1/me", (name, $"Basic {token}")));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, "/v1/me", ("Cookie", $"__Host-gantry={token}")));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, $"/v1/me?access_token={token}", (name, header)));
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(rig, "/v1/me", (name, header)));
 
         // S08: only the hash of a random secret is kept, so a copy of the store tells nothing of it.
-        var kept = Encoding.UTF8.GetString(JsonWithoutDefaults.WriteBytes(rig.Store.Current.Credentials.Single()));
-        Assert.DoesNotContain(token.Split('-')[^1], kept, StringComparison.Ordinal);
+        var retained = Encoding.UTF8.GetString(JsonWithoutDefaults.WriteBytes(rig.Store.Current.Credentials.Single()));
+        Assert.DoesNotContain(token.Split('-')[^1], retained, StringComparison.Ordinal);
     }
 
     /// <summary>S14, S15 and S16: browsers send cookies along with what other sites' pages ask for.</summary>
@@ -208,8 +208,8 @@ public sealed class AttackTests
 
         // A form of another page can send text, but not JSON.
         using var form = new HttpRequestMessage(HttpMethod.Post, "/v1/services/web/scale") { Content = new StringContent("""{"replicas":2}""", new MediaTypeHeaderValue("text/plain")) };
-        using var refused = await rig.Http.SendAsync(form, Ct);
-        Assert.Equal(HttpStatusCode.UnsupportedMediaType, refused.StatusCode);
+        using var rejected = await rig.Http.SendAsync(form, Ct);
+        Assert.Equal(HttpStatusCode.UnsupportedMediaType, rejected.StatusCode);
     }
 
     /// <summary>S18: each request on a connection is judged alone, whatever became of the one before.</summary>
@@ -280,9 +280,9 @@ public sealed class AttackTests
         content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
         content.Headers.ContentEncoding.Add("gzip");
 
-        using var answer = await rig.Http.PostAsync(new Uri("/v1/join-tokens", UriKind.Relative), content, Ct);
+        using var response = await rig.Http.PostAsync(new Uri("/v1/join-tokens", UriKind.Relative), content, Ct);
 
-        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
     }
 
     /// <summary>S39: asks every route that reads, as somebody who may read everything.</summary>
@@ -298,8 +298,8 @@ public sealed class AttackTests
 
         foreach (var route in ApiRoute.ListAll(rig).Where(r => r.Method == HttpMethod.Get))
         {
-            using var answer = await rig.SendAsync(route.Method, route.Path);
-            var text = await answer.Content.ReadAsStringAsync(Ct);
+            using var response = await rig.SendAsync(route.Method, route.Path);
+            var text = await response.Content.ReadAsStringAsync(Ct);
             Assert.False(text.Contains(Value, StringComparison.Ordinal) || text.Contains(encoded, StringComparison.Ordinal), $"{route} says {text}");
         }
     }
@@ -315,8 +315,8 @@ public sealed class AttackTests
         foreach (var route in ApiRoute.ListAll(rig).Where(r => r.Method != HttpMethod.Get && r.Rule.Access > AccessLevel.Self).OrderBy(r => r.Method == HttpMethod.Delete).ThenBy(r => r.Pattern.Contains("/stacks/", StringComparison.Ordinal)))
         {
             var before = rig.Store.Current.Revision;
-            using var answer = await rig.SendAsync(route.Method, route.Path, route.Body);
-            if (!answer.IsSuccessStatusCode || rig.Store.GetChangesAfter(before).SelectMany(s => s.Events).All(e => (e.Actor, e.Address) != ("ann", "local")))
+            using var response = await rig.SendAsync(route.Method, route.Path, route.Body);
+            if (!response.IsSuccessStatusCode || rig.Store.GetChangesAfter(before).SelectMany(s => s.Events).All(e => (e.Actor, e.Address) != ("ann", "local")))
                 silent.Add($"{route}");
         }
 
@@ -332,13 +332,13 @@ public sealed class AttackTests
         var vera = await TokenAsync(rig, "vera");
         var before = rig.Store.Current.Revision;
 
-        using var refused = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n1", null, vera);
+        using var rejected = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n1", null, vera);
 
-        Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, rejected.StatusCode);
         await rig.WhenAsync(_ => rig.Store.GetChangesAfter(before).SelectMany(s => s.Events).Any());
-        var told = Assert.Single(rig.Store.GetChangesAfter(before).SelectMany(s => s.Events));
-        Assert.Equal((EventType.RequestRefused, "vera", "local"), (told.Type, told.Actor, told.Address));
-        Assert.Contains("DELETE /v1/nodes/n1", told.Message, StringComparison.Ordinal);
+        var clusterEvent = Assert.Single(rig.Store.GetChangesAfter(before).SelectMany(s => s.Events));
+        Assert.Equal((EventType.RequestRefused, "vera", "local"), (clusterEvent.Type, clusterEvent.Actor, clusterEvent.Address));
+        Assert.Contains("DELETE /v1/nodes/n1", clusterEvent.Message, StringComparison.Ordinal);
     }
 
     /// <summary>S12: what is open ends with the right to it.</summary>
@@ -361,22 +361,22 @@ public sealed class AttackTests
 
     private static async Task<HttpStatusCode> StatusAsync(ApiRig rig, string path, params (string, string)[] headers)
     {
-        using var answer = await rig.SendAsync(HttpMethod.Get, path, null, headers);
-        return answer.StatusCode;
+        using var response = await rig.SendAsync(HttpMethod.Get, path, null, headers);
+        return response.StatusCode;
     }
 
     /// <returns>The header with which requests come from this user.</returns>
     private static async Task<(string, string)> TokenAsync(ApiRig rig, string user)
     {
         var request = new CreateCredentialRequest(CredentialKind.Token, "test", user);
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest));
-        return ("Authorization", $"Bearer {(await ApiRig.ReadAsync(answer, ApiJsonContext.Default.NewCredential)).Text}");
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest));
+        return ("Authorization", $"Bearer {(await ApiRig.ReadAsync(response, ApiJsonContext.Default.NewCredential)).Text}");
     }
 
     private static async Task<(string Name, string Value)> SessionAsync(ApiRig rig)
     {
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", $$"""{"roles":["deployer"],"password":"{{Password}}"}""")).EnsureSuccessStatusCode().Dispose();
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(new LoginRequest("ann", Password, Browser: true), ApiJsonContext.Default.LoginRequest));
-        return ("Cookie", answer.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(new LoginRequest("ann", Password, Browser: true), ApiJsonContext.Default.LoginRequest));
+        return ("Cookie", response.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
     }
 }

@@ -19,9 +19,9 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.DeployAsync("shop", Web);
-        Assert.Equal(HttpStatusCode.Accepted, answer.StatusCode);
-        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse);
+        using var response = await rig.DeployAsync("shop", Web);
+        Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
+        var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         await rig.WhenAsync(state => state.Find(change.DeploymentId!.Value)?.State == DeploymentState.Succeeded);
 
         var service = Assert.Single((await rig.GetAsync("/v1/services?stack=shop", ApiJsonContext.Default.ListResponseServiceItem)).Items);
@@ -87,10 +87,10 @@ public sealed class ControlApiDependenciesTests
         await rig.WhenThroughAsync();
         var tasks = rig.Store.Current.Tasks.Select(t => t.Id).ToList();
 
-        using var answer = await rig.DeployAsync("shop", Web);
+        using var response = await rig.DeployAsync("shop", Web);
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         Assert.Null(change.DeploymentId);
         Assert.True(change.Plan.IsEmpty);
         Assert.Equal(tasks, rig.Store.Current.Tasks.Select(t => t.Id));
@@ -103,9 +103,9 @@ public sealed class ControlApiDependenciesTests
         (await rig.DeployAsync("shop", "services: {a: {image: 'a:1', networks: [x, y]}, b: {image: 'b:1'}}\nnetworks: {x: {}, y: {}}")).Dispose();
         await rig.WhenThroughAsync();
 
-        using var answer = await rig.DeployAsync("shop", "services: {b: {image: 'b:1'}, a: {image: 'a:1', networks: [x, y]}}\nnetworks: {y: {}, x: {}}");
+        using var response = await rig.DeployAsync("shop", "services: {b: {image: 'b:1'}, a: {image: 'a:1', networks: [x, y]}}\nnetworks: {y: {}, x: {}}");
 
-        Assert.Null((await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).DeploymentId);
+        Assert.Null((await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).DeploymentId);
     }
 
     [Theory]
@@ -121,10 +121,10 @@ public sealed class ControlApiDependenciesTests
         var revision = rig.Store.Current.Revision;
         var body = hasBody ? System.Text.Json.JsonSerializer.Serialize(ApiRig.Compose(Web.Replace("web:1", "web:2", StringComparison.Ordinal)), ApiJsonContext.Default.DeployRequest) : null;
 
-        using var answer = await rig.SendAsync(new HttpMethod(method), path, body);
+        using var response = await rig.SendAsync(new HttpMethod(method), path, body);
 
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         Assert.Null(change.DeploymentId);
         Assert.False(change.Plan.IsEmpty);
         Assert.Equal(revision, rig.Store.Current.Revision);
@@ -182,7 +182,7 @@ public sealed class ControlApiDependenciesTests
 
         Assert.Equal(
             [HttpStatusCode.Accepted, HttpStatusCode.PreconditionFailed, HttpStatusCode.Accepted, HttpStatusCode.PreconditionFailed],
-            new[] { removal, tooLate, anew, stale }.Select(answer => answer.StatusCode));
+            new[] { removal, tooLate, anew, stale }.Select(response => response.StatusCode));
     }
 
     [Theory]
@@ -192,9 +192,9 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.DeployAsync("shop", Web, "", ("If-Match", condition));
+        using var response = await rig.DeployAsync("shop", Web, "", ("If-Match", condition));
 
-        Assert.Equal(expected, answer.StatusCode);
+        Assert.Equal(expected, response.StatusCode);
         Assert.Empty(rig.Store.Current.Stacks);
     }
 
@@ -258,9 +258,9 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.DeployAsync("shop", "services:\n  web:\n    imag: web:1\n");
+        using var response = await rig.DeployAsync("shop", "services:\n  web:\n    imag: web:1\n");
 
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Equal((422, "invalid_compose"), (problem.Status, problem.Code));
         Assert.NotEmpty(problem.Problems!);
     }
@@ -307,9 +307,9 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"drain","labelAdd":{"zone":"eu"}}""");
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"drain","labelAdd":{"zone":"eu"}}""");
 
-        var node = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.NodeItem);
+        var node = await ApiRig.ReadAsync(response, ApiJsonContext.Default.NodeItem);
         Assert.Equal((Model.Nodes.NodeAvailability.Drain, "eu"), (node.Availability, node.Labels["zone"]));
     }
 

@@ -30,14 +30,14 @@ public sealed class DriftTests
         var planned = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, "?dryRun=true"), ApiJsonContext.Default.StackChangeResponse);
 
         Assert.Null(again.DeploymentId);
-        Assert.All([changed, again, planned], answer =>
+        Assert.All([changed, again, planned], response =>
         {
-            Assert.Equal(2, answer.Warnings.Count);
-            Assert.Matches(@"shop_back .* n1 \(internal: false → true; options: \+com.docker.network.driver.mtu\).*'gantry stack rm shop'", answer.Warnings[0]);
-            Wording.Check(answer.Warnings[0], "network");
-            Assert.Matches(@"shop_data .* n1 \(options: \+o \+type\).*'gantry stack rm --volumes shop'", answer.Warnings[1]);
-            Wording.Check(answer.Warnings[1], "volume");
-            var (network, volume) = (Assert.Single(answer.Plan.Networks), Assert.Single(answer.Plan.Volumes));
+            Assert.Equal(2, response.Warnings.Count);
+            Assert.Matches(@"shop_back .* n1 \(internal: false → true; options: \+com.docker.network.driver.mtu\).*'gantry stack rm shop'", response.Warnings[0]);
+            Wording.Check(response.Warnings[0], "network");
+            Assert.Matches(@"shop_data .* n1 \(options: \+o \+type\).*'gantry stack rm --volumes shop'", response.Warnings[1]);
+            Wording.Check(response.Warnings[1], "volume");
+            var (network, volume) = (Assert.Single(response.Plan.Networks), Assert.Single(response.Plan.Volumes));
             Assert.Equal(PlannedChangeType.None, volume.Kind);
             Assert.Contains("n1 (options: +o +type)", volume.Note, StringComparison.Ordinal);
             Wording.Check(volume.Note, "volume note");
@@ -71,11 +71,11 @@ public sealed class DriftTests
     {
         await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
 
-        var answer = await ApiRig.ReadAsync(
+        var response = await ApiRig.ReadAsync(
             await rig.DeployAsync("shop", "services: {web: {image: web:1, networks: [back], tmpfs: /data}}\nnetworks: {back: {ipam: {config: [{subnet: 10.20.0.0/24}]}}}"),
             ApiJsonContext.Default.StackChangeResponse);
 
-        Assert.Contains("(subnet: 10.128.0.0/25 → 10.20.0.0/24)", Assert.Single(answer.Warnings), StringComparison.Ordinal);
+        Assert.Contains("(subnet: 10.128.0.0/25 → 10.20.0.0/24)", Assert.Single(response.Warnings), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -83,10 +83,10 @@ public sealed class DriftTests
     {
         await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume with { Labels = new Dictionary<string, string> { ["theirs"] = "1" } }, "shop_data");
 
-        var answer = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.StackChangeResponse);
+        var response = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.StackChangeResponse);
 
-        Assert.Contains("on n1 (options: +o +type)", answer.Warnings[1], StringComparison.Ordinal);
-        Assert.Contains("'docker volume rm shop_data' on n1", answer.Warnings[1], StringComparison.Ordinal);
+        Assert.Contains("on n1 (options: +o +type)", response.Warnings[1], StringComparison.Ordinal);
+        Assert.Contains("'docker volume rm shop_data' on n1", response.Warnings[1], StringComparison.Ordinal);
     }
 
     private static async Task<ApiRig> CreateRigAsync(NetworkSpec network, VolumeSpec volume, params string[] foreign)

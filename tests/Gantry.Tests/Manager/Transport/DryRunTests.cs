@@ -96,10 +96,10 @@ public sealed partial class DryRunTests
                 await StopAsync(rig);
             var revision = rig.Store.Current.Revision;
 
-            using var answer = await rig.SendAsync(method, $"{FillPattern(pattern)}?dryRun=true", body.Length > 0 ? body : null);
+            using var response = await rig.SendAsync(method, $"{FillPattern(pattern)}?dryRun=true", body.Length > 0 ? body : null);
 
-            var text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-            Assert.True(answer.StatusCode == (NeedsHistory(pattern) || NeedsTrouble(method, pattern) ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.OK), $"{method} {pattern} answered {(int)answer.StatusCode}: {text}");
+            var text = await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+            Assert.True(response.StatusCode == (NeedsHistory(pattern) || NeedsTrouble(method, pattern) ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.OK), $"{method} {pattern} answered {(int)response.StatusCode}: {text}");
             Assert.True(revision == rig.Store.Current.Revision, $"{method} {pattern} moved the store from {revision} to {rig.Store.Current.Revision}");
             if (text.Contains("\"plan\"", StringComparison.Ordinal))
                 Assert.False(JsonSerializer.Deserialize(text, ApiJsonContext.Default.StackChangeResponse)!.Plan.IsEmpty, $"{method} {pattern} says that nothing would change");
@@ -122,9 +122,9 @@ public sealed partial class DryRunTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update?dryRun=true", Bodies["POST /v1/nodes/{node}/update"]);
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update?dryRun=true", Bodies["POST /v1/nodes/{node}/update"]);
 
-        var shown = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.NodeItem);
+        var shown = await ApiRig.ReadAsync(response, ApiJsonContext.Default.NodeItem);
         Assert.Equal((NodeAvailability.Drain, "eu"), (shown.Availability, shown.Labels["zone"]));
         Assert.Equal(NodeAvailability.Active, rig.Store.Current.FindNode("n1")!.Availability);
     }
@@ -140,11 +140,11 @@ public sealed partial class DryRunTests
             return new MemoryStream();
         };
 
-        using var answer = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example?dryRun=true", """{"username":"ann","password":"new"}""");
-        using var wrong = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r$example?dryRun=true", """{"username":"ann","password":"new"}""");
+        using var response = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example?dryRun=true", """{"username":"ann","password":"new"}""");
+        using var invalid = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r$example?dryRun=true", """{"username":"ann","password":"new"}""");
 
-        Assert.Equal("ann", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.RegistryItem)).Username);
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, wrong.StatusCode);
+        Assert.Equal("ann", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.RegistryItem)).Username);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, invalid.StatusCode);
         Assert.Equal(0, tries);
     }
 

@@ -83,11 +83,11 @@ public sealed class IdempotencyCacheTests
     public async Task A_second_that_leaves_does_not_take_the_first_with_it()
     {
         var gate = new TaskCompletionSource<ApiResponse>();
-        using var leaving = new CancellationTokenSource();
+        using var stopCts = new CancellationTokenSource();
         var first = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(gate.Task));
-        var second = _requests.ExecuteOnceAsync(Request("k", client: leaving), () => CountAsync(gate.Task));
+        var second = _requests.ExecuteOnceAsync(Request("k", client: stopCts), () => CountAsync(gate.Task));
 
-        await leaving.CancelAsync();
+        await stopCts.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
         gate.SetResult(new ApiResponse(202, []));
 
@@ -97,13 +97,13 @@ public sealed class IdempotencyCacheTests
     [Fact]
     public async Task When_the_client_of_the_first_disconnects_its_retry_makes_the_change()
     {
-        using var leaving = new CancellationTokenSource();
+        using var stopCts = new CancellationTokenSource();
         var never = new TaskCompletionSource<ApiResponse>();
-        var first = _requests.ExecuteOnceAsync(Request("k", client: leaving), () => CountAsync(never.Task.WaitAsync(leaving.Token)));
+        var first = _requests.ExecuteOnceAsync(Request("k", client: stopCts), () => CountAsync(never.Task.WaitAsync(stopCts.Token)));
         var retry = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(Task.FromResult(new ApiResponse(202, []))));
         var anotherRetry = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(Task.FromResult(new ApiResponse(202, []))));
 
-        await leaving.CancelAsync();
+        await stopCts.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
         Assert.Equal(202, (await retry).Status);
@@ -168,10 +168,10 @@ public sealed class IdempotencyCacheTests
     private Task<ApiResponse> ChangeAsync(string key, string path = "/change", string caller = "ann", int bytes = 10) =>
         _requests.ExecuteOnceAsync(Request(key, path, caller), () => CountAsync(Task.FromResult(new ApiResponse(200, new byte[bytes]))));
 
-    private Task<ApiResponse> CountAsync(Task<ApiResponse> answer)
+    private Task<ApiResponse> CountAsync(Task<ApiResponse> response)
     {
         _changes++;
-        return answer;
+        return response;
     }
 
     private static MutatingApiRequest Request(string key, string path = "/change", string caller = "ann", CancellationTokenSource? client = null)

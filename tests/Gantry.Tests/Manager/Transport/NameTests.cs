@@ -30,9 +30,9 @@ public sealed class NameTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.DeployAsync("shop", compose);
+        using var response = await rig.DeployAsync("shop", compose);
 
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Equal(422, problem.Status);
         Assert.Contains(named, problem.Detail, StringComparison.Ordinal);
     }
@@ -42,9 +42,9 @@ public sealed class NameTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.DeployAsync("shop", "services: {-a: {image: a}, b..c: {image: a}}");
+        using var response = await rig.DeployAsync("shop", "services: {-a: {image: a}, b..c: {image: a}}");
 
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Equal(["-a", "b..c"], problem.Problems!.Select(p => p.Split('\'')[1]));
     }
 

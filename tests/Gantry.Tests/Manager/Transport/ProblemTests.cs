@@ -27,11 +27,11 @@ public sealed class ProblemTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(new HttpMethod(method), path, body);
+        using var response = await rig.SendAsync(new HttpMethod(method), path, body);
 
-        Assert.Equal("application/problem+json", answer.Content.Headers.ContentType?.MediaType);
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
-        Assert.Equal((status, status, code), ((int)answer.StatusCode, problem.Status, problem.Code));
+        Assert.Equal("application/problem+json", response.Content.Headers.ContentType?.MediaType);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
+        Assert.Equal((status, status, code), ((int)response.StatusCode, problem.Status, problem.Code));
     }
 
     [Theory]
@@ -47,9 +47,9 @@ public sealed class ProblemTests
         (await rig.DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", body);
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", body);
 
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Equal((400, "invalid_request"), (problem.Status, problem.Code));
         Assert.DoesNotContain("   at ", problem.Detail, StringComparison.Ordinal);
         Assert.DoesNotContain("System.", problem.Detail, StringComparison.Ordinal);
@@ -66,10 +66,10 @@ public sealed class ProblemTests
         request.Headers.TransferEncodingChunked = !saysItsLength;
         request.Headers.ExpectContinue = true;
 
-        using var answer = await rig.Http.SendAsync(request, TestContext.Current.CancellationToken);
+        using var response = await rig.Http.SendAsync(request, TestContext.Current.CancellationToken);
 
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, answer.StatusCode);
-        Assert.Equal("too_large", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Code);
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
+        Assert.Equal("too_large", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Code);
     }
 
     [Theory]
@@ -79,9 +79,9 @@ public sealed class ProblemTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, path, new string(' ', 65_537), ("X-Caller", "nobody"));
+        using var response = await rig.SendAsync(HttpMethod.Post, path, new string(' ', 65_537), ("X-Caller", "nobody"));
 
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
     }
 
     [Fact]
@@ -92,9 +92,9 @@ public sealed class ProblemTests
         (await rig.DeployAsync("two", "services: {web: {image: web:1}}")).Dispose();
         await rig.WhenAsync(state => state.Services.Count() == 2);
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/services/web");
+        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/services/web");
 
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Equal((409, "ambiguous_name"), (problem.Status, problem.Code));
         Assert.Contains("one_web, two_web", problem.Detail, StringComparison.Ordinal);
     }
@@ -108,9 +108,9 @@ public sealed class ProblemTests
 
         foreach (var (method, path) in routes)
         {
-            using var answer = await rig.SendAsync(method, path, "{}", ("X-Caller", "nobody"));
-            Assert.True(answer.StatusCode == HttpStatusCode.Unauthorized, $"{method} {path} answered {(int)answer.StatusCode}");
-            Assert.Equal("Bearer", answer.Headers.WwwAuthenticate.ToString());
+            using var response = await rig.SendAsync(method, path, "{}", ("X-Caller", "nobody"));
+            Assert.True(response.StatusCode == HttpStatusCode.Unauthorized, $"{method} {path} answered {(int)response.StatusCode}");
+            Assert.Equal("Bearer", response.Headers.WwwAuthenticate.ToString());
         }
     }
 
@@ -122,8 +122,8 @@ public sealed class ProblemTests
 
         foreach (var (method, path) in Routes(rig.App, AccessLevel.Read))
         {
-            using var answer = await rig.SendAsync(method, path, "{}");
-            Assert.True(answer.StatusCode == HttpStatusCode.Forbidden, $"{method} {path} answered {(int)answer.StatusCode}");
+            using var response = await rig.SendAsync(method, path, "{}");
+            Assert.True(response.StatusCode == HttpStatusCode.Forbidden, $"{method} {path} answered {(int)response.StatusCode}");
         }
 
         using var list = await rig.SendAsync(HttpMethod.Get, "/v1/stacks");

@@ -30,9 +30,9 @@ public sealed class SingleItemTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, path);
+        using var response = await rig.SendAsync(HttpMethod.Get, path);
 
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Equal((404, "not_found"), (problem.Status, problem.Code));
         Assert.StartsWith(sentence, problem.Detail, StringComparison.Ordinal);
     }
@@ -110,9 +110,9 @@ public sealed class SingleItemTests
         await rig.WhenInServiceAsync("shop", 0);
         await rig.WhenThroughAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/start", null, ("If-Match", await rig.ETagAsync("/v1/stacks/shop")));
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/start", null, ("If-Match", await rig.ETagAsync("/v1/stacks/shop")));
 
-        Assert.Equal(HttpStatusCode.Accepted, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
         await rig.WhenInServiceAsync("shop", 2);
     }
 
@@ -146,10 +146,10 @@ public sealed class SingleItemTests
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
 
-        using var answer = await rig.SendAsync(new HttpMethod(method), path, body, ("If-None-Match", "*"));
+        using var response = await rig.SendAsync(new HttpMethod(method), path, body, ("If-None-Match", "*"));
 
-        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
-        Assert.Contains("If-None-Match", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Detail);
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        Assert.Contains("If-None-Match", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail);
     }
 
     [Fact]
@@ -159,17 +159,17 @@ public sealed class SingleItemTests
         rig.Worker = _ => new MemoryStream();
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", Login)).Dispose();
 
-        using var answer = await rig.SendAsync(HttpMethod.Delete, "/v1/registries/r.example");
+        using var response = await rig.SendAsync(HttpMethod.Delete, "/v1/registries/r.example");
 
-        var text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+        var text = await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
         Assert.Contains("\"username\":\"ann\"", text, StringComparison.Ordinal);
         Assert.DoesNotContain("secret-1", text, StringComparison.Ordinal);
         Assert.Null(rig.Store.Current.FindRegistry("r.example"));
     }
 
-    private static async Task<(int, string)> ProblemAsync(HttpResponseMessage answer)
+    private static async Task<(int, string)> ProblemAsync(HttpResponseMessage response)
     {
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         return (problem.Status, problem.Code);
     }
 }

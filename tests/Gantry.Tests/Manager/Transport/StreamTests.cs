@@ -21,10 +21,10 @@ public sealed class StreamTests
         var first = rig.Store.Current.Tasks.Single(t => t.Slot == 1).Id;
         rig.Worker = request => Lines(request.TaskId == first ? [("a", 1), ("c", 3)] : [("b", 2), ("d", 4)]);
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/services/web/logs");
+        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/services/web/logs");
 
-        var lines = (await answer.Content.ReadAsStringAsync(Ct)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => JsonSerializer.Deserialize(l, ApiJsonContext.Default.LogLine)!).ToList();
-        Assert.Equal("application/x-ndjson", answer.Content.Headers.ContentType?.MediaType);
+        var lines = (await response.Content.ReadAsStringAsync(Ct)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => JsonSerializer.Deserialize(l, ApiJsonContext.Default.LogLine)!).ToList();
+        Assert.Equal("application/x-ndjson", response.Content.Headers.ContentType?.MediaType);
         Assert.Equal(["a", "b", "c", "d"], lines.Select(l => l.Text));
         Assert.Equal(["shop_web.1", "shop_web.2", "shop_web.1", "shop_web.2"], lines.Select(l => l.Task));
     }
@@ -46,12 +46,12 @@ public sealed class StreamTests
     public async Task No_task_waits_for_the_answer_of_another()
     {
         await using var rig = await CreateDeployedRigAsync();
-        var asked = new ConcurrentQueue<Stream>();
+        var requested = new ConcurrentQueue<Stream>();
         rig.Worker = _ =>
         {
             var (near, far) = DuplexStream.CreatePair();
-            asked.Enqueue(far);
-            foreach (var worker in asked.Count == 2 ? asked.ToList() : [])
+            requested.Enqueue(far);
+            foreach (var worker in requested.Count == 2 ? requested.ToList() : [])
                 worker.Dispose();
             return near;
         };
@@ -64,8 +64,8 @@ public sealed class StreamTests
     {
         await using var rig = await CreateDeployedRigAsync();
         rig.Worker = request => request.Logs!.Follow ? Lines([($"live of {request.TaskId}", 9)]) : Lines([]);
-        using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/services/web/logs?follow=true");
-        using var reader = new StreamReader(await answer.Content.ReadAsStreamAsync(Ct));
+        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/services/web/logs?follow=true");
+        using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(Ct));
         await reader.ReadLineAsync(Ct);
         await reader.ReadLineAsync(Ct);
 
@@ -79,11 +79,11 @@ public sealed class StreamTests
     {
         await using var rig = await CreateDeployedRigAsync();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 1).Id;
-        var asked = new ConcurrentQueue<TaskLogOptions>();
+        var requested = new ConcurrentQueue<TaskLogOptions>();
         rig.Worker = request =>
         {
-            asked.Enqueue(request.Logs!);
-            return asked.Count switch
+            requested.Enqueue(request.Logs!);
+            return requested.Count switch
             {
                 1 => Lines([("a", 1), ("b", 2)]),
                 2 => Lines([("b", 2), ("c", 3), ("d", 3)]),
@@ -95,14 +95,14 @@ public sealed class StreamTests
             };
         };
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, $"/v1/tasks/{task}/logs?follow=true");
-        using var reader = new StreamReader(await answer.Content.ReadAsStreamAsync(Ct));
+        using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/tasks/{task}/logs?follow=true");
+        using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(Ct));
         var lines = new List<string>();
         while (lines.LastOrDefault() != "f" && await reader.ReadLineAsync(Ct).AsTask().WaitAsync(TimeSpan.FromSeconds(30), Ct) is { } line)
             lines.Add(JsonSerializer.Deserialize(line, ApiJsonContext.Default.LogLine)!.Text);
 
         Assert.Equal(["a", "b", "c", "d", "e", "f"], lines);
-        Assert.Equal(DateTimeOffset.UnixEpoch.AddSeconds(3), asked.ElementAt(5).Since);
+        Assert.Equal(DateTimeOffset.UnixEpoch.AddSeconds(3), requested.ElementAt(5).Since);
     }
 
     [Fact]
@@ -111,11 +111,11 @@ public sealed class StreamTests
         await using var rig = await CreateDeployedRigAsync();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
         rig.Worker = request => rig.Store.Current.Find(task)!.HasEnded ? Lines([("a", 1), ("last words", 5)]) : Lines([("a", 1)]);
-        using var answer = await rig.SendAsync(HttpMethod.Get, $"/v1/tasks/{task}/logs?follow=true");
+        using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/tasks/{task}/logs?follow=true");
 
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
 
-        var text = await answer.Content.ReadAsStringAsync(Ct).WaitAsync(TimeSpan.FromSeconds(30), Ct);
+        var text = await response.Content.ReadAsStringAsync(Ct).WaitAsync(TimeSpan.FromSeconds(30), Ct);
         Assert.Equal(["a", "last words"], text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => JsonSerializer.Deserialize(l, ApiJsonContext.Default.LogLine)!.Text));
     }
 
@@ -134,10 +134,10 @@ public sealed class StreamTests
             },
             Ct);
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, $"/v1/tasks/{task}/logs");
+        using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/tasks/{task}/logs");
 
-        Assert.Equal(HttpStatusCode.Gone, answer.StatusCode);
-        Assert.Equal("logs_gone", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Code);
+        Assert.Equal(HttpStatusCode.Gone, response.StatusCode);
+        Assert.Equal("logs_gone", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Code);
     }
 
     [Fact]
@@ -147,16 +147,16 @@ public sealed class StreamTests
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
         await rig.WhenAsync(state => state.Find(task)!.HasEnded);
-        var asked = new List<WorkerStreamRequest>();
+        var requested = new List<WorkerStreamRequest>();
         rig.Worker = request =>
         {
-            asked.Add(request);
+            requested.Add(request);
             return Lines([("last words", 5)]);
         };
 
         var text = await rig.Http.GetStringAsync($"/v1/tasks/{task}/logs?since=2030-01-01T00:00:00Z&until=2030-01-01T01:00:00Z&tail=5", Ct);
 
-        var request = Assert.Single(asked);
+        var request = Assert.Single(requested);
         var from = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
         Assert.Equal((WorkerStreamType.Logs, task), (request.Kind, request.TaskId));
         Assert.Equal(new TaskLogOptions(Follow: false, from, from.AddHours(1), 5), request.Logs);
@@ -244,9 +244,9 @@ public sealed class StreamTests
     {
         await using var rig = await CreateDeployedRigAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/tasks/shop_web.1/exec");
+        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/tasks/shop_web.1/exec");
 
-        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
     }
 
     [Fact]
@@ -290,11 +290,11 @@ public sealed class StreamTests
 
     private static async Task<ExecRequest> EchoAsync(Stream worker)
     {
-        var start = JsonSerializer.Deserialize((await ExecFrame.ReadFromAsync(worker, Ct))!.Value.Payload.Span, ApiJsonContext.Default.ExecControlMessage)!.Start!;
+        var request = JsonSerializer.Deserialize((await ExecFrame.ReadFromAsync(worker, Ct))!.Value.Payload.Span, ApiJsonContext.Default.ExecControlMessage)!.Start!;
         while (await ExecFrame.ReadFromAsync(worker, Ct) is { Channel: ExecChannel.Stdin } typed)
             await new ExecFrame(ExecChannel.Stdout, typed.Payload).WriteToAsync(worker, Ct);
         await new ExecFrame(ExecChannel.Control, JsonSerializer.SerializeToUtf8Bytes(new ExecControlMessage(ExitCode: 7), ApiJsonContext.Default.ExecControlMessage)).WriteToAsync(worker, Ct);
-        return start;
+        return request;
     }
 
     private static Task SendTextAsync(WebSocket socket, ExecControlMessage control) =>

@@ -43,9 +43,9 @@ public sealed class StrictRequestTests
         await rig.DeployShopAsync();
         var revision = rig.Store.Current.Revision;
 
-        using var answer = await rig.SendAsync(new HttpMethod(method), path, body);
+        using var response = await rig.SendAsync(new HttpMethod(method), path, body);
 
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Equal((400, "invalid_request"), (problem.Status, problem.Code));
         Assert.All(named.Split('|'), name => Assert.Contains(name, problem.Detail, StringComparison.Ordinal));
         Assert.Equal(revision, rig.Store.Current.Revision);
@@ -60,9 +60,9 @@ public sealed class StrictRequestTests
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop", body);
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop", body);
 
-        Assert.Equal(HttpStatusCode.Accepted, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
     }
 
     [Theory]
@@ -73,9 +73,9 @@ public sealed class StrictRequestTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, path);
+        using var response = await rig.SendAsync(HttpMethod.Get, path);
 
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Equal((404, "not_found"), (problem.Status, problem.Code));
         Assert.Contains("'nosuch'", problem.Detail, StringComparison.Ordinal);
     }
@@ -98,9 +98,9 @@ public sealed class StrictRequestTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/tasks?stack=later&watch=true");
+        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/tasks?stack=later&watch=true");
 
-        Assert.Equal("text/event-stream", answer.Content.Headers.ContentType?.MediaType);
+        Assert.Equal("text/event-stream", response.Content.Headers.ContentType?.MediaType);
     }
 
     [Theory]

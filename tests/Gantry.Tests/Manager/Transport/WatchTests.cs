@@ -92,8 +92,8 @@ public sealed class WatchTests
 
         Assert.Equal((null, null), (first.EventId, second.EventId));
         await using var again = await OpenAsync(rig, "/v1/tasks", ("Accept", "text/event-stream"), ("Last-Event-ID", list.EventId!));
-        HashSet<string?> told = [GetId(await NextAsync(again)), GetId(await NextAsync(again)), GetId(await NextAsync(again))];
-        Assert.Equal([GetId(first), GetId(second), GetId(third)], told);
+        HashSet<string?> reported = [GetId(await NextAsync(again)), GetId(await NextAsync(again)), GetId(await NextAsync(again))];
+        Assert.Equal([GetId(first), GetId(second), GetId(third)], reported);
         Assert.NotNull(third.EventId);
 
         static string? GetId(SseItem<string> item) => JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.WatchEventTaskItem)!.Id;
@@ -145,10 +145,10 @@ public sealed class WatchTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/events?watch=true", null, ("Last-Event-ID", "7.1"));
+        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/events?watch=true", null, ("Last-Event-ID", "7.1"));
 
-        Assert.Equal(HttpStatusCode.Gone, answer.StatusCode);
-        Assert.Equal("revision_gone", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Code);
+        Assert.Equal(HttpStatusCode.Gone, response.StatusCode);
+        Assert.Equal("revision_gone", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Code);
     }
 
     [Fact]
@@ -156,10 +156,10 @@ public sealed class WatchTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/events?watch=true", null, ("Last-Event-ID", "yesterday"));
+        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/events?watch=true", null, ("Last-Event-ID", "yesterday"));
 
-        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
-        Assert.Contains("'yesterday'", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Detail);
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        Assert.Contains("'yesterday'", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail);
     }
 
     [Fact]
@@ -168,10 +168,10 @@ public sealed class WatchTests
         await using var rig = await ApiRig.StartAsync();
         var deployed = await ApiRig.ReadAsync(await rig.DeployAsync("shop", "services: {web: {image: web:1}}"), ApiJsonContext.Default.StackChangeResponse);
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, $"/v1/deployments/{deployed.DeploymentId}?watch=true&since=1.1");
+        using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/deployments/{deployed.DeploymentId}?watch=true&since=1.1");
 
-        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
-        Assert.Contains("'since'", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Detail);
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        Assert.Contains("'since'", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail);
     }
 
     [Fact]
@@ -216,9 +216,9 @@ public sealed class WatchTests
 
     private static async Task<IAsyncEnumerator<SseItem<string>>> OpenAsync(ApiRig rig, string path, params (string, string)[] headers)
     {
-        var answer = await rig.SendAsync(HttpMethod.Get, path, null, headers);
-        Assert.Equal("text/event-stream", answer.Content.Headers.ContentType?.MediaType);
-        return SseParser.Create(await answer.Content.ReadAsStreamAsync(Ct)).EnumerateAsync(Ct).GetAsyncEnumerator(Ct);
+        var response = await rig.SendAsync(HttpMethod.Get, path, null, headers);
+        Assert.Equal("text/event-stream", response.Content.Headers.ContentType?.MediaType);
+        return SseParser.Create(await response.Content.ReadAsStreamAsync(Ct)).EnumerateAsync(Ct).GetAsyncEnumerator(Ct);
     }
 
     private static async Task<SseItem<string>> NextAsync(IAsyncEnumerator<SseItem<string>> events)

@@ -32,11 +32,11 @@ public sealed class ContainerCreateRequestBuilderTests
     [MemberData(nameof(Table))]
     public void A_member_of_the_spec_changes_this_of_the_body(string member, string spec, string body)
     {
-        var given = JsonNode.Parse(spec)!.AsObject();
-        Assert.Contains(member, Paths(given, ""));
-        given.TryAdd("image", JsonValue.Create("web:1"));
-        var read = JsonSerializer.Deserialize(given, JsonWithoutDefaults.GetTypeInfo<ContainerSpec>())!;
-        Assert.Empty(Paths(given, "").Except(Paths(JsonSerializer.SerializeToNode(read, ModelJsonContext.Default.ContainerSpec), "")));
+        var specified = JsonNode.Parse(spec)!.AsObject();
+        Assert.Contains(member, Paths(specified, ""));
+        specified.TryAdd("image", JsonValue.Create("web:1"));
+        var read = JsonSerializer.Deserialize(specified, JsonWithoutDefaults.GetTypeInfo<ContainerSpec>())!;
+        Assert.Empty(Paths(specified, "").Except(Paths(JsonSerializer.SerializeToNode(read, ModelJsonContext.Default.ContainerSpec), "")));
 
         var changed = Diff(Body(new ContainerSpec("web:1")), Body(read));
 

@@ -8,10 +8,10 @@ namespace Gantry.Tests.Worker.Docker;
 public sealed class ImageGarbageCollectorTests : IAsyncDisposable
 {
     private readonly WorkerNode _worker = new();
-    private readonly ImageGarbageCollector _collection;
+    private readonly ImageGarbageCollector _imageCollector;
     private double _diskUsed;
 
-    public ImageGarbageCollectorTests() => _collection = new ImageGarbageCollector(
+    public ImageGarbageCollectorTests() => _imageCollector = new ImageGarbageCollector(
         _worker.Engine, _worker.Pulled, _ => _diskUsed, _worker.Time, NullLogger<ImageGarbageCollector>.Instance);
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -20,16 +20,16 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     public async Task An_image_goes_a_day_after_the_last_that_needed_it()
     {
         await RunAndRemoveAsync("sim:v1");
-        _collection.SetRetainedImages(["sim:v1"]);
+        _imageCollector.SetRetainedImages(["sim:v1"]);
         _worker.Time.Advance(TimeSpan.FromDays(3));
-        await _collection.CollectAsync(Ct);
-        _collection.SetRetainedImages([]);
+        await _imageCollector.CollectAsync(Ct);
+        _imageCollector.SetRetainedImages([]);
 
         _worker.Time.Advance(TimeSpan.FromHours(23));
-        await _collection.CollectAsync(Ct);
+        await _imageCollector.CollectAsync(Ct);
         Assert.Equal(["sim:v1"], await ImagesAsync());
         _worker.Time.Advance(TimeSpan.FromHours(1));
-        await _collection.CollectAsync(Ct);
+        await _imageCollector.CollectAsync(Ct);
 
         Assert.Empty(await ImagesAsync());
         Assert.Empty(_worker.Pulled.All);
@@ -43,9 +43,9 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
         _worker.Engine.AddLocalImage("sim:v0");
         await RunAndRemoveAsync("sim:v1");
         await RunAndRemoveAsync("sim:v2");
-        _collection.SetRetainedImages(["sim:v2"]);
+        _imageCollector.SetRetainedImages(["sim:v2"]);
 
-        var pruned = await _collection.PruneAsync(isDryRun, Ct);
+        var pruned = await _imageCollector.PruneAsync(isDryRun, Ct);
 
         Assert.Equal(["sim:v1"], pruned.Select(i => i.Name));
         Assert.Equal(left.Split(' '), (await ImagesAsync()).Order(StringComparer.Ordinal));
@@ -58,7 +58,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
         _worker.Time.Advance(TimeSpan.FromDays(3));
         _diskUsed = 0.99;
 
-        await _collection.CollectAsync(Ct);
+        await _imageCollector.CollectAsync(Ct);
 
         Assert.Equal(["sim:v1"], await ImagesAsync());
     }
@@ -68,10 +68,10 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     {
         _worker.Engine.AddLocalImage("sim:v1");
         await RunAndRemoveAsync("sim:v1", PullPolicy.Always);
-        _collection.SetRetainedImages([]);
+        _imageCollector.SetRetainedImages([]);
         _diskUsed = 0.99;
 
-        await _collection.CollectAsync(Ct);
+        await _imageCollector.CollectAsync(Ct);
 
         Assert.Equal(["sim:v1"], await ImagesAsync());
         Assert.Empty(_worker.Pulled.All);
@@ -83,7 +83,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
         await RunAndRemoveAsync("sim:v1");
         _worker.Time.Advance(TimeSpan.FromMinutes(1));
         await RunAndRemoveAsync("sim:v2");
-        _collection.SetRetainedImages([]);
+        _imageCollector.SetRetainedImages([]);
         _diskUsed = 0.9;
         _worker.Engine.Gate.Fault = call =>
         {
@@ -92,7 +92,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
             return null;
         };
 
-        await _collection.CollectAsync(Ct);
+        await _imageCollector.CollectAsync(Ct);
 
         Assert.Equal(["sim:v2"], await ImagesAsync());
     }
@@ -101,23 +101,23 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     public async Task A_deploy_that_names_an_image_while_it_is_collected_keeps_it()
     {
         await RunAndRemoveAsync("sim:v1");
-        _collection.SetRetainedImages([]);
+        _imageCollector.SetRetainedImages([]);
         _diskUsed = 0.9;
         _worker.Engine.Gate.Fault = call =>
         {
             if (call.Operation == "list containers")
-                _collection.SetRetainedImages(["sim:v1"]);
+                _imageCollector.SetRetainedImages(["sim:v1"]);
             return null;
         };
 
-        await _collection.CollectAsync(Ct);
+        await _imageCollector.CollectAsync(Ct);
 
         Assert.Equal(["sim:v1"], await ImagesAsync());
     }
 
     public async ValueTask DisposeAsync()
     {
-        _collection.Dispose();
+        _imageCollector.Dispose();
         await _worker.DisposeAsync();
     }
 

@@ -95,9 +95,9 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     [Fact]
     public async Task A_task_on_an_external_network_that_does_not_exist_fails_by_its_name()
     {
-        var said = await EndAsync("nowhere");
+        var status = await EndAsync("nowhere");
 
-        Assert.Matches("'nowhere'.* external .*not exist", said.Message);
+        Assert.Matches("'nowhere'.* external .*not exist", status.Message);
     }
 
     [Fact]
@@ -105,10 +105,10 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     {
         await MakeAsync("lan", "10.55.77.0/24", "10.55.77.1", driver: "macvlan");
 
-        var said = await EndAsync("lan");
+        var status = await EndAsync("lan");
 
-        Assert.Matches("'lan'.*'macvlan'", said.Message);
-        Wording.Check(said.Message);
+        Assert.Matches("'lan'.*'macvlan'", status.Message);
+        Wording.Check(status.Message);
     }
 
     [Theory]
@@ -120,11 +120,11 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         var network = new AssignedNetwork(new NetworkSpec("shop_default"), "shop", null, []);
         await StartAsync(network with { Problem = problem }, task);
 
-        var told = await AdvanceUntilToldAsync(task, value);
+        var reported = await AdvanceUntilToldAsync(task, value);
         if (problem is null)
-            Wording.Check(told);
+            Wording.Check(reported);
         else
-            Assert.Equal(problem, told);
+            Assert.Equal(problem, reported);
         Assert.Equal(TaskState.Preparing, _worker.FindStatus(task.Id)?.State);
         Assert.DoesNotContain(await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct), n => n.Name == "shop_default");
 
@@ -186,11 +186,11 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         foreach (var task in others)
             _worker.Run(task);
 
-        var given = new List<string>();
+        var specified = new List<string>();
         foreach (var task in others)
-            given.Add(Assert.Single((await _worker.ReachesAsync(task, TaskState.Running)).Addresses).Address);
+            specified.Add(Assert.Single((await _worker.ReachesAsync(task, TaskState.Running)).Addresses).Address);
 
-        Assert.Equal(["10.74.1.2", "10.74.1.4", "10.74.1.5"], given.Order(StringComparer.Ordinal));
+        Assert.Equal(["10.74.1.2", "10.74.1.4", "10.74.1.5"], specified.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -205,9 +205,9 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
             await _worker.ReachesAsync(task, TaskState.Running);
 
         _worker.Run(tasks[2]);
-        var said = await _worker.SaysAsync(tasks[2], o => o.Message.Contains("no free IP", StringComparison.Ordinal));
-        Assert.Contains("'shop_default'", said.Message, StringComparison.Ordinal);
-        Wording.Check(said.Message);
+        var status = await _worker.SaysAsync(tasks[2], o => o.Message.Contains("no free IP", StringComparison.Ordinal));
+        Assert.Contains("'shop_default'", status.Message, StringComparison.Ordinal);
+        Wording.Check(status.Message);
         _worker.Node.Networks.Assign([network with { Blocks = ["10.74.1.16/31", "10.74.1.64/28"] }]);
 
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(tasks[2].Id)?.State == TaskState.Running);
@@ -222,9 +222,9 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         await _worker.Node.Networks.EnsureAsync("shop_old", mustBePlain: false, Ct);
         var task = OnNetwork("shop_new");
         _worker.Run(task);
-        var said = await _worker.SaysAsync(task, o => o.Message.Contains("'shop_old'", StringComparison.Ordinal));
-        Assert.Matches("'shop_new'.* 10.74.1.0/24", said.Message);
-        Wording.Check(said.Message);
+        var status = await _worker.SaysAsync(task, o => o.Message.Contains("'shop_old'", StringComparison.Ordinal));
+        Assert.Matches("'shop_new'.* 10.74.1.0/24", status.Message);
+        Wording.Check(status.Message);
 
         _worker.Node.Networks.Assign([next]);
 
@@ -236,11 +236,11 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     [Fact]
     public async Task Tasks_that_start_together_have_the_engine_asked_once_for_their_network()
     {
-        var asked = 0;
+        var requested = 0;
         _worker.Engine.Gate.Duration = _ => TimeSpan.FromMilliseconds(20);
         _worker.Engine.Gate.Fault = call =>
         {
-            asked += call.ToString().Contains("shop_default", StringComparison.Ordinal) ? 1 : 0;
+            requested += call.ToString().Contains("shop_default", StringComparison.Ordinal) ? 1 : 0;
             return null;
         };
         _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [])]);
@@ -250,7 +250,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         await all;
 
         // Once whether it is there, and once to make it.
-        Assert.Equal(2, asked);
+        Assert.Equal(2, requested);
     }
 
     [Fact]
@@ -283,23 +283,23 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     [Fact]
     public async Task What_the_engine_has_is_told_as_it_was_made_and_not_as_it_is_asked_for_since()
     {
-        var made = new NetworkSpec("shop_back")
+        var actual = new NetworkSpec("shop_back")
         {
             Internal = true,
             Options = new Dictionary<string, string> { ["mtu"] = "1400" },
             Labels = new Dictionary<string, string> { ["tier"] = "gold", ["com.docker.stack.namespace"] = "theirs" },
         };
-        var assigned = new AssignedNetwork(made, "shop", "10.128.0.0/25", []);
+        var assigned = new AssignedNetwork(actual, "shop", "10.128.0.0/25", []);
         _worker.Node.Networks.Assign([assigned]);
         await _worker.Node.Networks.EnsureAsync("shop_back", mustBePlain: false, Ct);
-        Assert.Equal(Format(made with { Subnet = "10.128.0.0/25" }), Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made)));
+        Assert.Equal(Format(actual with { Subnet = "10.128.0.0/25" }), Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made)));
 
         _worker.Node.Networks.Assign([assigned with { Spec = new NetworkSpec("shop_back") }]);
 
-        var told = Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made);
-        Assert.True(told.Internal);
-        Assert.Equal(["mtu"], told.Options.Keys);
-        Assert.Equal(["tier"], told.Labels.Keys);
+        var reported = Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made);
+        Assert.True(reported.Internal);
+        Assert.Equal(["mtu"], reported.Options.Keys);
+        Assert.Equal(["tier"], reported.Labels.Keys);
     }
 
     [Fact]
@@ -309,10 +309,10 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         var options = new Dictionary<string, string> { ["com.docker.network.enable_ipv4"] = "true", ["mtu"] = "1400" };
         await _worker.Engine.Networks.CreateAsync(
             new CreateNetworkRequest("shop_back") { Labels = labels, Options = options, Addressing = new NetworkIpamConfig { Config = [new IpamAddressPool("10.128.0.0/25")] } }, Ct);
-        var wanted = new NetworkSpec("shop_back") { Options = new Dictionary<string, string> { ["mtu"] = "1400" } };
-        _worker.Node.Networks.Assign([new AssignedNetwork(wanted, "shop", "10.128.0.0/25", [])]);
+        var desired = new NetworkSpec("shop_back") { Options = new Dictionary<string, string> { ["mtu"] = "1400" } };
+        _worker.Node.Networks.Assign([new AssignedNetwork(desired, "shop", "10.128.0.0/25", [])]);
 
-        Assert.Equal(Format(wanted with { Subnet = "10.128.0.0/25" }), Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made)));
+        Assert.Equal(Format(desired with { Subnet = "10.128.0.0/25" }), Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made)));
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
@@ -329,9 +329,9 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
     private async Task<string> AdvanceUntilToldAsync(AssignedTask task, string value)
     {
-        var told = "";
-        await _worker.AdvanceUntilAsync(() => (told = _worker.FindStatus(task.Id)?.Message ?? "").Contains(value, StringComparison.Ordinal));
-        return told;
+        var reported = "";
+        await _worker.AdvanceUntilAsync(() => (reported = _worker.FindStatus(task.Id)?.Message ?? "").Contains(value, StringComparison.Ordinal));
+        return reported;
     }
 
     private async Task<ObservedTaskStatus> EndAsync(string network)

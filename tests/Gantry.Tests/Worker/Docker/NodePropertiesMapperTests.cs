@@ -53,14 +53,14 @@ public sealed class NodePropertiesMapperTests
     [Fact]
     public void Facts_that_were_stored_and_are_told_again_are_the_same_facts()
     {
-        var facts = ReportedNodeProperties.Unknown with { GenericResources = NodePropertiesMapper.ParseResources(Info), Gpus = 2 };
-        var json = JsonWithoutDefaults.Write(facts);
+        var properties = ReportedNodeProperties.Unknown with { GenericResources = NodePropertiesMapper.ParseResources(Info), Gpus = 2 };
+        var json = JsonWithoutDefaults.Write(properties);
 
-        var stored = JsonWithoutDefaults.Read<ReportedNodeProperties>(Encoding.UTF8.GetBytes(json)) with { EngineLabels = facts.EngineLabels };
+        var stored = JsonWithoutDefaults.Read<ReportedNodeProperties>(Encoding.UTF8.GetBytes(json)) with { EngineLabels = properties.EngineLabels };
 
         Assert.Contains("\"genericResources\":{\"FPGA\":2,\"SSD\":3},\"gpus\":2", json, StringComparison.Ordinal);
-        Assert.Equal(facts, stored);
-        Assert.NotEqual(facts, stored with { GenericResources = GenericResourceDictionary.Create([("SSD", 4)]) });
+        Assert.Equal(properties, stored);
+        Assert.NotEqual(properties, stored with { GenericResources = GenericResourceDictionary.Create([("SSD", 4)]) });
         Assert.DoesNotContain("genericResources", JsonWithoutDefaults.Write(ReportedNodeProperties.Unknown), StringComparison.Ordinal);
     }
 }

@@ -230,11 +230,11 @@ public sealed class SimulatedEngineTests
         var marker = "marker" + _time.GetUtcNow().Ticks;
         await _engine.Volumes.CreateAsync(new CreateVolumeRequest(marker), Ct);
         var seen = new List<EngineEvent>();
-        await foreach (var happened in _engine.WatchEventsAsync(EngineObjectFilter.None, new EngineTimestamp(0), Ct))
+        await foreach (var engineEvent in _engine.WatchEventsAsync(EngineObjectFilter.None, new EngineTimestamp(0), Ct))
         {
-            if (happened.Actor.Id == marker)
+            if (engineEvent.Actor.Id == marker)
                 return seen;
-            seen.Add(happened);
+            seen.Add(engineEvent);
         }
 
         return seen;

@@ -9,8 +9,8 @@ namespace Gantry.Tests.Worker.Ingress;
 /// <summary>Tests that keys and passwords are fetched once, and again when they change.</summary>
 public sealed class IngressSecretResolverTests
 {
-    private readonly List<string> _asked = [];
-    private string? _refusal;
+    private readonly List<string> _requested = [];
+    private string? _rejection;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -25,7 +25,7 @@ public sealed class IngressSecretResolverTests
         await secrets.CompleteAsync(config with { Certificates = [config.Certificates[0] with { Fingerprint = "y" }] }, Ct);
 
         Assert.Equal(("Certificate a 1", "Secret users 3", null), (complete.Certificates[0].Pem, complete.Passwords[0].Text, missing));
-        Assert.Equal(["Certificate a 1", "Secret users 3", "Certificate a 1"], _asked);
+        Assert.Equal(["Certificate a 1", "Secret users 3", "Certificate a 1"], _requested);
     }
 
     [Fact]
@@ -33,10 +33,10 @@ public sealed class IngressSecretResolverTests
     {
         var secrets = new IngressSecretResolver(FetchAsync);
         var config = IngressConfig.None with { Passwords = [new IngressBasicAuthSecret("users", 3)] };
-        _refusal = "The secrets are locked.";
+        _rejection = "The secrets are locked.";
 
         var (without, missing) = await secrets.CompleteAsync(config, Ct);
-        _refusal = null;
+        _rejection = null;
         var (with, nothing) = await secrets.CompleteAsync(config, Ct);
 
         Assert.Null(without.Passwords[0].Text);
@@ -47,9 +47,9 @@ public sealed class IngressSecretResolverTests
 
     private Task<SecretValue?> FetchAsync(SecretKind kind, string name, int version, CancellationToken ct)
     {
-        if (_refusal is not null)
-            throw new WorkerConnectionException(_refusal);
-        _asked.Add($"{kind} {name} {version}");
-        return Task.FromResult<SecretValue?>(new SecretValue(Encoding.UTF8.GetBytes(_asked[^1])));
+        if (_rejection is not null)
+            throw new WorkerConnectionException(_rejection);
+        _requested.Add($"{kind} {name} {version}");
+        return Task.FromResult<SecretValue?>(new SecretValue(Encoding.UTF8.GetBytes(_requested[^1])));
     }
 }

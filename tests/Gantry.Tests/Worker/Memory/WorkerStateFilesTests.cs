@@ -29,24 +29,24 @@ public sealed class WorkerStateFilesTests : IDisposable
     [Fact]
     public async Task What_was_known_is_known_again_after_a_restart()
     {
-        await RememberAsync(memory =>
+        await RememberAsync(stateFiles =>
         {
-            memory.Save(Known);
-            memory.Save([new PulledImage("sha256:1", ["app:1"], new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero))]);
+            stateFiles.Save(Known);
+            stateFiles.Save([new PulledImage("sha256:1", ["app:1"], new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero))]);
         });
 
-        using var memory = Open();
-        var again = memory.LoadRoutes();
+        using var stateFiles = Open();
+        var again = stateFiles.LoadRoutes();
 
         Assert.Equal(Format(Known), Format(again));
         Assert.Equal(["9.9.9.9:53", "[2001:db8::7]:53"], Assert.Single(again?.Clients ?? []).Servers.Select(s => $"{s}"));
-        Assert.Equal(("sha256:1", "app:1"), (Assert.Single(memory.LoadImages()).Id, Assert.Single(memory.LoadImages()[0].References)));
+        Assert.Equal(("sha256:1", "app:1"), (Assert.Single(stateFiles.LoadImages()).Id, Assert.Single(stateFiles.LoadImages()[0].References)));
     }
 
     [Fact]
     public async Task Only_the_owner_may_read_it_and_nothing_else_is_left_beside_it()
     {
-        await RememberAsync(memory => memory.Save(Known));
+        await RememberAsync(stateFiles => stateFiles.Save(Known));
 
         Assert.Equal([RoutesFile], Directory.GetFiles(_folder));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(RoutesFile));
@@ -55,10 +55,10 @@ public sealed class WorkerStateFilesTests : IDisposable
     [Fact]
     public void Without_a_file_nothing_is_known()
     {
-        using var memory = Open();
+        using var stateFiles = Open();
 
-        Assert.Null(memory.LoadRoutes());
-        Assert.Empty(memory.LoadImages());
+        Assert.Null(stateFiles.LoadRoutes());
+        Assert.Empty(stateFiles.LoadImages());
     }
 
     [Theory]
@@ -75,23 +75,23 @@ public sealed class WorkerStateFilesTests : IDisposable
         using (var damaged = Open())
             Assert.Null(damaged.LoadRoutes());
 
-        await RememberAsync(memory => memory.Save(Known));
+        await RememberAsync(stateFiles => stateFiles.Save(Known));
 
-        using var memory = Open();
-        Assert.NotNull(memory.LoadRoutes());
+        using var stateFiles = Open();
+        Assert.NotNull(stateFiles.LoadRoutes());
     }
 
     [Fact]
     public async Task A_file_that_was_cut_off_at_any_byte_is_ignored()
     {
-        await RememberAsync(memory => memory.Save(Known));
+        await RememberAsync(stateFiles => stateFiles.Save(Known));
         var bytes = await File.ReadAllBytesAsync(RoutesFile, Ct);
 
         for (var length = 0; length < bytes.Length; length += 7)
         {
             await File.WriteAllBytesAsync(RoutesFile, bytes[..length], Ct);
-            using var memory = Open();
-            Assert.Null(memory.LoadRoutes());
+            using var stateFiles = Open();
+            Assert.Null(stateFiles.LoadRoutes());
         }
     }
 
@@ -102,13 +102,13 @@ public sealed class WorkerStateFilesTests : IDisposable
     // Stopping writes what is still to be written.
     private async Task RememberAsync(Action<WorkerStateFiles> remember)
     {
-        using var memory = Open();
-        await memory.StartAsync(Ct);
-        remember(memory);
-        await memory.StopAsync(Ct);
+        using var stateFiles = Open();
+        await stateFiles.StartAsync(Ct);
+        remember(stateFiles);
+        await stateFiles.StopAsync(Ct);
     }
 
-    private static string Format(ServiceDiscoveryState? known) => known is null
+    private static string Format(ServiceDiscoveryState? state) => state is null
         ? "nothing"
-        : System.Text.Json.JsonSerializer.Serialize(StoredServiceDiscoveryState.From(known), WorkerStateJsonContext.Default.StoredServiceDiscoveryState);
+        : System.Text.Json.JsonSerializer.Serialize(StoredServiceDiscoveryState.From(state), WorkerStateJsonContext.Default.StoredServiceDiscoveryState);
 }

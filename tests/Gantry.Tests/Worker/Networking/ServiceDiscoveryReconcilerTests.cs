@@ -13,12 +13,12 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
 {
     private readonly ManualTime _time = new();
     private readonly DnsServer _dns;
-    private readonly ServiceDiscoveryReconciler _routes;
+    private readonly ServiceDiscoveryReconciler _discovery;
 
     public ServiceDiscoveryReconcilerTests()
     {
         _dns = new DnsServer(new DnsSettings(Loopback: null, "/none"), () => [], _time, new Random(1), NullLogger<DnsServer>.Instance);
-        _routes = new ServiceDiscoveryReconciler(
+        _discovery = new ServiceDiscoveryReconciler(
             _dns, new PortRouteReconciler("test", NullLogger<PortRouteReconciler>.Instance), new PublishedBackendAddresses(), _ => { }, _time, NullLogger<ServiceDiscoveryReconciler>.Instance);
     }
 
@@ -30,24 +30,24 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
     public void The_engine_tells_whether_an_external_network_is_internal(bool isInternal)
     {
         var network = new AssignedNetwork(new NetworkSpec("proxy", External: true) { Internal = !isInternal }, "shop", null, []);
-        _routes.Follow(new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [network] });
+        _discovery.Follow(new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [network] });
 
-        _routes.Follow(new Dictionary<string, ExternalNetworkSubnet> { ["proxy"] = new("10.55.77.0/24", "10.55.77.1", isInternal) });
+        _discovery.Follow(new Dictionary<string, ExternalNetworkSubnet> { ["proxy"] = new("10.55.77.0/24", "10.55.77.1", isInternal) });
 
-        Assert.Equal(isInternal, Assert.Single(_routes.Networks).Spec.Internal);
+        Assert.Equal(isInternal, Assert.Single(_discovery.Networks).Spec.Internal);
     }
 
     [Fact]
     public async Task While_the_manager_is_silent_it_rests_between_its_turns()
     {
-        _routes.Restore(ServiceDiscoveryState.None);
-        await _routes.StartAsync(Ct);
+        _discovery.Restore(ServiceDiscoveryState.None);
+        await _discovery.StartAsync(Ct);
         await WorkerNode.UntilAsync(() => _time.Waiting == 1);
 
         _time.Advance(TimeSpan.FromSeconds(11));
 
         await WorkerNode.UntilAsync(() => _time.Waiting == 1);
-        await _routes.StopAsync(Ct);
+        await _discovery.StopAsync(Ct);
     }
 
     // Tasks elsewhere stop only once this node has acknowledged that it leads nobody there.
@@ -55,16 +55,16 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
     public async Task A_message_that_changes_nothing_is_acknowledged_whenever_it_comes()
     {
         const int rounds = 500;
-        await _routes.StartAsync(Ct);
+        await _discovery.StartAsync(Ct);
         for (var version = 1; version < 2 * rounds; version += 2)
         {
-            _routes.Follow(new Assignments(Term: 1, version, IsFull: false, [], []) { Routes = [] });
+            _discovery.Follow(new Assignments(Term: 1, version, IsFull: false, [], []) { Routes = [] });
             Thread.SpinWait(version);
-            _routes.Follow(new Assignments(Term: 1, version + 1, IsFull: false, [], []));
-            await WorkerNode.UntilAsync(() => _routes.AppliedVersion == version + 1, () => $"acknowledged {_routes.AppliedVersion} of {version + 1}");
+            _discovery.Follow(new Assignments(Term: 1, version + 1, IsFull: false, [], []));
+            await WorkerNode.UntilAsync(() => _discovery.AppliedVersion == version + 1, () => $"acknowledged {_discovery.AppliedVersion} of {version + 1}");
         }
 
-        await _routes.StopAsync(Ct);
+        await _discovery.StopAsync(Ct);
     }
 
     // An address that cannot be reached would leave clients hanging.
@@ -75,14 +75,14 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
     {
         var web = new ServiceNetworkEndpoints("shop", "web", [], [new ReplicaAddress("1", here), new ReplicaAddress("2", elsewhere)]);
 
-        _routes.Follow([new DnsClientContainer([IPAddress.Parse(here)], ["shop_front"])]);
-        _routes.Follow(new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [new AssignedNetwork(new NetworkSpec("shop_front") { Subnet = inFile }, "shop", subnet, [web])] });
+        _discovery.Follow([new DnsClientContainer([IPAddress.Parse(here)], ["shop_front"])]);
+        _discovery.Follow(new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [new AssignedNetwork(new NetworkSpec("shop_front") { Subnet = inFile }, "shop", subnet, [web])] });
         Assert.Equal([here], Answers());
 
-        _routes.Follow(MeshTestData.LinkTo("10.128.64.0/18"));
+        _discovery.Follow(MeshTestData.LinkTo("10.128.64.0/18"));
         Assert.Equal(isReachable ? [here, elsewhere] : [here], Answers());
 
-        _routes.Follow((AppliedMeshConfig?)null);
+        _discovery.Follow((AppliedMeshConfig?)null);
         Assert.Equal([here], Answers());
 
         IEnumerable<string> Answers() => (_dns.Names.FindView(IPAddress.Parse(here))?.Find("web") ?? []).Select(t => $"{t.Address}").Order(StringComparer.Ordinal);
@@ -90,7 +90,7 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
 
     public void Dispose()
     {
-        _routes.Dispose();
+        _discovery.Dispose();
         _dns.Dispose();
     }
 }

@@ -15,13 +15,13 @@ public sealed class ProbeRunnerTests : IDisposable
 {
     private readonly ManualTime _time = new();
     private readonly SimulatedEngine _engine;
-    private readonly ProbeRunner _calls;
+    private readonly ProbeRunner _probeRunner;
     private readonly TcpListener _listener = new(IPAddress.Loopback, port: 0);
 
     public ProbeRunnerTests()
     {
         _engine = new SimulatedEngine(_time, "n1");
-        _calls = new ProbeRunner(_engine, _time);
+        _probeRunner = new ProbeRunner(_engine, _time);
         _listener.Start();
     }
 
@@ -39,12 +39,12 @@ public sealed class ProbeRunnerTests : IDisposable
     {
         var serving = ServeAsync($"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n");
 
-        var answer = await ProbeAsync(new HealthProbe(HealthProbeType.Http, Port, "/health?deep=1"));
+        var result = await ProbeAsync(new HealthProbe(HealthProbeType.Http, Port, "/health?deep=1"));
 
-        Assert.Equal(passes, answer.HasPassed);
+        Assert.Equal(passes, result.HasPassed);
         Assert.StartsWith("GET /health?deep=1 HTTP/1.1", await serving, StringComparison.Ordinal);
         if (!passes)
-            Assert.Equal($"HTTP {status}", answer.Output);
+            Assert.Equal($"HTTP {status}", result.Output);
     }
 
     [Fact]
@@ -53,10 +53,10 @@ public sealed class ProbeRunnerTests : IDisposable
         // A body that never ends: reading all of it would never return.
         var serving = ServeAsync("HTTP/1.1 500 Oops\r\nConnection: close\r\n\r\n" + new string('x', 100_000));
 
-        var answer = await ProbeAsync(new HealthProbe(HealthProbeType.Http, Port));
+        var result = await ProbeAsync(new HealthProbe(HealthProbeType.Http, Port));
 
-        Assert.StartsWith("HTTP 500 Oops\nxxx", answer.Output, StringComparison.Ordinal);
-        Assert.InRange(answer.Output.Length, 4000, ProbeResult.OutputLimitBytes);
+        Assert.StartsWith("HTTP 500 Oops\nxxx", result.Output, StringComparison.Ordinal);
+        Assert.InRange(result.Output.Length, 4000, ProbeResult.OutputLimitBytes);
         await Task.WhenAny(serving);
     }
 
@@ -78,19 +78,19 @@ public sealed class ProbeRunnerTests : IDisposable
         var port = Port;
         _listener.Stop();
 
-        var refused = await ProbeAsync(new HealthProbe(HealthProbeType.Tcp, port));
+        var rejected = await ProbeAsync(new HealthProbe(HealthProbeType.Tcp, port));
 
-        Assert.False(refused.HasPassed);
-        Assert.Contains("refused", refused.Output);
+        Assert.False(rejected.HasPassed);
+        Assert.Contains("refused", rejected.Output);
     }
 
     [Fact]
     public async Task Without_an_address_it_is_not_ready()
     {
-        var answer = await _calls.RunAsync(new HealthProbe(HealthProbeType.Http, Port), await ContainerAsync(), address: null, Ct);
+        var result = await _probeRunner.RunAsync(new HealthProbe(HealthProbeType.Http, Port), await ContainerAsync(), address: null, Ct);
 
-        Assert.False(answer.HasPassed);
-        Wording.Check(answer.Output);
+        Assert.False(result.HasPassed);
+        Wording.Check(result.Output);
     }
 
     [Fact]
@@ -113,19 +113,19 @@ public sealed class ProbeRunnerTests : IDisposable
         var container = await ContainerAsync();
         _engine.GoDown(withContainers: false);
 
-        var answer = await _calls.RunAsync(new HealthProbe(HealthProbeType.Command, Command: ["true"]), container, address: null, Ct);
+        var result = await _probeRunner.RunAsync(new HealthProbe(HealthProbeType.Command, Command: ["true"]), container, address: null, Ct);
 
-        Assert.Null(answer.HasPassed);
+        Assert.Null(result.HasPassed);
     }
 
     public void Dispose()
     {
-        _calls.Dispose();
+        _probeRunner.Dispose();
         _listener.Dispose();
     }
 
     private async Task<ProbeResult> ProbeAsync(HealthProbe probe) =>
-        await _calls.RunAsync(probe, await ContainerAsync(), $"{IPAddress.Loopback}", Ct);
+        await _probeRunner.RunAsync(probe, await ContainerAsync(), $"{IPAddress.Loopback}", Ct);
 
     private async Task<ObservedTaskContainer> ContainerAsync()
     {

@@ -10,18 +10,18 @@ public sealed class LogLineAssemblerTests
     [Fact]
     public void A_line_has_its_time_and_no_carriage_return()
     {
-        var (at, text) = Assert.Single(new LogLineAssembler(tty: false).Add(Bytes($"{Time} hello there\r\n")));
+        var (timestamp, text) = Assert.Single(new LogLineAssembler(tty: false).Add(Bytes($"{Time} hello there\r\n")));
 
         Assert.Equal("hello there", text);
-        Assert.Equal(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero), new DateTimeOffset(at.Year, at.Month, at.Day, 0, 0, 0, TimeSpan.Zero));
+        Assert.Equal(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero), new DateTimeOffset(timestamp.Year, timestamp.Month, timestamp.Day, 0, 0, 0, TimeSpan.Zero));
     }
 
     [Fact]
     public void A_time_is_cut_never_rounded_so_that_it_is_not_after_its_line()
     {
-        var (at, _) = Assert.Single(new LogLineAssembler(tty: false).Add(Bytes($"{Time} hello\n")));
+        var (timestamp, _) = Assert.Single(new LogLineAssembler(tty: false).Add(Bytes($"{Time} hello\n")));
 
-        Assert.Equal(123_456_700, at.Nanosecond + (at.Microsecond * 1000) + (at.Millisecond * 1_000_000));
+        Assert.Equal(123_456_700, timestamp.Nanosecond + (timestamp.Microsecond * 1000) + (timestamp.Millisecond * 1_000_000));
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     private readonly WorkerNode _worker = new();
     private readonly DnsServer _dns;
     private readonly EngineWatcher _watch;
-    private readonly ServiceDiscoveryReconciler _routes;
+    private readonly ServiceDiscoveryReconciler _discovery;
     private readonly MeshReconciler _mesh;
     private readonly ImageGarbageCollector _images;
     private readonly TaskUsageSampler _usage;
@@ -40,18 +40,18 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         var identity = new WorkerIdentity(IdGenerator.CreateSeeded(5).CreateNodeId(), "n1", "127.0.0.1") { Process = "this process" };
         _dns = new DnsServer(new DnsSettings(Loopback: null, "/none"), () => [], _worker.Time, new Random(1), NullLogger<DnsServer>.Instance);
         var ports = new PortRouteReconciler("test", NullLogger<PortRouteReconciler>.Instance);
-        _routes = new ServiceDiscoveryReconciler(
+        _discovery = new ServiceDiscoveryReconciler(
             _dns, ports, _worker.Node.Published, _ => { }, _worker.Time, NullLogger<ServiceDiscoveryReconciler>.Instance);
-        _worker.Learning = _routes.Follow;
-        _mesh = new MeshReconciler(identity.Id, new MeshInterface("gantrytest", key: null), () => _routes.Networks, () => new TaskCompletionSource().Task, _routes.Follow, _worker.Time, NullLogger<MeshReconciler>.Instance);
+        _worker.Learning = _discovery.Follow;
+        _mesh = new MeshReconciler(identity.Id, new MeshInterface("gantrytest", key: null), () => _discovery.Networks, () => new TaskCompletionSource().Task, _discovery.Follow, _worker.Time, NullLogger<MeshReconciler>.Instance);
         _watch = new EngineWatcher(_worker.Node, _worker.Tasks, _worker.Time, NullLogger<EngineWatcher>.Instance);
         _images = new ImageGarbageCollector(_worker.Engine, _worker.Pulled, _ => null, _worker.Time, NullLogger<ImageGarbageCollector>.Instance);
         _usage = new TaskUsageSampler(() => _worker.Tasks.Current, new ContainerUsageReader("/proc"), _worker.Time);
         _ingress = new IngressProcessSupervisor(new IngressListenerSettings(null, null), new IngressRuntimeFolder("/none"), "/none", new IngressSecretResolver((_, _, _, _) => Task.FromResult<SecretValue?>(null)), _worker.Time, NullLogger<IngressProcessSupervisor>.Instance);
         _session = new WorkerSession(
-            _link, identity, _worker.Node, _worker.Tasks, _routes, _mesh, _ingress, _images,
+            _link, identity, _worker.Node, _worker.Tasks, _discovery, _mesh, _ingress, _images,
             new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => _busy, () => []),
-            new ManagerStreamRequestHandler(_link, identity, _worker.Node, _worker.Tasks, new NodeNetworkStatusReader(_routes, ports, _mesh, _dns, _ingress, _worker.Tasks), _usage, _images, _worker.Time, NullLogger<ManagerStreamRequestHandler>.Instance),
+            new ManagerStreamRequestHandler(_link, identity, _worker.Node, _worker.Tasks, new NodeNetworkStatusReader(_discovery, ports, _mesh, _dns, _ingress, _worker.Tasks), _usage, _images, _worker.Time, NullLogger<ManagerStreamRequestHandler>.Instance),
             new ManagerContactTracker(_worker.Time), _worker.Time, NullLogger<WorkerSession>.Instance);
     }
 
@@ -254,8 +254,8 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     [Fact]
     public async Task Names_on_an_external_network_follow_the_range_that_the_engine_says()
     {
-        var made = new NetworkIpamConfig { Config = [new IpamAddressPool("10.55.77.0/24")] };
-        await _worker.Engine.Networks.CreateAsync(new CreateNetworkRequest("ext") { Addressing = made }, Ct);
+        var created = new NetworkIpamConfig { Config = [new IpamAddressPool("10.55.77.0/24")] };
+        await _worker.Engine.Networks.CreateAsync(new CreateNetworkRequest("ext") { Addressing = created }, Ct);
         await StartAsync();
         var network = new AssignedNetwork(new NetworkSpec("ext", External: true), null, null, []);
 
@@ -292,7 +292,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _images.Dispose();
         _watch.Dispose();
         _ingress.Dispose();
-        _routes.Dispose();
+        _discovery.Dispose();
         _mesh.Dispose();
         _dns.Dispose();
         await _worker.DisposeAsync();

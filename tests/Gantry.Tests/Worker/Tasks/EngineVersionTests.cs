@@ -48,14 +48,14 @@ public sealed class EngineVersionTests : IAsyncDisposable
     [Fact]
     public async Task An_engine_that_comes_back_is_asked_anew_what_it_is()
     {
-        var vitals = new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => NodeResourceUsage.None, () => []);
+        var statusCollector = new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => NodeResourceUsage.None, () => []);
         await _worker.Tasks.StartAsync(Ct);
         await _watch.StartAsync(Ct);
-        var before = await vitals.GetPropertiesAsync(Ct);
+        var before = await statusCollector.GetPropertiesAsync(Ct);
 
         _worker.Engine.GoDown(withContainers: false);
         await _worker.AdvanceUntilAsync(() => _watch.Problem is not null);
-        var meanwhile = await vitals.GetPropertiesAsync(Ct);
+        var meanwhile = await statusCollector.GetPropertiesAsync(Ct);
         _worker.Engine.Info = _worker.Engine.Info with
         {
             ServerVersion = "25.0.1",
@@ -67,17 +67,17 @@ public sealed class EngineVersionTests : IAsyncDisposable
 
         Assert.Equal("20.10.24-simulated", before.EngineVersion);
         Assert.Equal(before, meanwhile);
-        var after = await vitals.GetPropertiesAsync(Ct);
+        var after = await statusCollector.GetPropertiesAsync(Ct);
         Assert.Equal(("25.0.1", "ssd", 3), (after.EngineVersion, after.EngineLabels["disk"], after.GenericResources["SSD"]));
     }
 
     [Fact]
     public async Task Of_an_engine_that_was_never_heard_nothing_is_told()
     {
-        var vitals = new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => NodeResourceUsage.None, () => []);
+        var statusCollector = new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => NodeResourceUsage.None, () => []);
         _worker.Engine.GoDown(withContainers: false);
 
-        var report = await vitals.ReportAsync(IdGenerator.CreateSeeded(1).CreateNodeId(), Ct);
+        var report = await statusCollector.ReportAsync(IdGenerator.CreateSeeded(1).CreateNodeId(), Ct);
 
         // What the manager knew of the node before still holds for it.
         Assert.Equal(ReportedNodeProperties.Unknown, report.Facts);

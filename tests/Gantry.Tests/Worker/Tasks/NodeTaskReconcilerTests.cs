@@ -217,11 +217,11 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     public async Task The_engine_is_asked_for_a_network_once_its_last_container_has_gone_and_not_before()
     {
         var tasks = await RunOnFrontAsync(count: 8);
-        var asked = 0;
+        var requested = 0;
         _worker.Engine.Gate.Fault = call =>
         {
             if (call.Operation == "remove network")
-                Interlocked.Increment(ref asked);
+                Interlocked.Increment(ref requested);
             return null;
         };
 
@@ -230,21 +230,21 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
             await PostAsync(new Assignments(Term: 1, Version: 2, IsFull: false, [], [task.Id]) { Networks = [] });
 
         await WorkerNode.HoldsAsync(async () => !(await NetworksAsync()).Contains(Front.Spec.Name));
-        Assert.Equal(1, asked);
+        Assert.Equal(1, requested);
     }
 
     [Fact]
     public async Task A_network_that_the_engine_keeps_is_asked_for_again_by_the_next_comparison()
     {
         var task = Assert.Single(await RunOnFrontAsync(count: 1));
-        var asked = 0;
-        _worker.Engine.Gate.Fault = call => call.Operation == "remove network" && Interlocked.Increment(ref asked) == 1
+        var requested = 0;
+        _worker.Engine.Gate.Fault = call => call.Operation == "remove network" && Interlocked.Increment(ref requested) == 1
             ? EngineException.CreateRefused(System.Net.HttpStatusCode.Forbidden, call, "network has active endpoints") : null;
         _worker.Node.Networks.Assign([]);
         await PostAsync(new Assignments(Term: 1, Version: 2, IsFull: false, [], [task.Id]) { Networks = [] });
-        await WorkerNode.UntilAsync(() => Volatile.Read(ref asked) == 1);
+        await WorkerNode.UntilAsync(() => Volatile.Read(ref requested) == 1);
 
-        await _worker.AdvanceUntilAsync(() => Volatile.Read(ref asked) > 1);
+        await _worker.AdvanceUntilAsync(() => Volatile.Read(ref requested) > 1);
         await WorkerNode.HoldsAsync(async () => !(await NetworksAsync()).Contains(Front.Spec.Name));
     }
 
@@ -336,9 +336,9 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     {
         _worker.Engine.AddLocalImage(task.Image);
         var body = ContainerCreateRequestBuilder.Build(task, WorkerNode.Cluster, task.Image, []);
-        var made = await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct);
-        await _worker.Engine.Containers.StartAsync(made.Id, Ct);
-        return made.Id;
+        var created = await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct);
+        await _worker.Engine.Containers.StartAsync(created.Id, Ct);
+        return created.Id;
     }
 
     private async Task<List<string>> NetworksAsync() =>

@@ -15,13 +15,13 @@ public sealed class ProbedTaskTests : IAsyncDisposable
 
     private readonly WorkerNode _worker = new();
     private volatile bool _isWell;
-    private int _asked;
+    private int _requested;
 
     public ProbedTaskTests() => _worker.Engine.AddLocalImage(Image, new SimulatedImage
     {
         Exec = _ =>
         {
-            Interlocked.Increment(ref _asked);
+            Interlocked.Increment(ref _requested);
             return _isWell ? new SimulatedCommandResult(0, "") : new SimulatedCommandResult(1, "not yet\n");
         },
     });
@@ -67,10 +67,10 @@ public sealed class ProbedTaskTests : IAsyncDisposable
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown });
         await _worker.ReachesAsync(task, TaskState.Shutdown);
-        var asked = _asked;
+        var requested = _requested;
         await _worker.AdvanceAsync(TimeSpan.FromMinutes(1));
 
-        Assert.Equal(asked, _asked);
+        Assert.Equal(requested, _requested);
     }
 
     [Fact]

@@ -33,13 +33,13 @@ public sealed class TaskPlaceholderExpanderTests : IAsyncDisposable
         await _worker.ReachesAsync(task, TaskState.Running);
 
         var node = _worker.Node.Self.Id;
-        var made = await _worker.Engine.Containers.InspectAsync(task.ContainerName, Ct);
+        var created = await _worker.Engine.Containers.InspectAsync(task.ContainerName, Ct);
         var slotName = slot > 0 ? $"{slot}" : $"{node}";
-        Assert.Equal($"web-{slotName}", made.Config.Hostname);
+        Assert.Equal($"web-{slotName}", created.Config.Hostname);
         Assert.Equal(
             [$"OTHER={{{{ .Name }}}}", $"WHERE=n1 {node} linux/x86_64", $"WHO=shop_web {task.ServiceId} {task.Id} {task.ContainerName}"],
-            made.Config.Env);
-        Assert.Equal($"/data/{slotName}", Assert.Single(made.HostConfig?.Mounts ?? []).Source);
+            created.Config.Env);
+        Assert.Equal($"/data/{slotName}", Assert.Single(created.HostConfig?.Mounts ?? []).Source);
     }
 
     [Fact]

@@ -18,29 +18,29 @@ public sealed class TaskPullTests : IAsyncDisposable
     {
         var task = _worker.NewTask("sim:pull-8s");
         _worker.Run(task);
-        var said = new List<string>();
+        var reported = new List<string>();
 
         await _worker.AdvanceUntilAsync(() =>
         {
-            if (_worker.FindStatus(task.Id) is { } now && said.LastOrDefault() != now.Message)
-                said.Add(now.Message);
+            if (_worker.FindStatus(task.Id) is { } now && reported.LastOrDefault() != now.Message)
+                reported.Add(now.Message);
             return _worker.FindStatus(task.Id)?.State == TaskState.Running;
         });
 
         Assert.Equal(
             ["Pulling sim:pull-8s.", "Pulling sim:pull-8s: 9 of 38 MiB.", "Pulling sim:pull-8s: 19 of 38 MiB.", "Pulling sim:pull-8s: 28 of 38 MiB."],
-            said.Where(m => m.StartsWith("Pulling ", StringComparison.Ordinal)).Take(4));
-        Assert.DoesNotContain("Pulling", said[^1], StringComparison.Ordinal);
+            reported.Where(m => m.StartsWith("Pulling ", StringComparison.Ordinal)).Take(4));
+        Assert.DoesNotContain("Pulling", reported[^1], StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_pull_of_which_nothing_is_heard_is_told_with_its_begin_to_all_who_wait_for_it()
     {
-        var begun = _worker.Time.GetUtcNow();
+        var startedAt = _worker.Time.GetUtcNow();
         var (first, second) = (_worker.NewTask("sim:pull-20s"), _worker.NewTask("sim:pull-20s"));
         _worker.Run(first);
-        var said = await _worker.SaysAsync(first, o => o.PullingSince is not null);
-        Assert.Equal(("Pulling sim:pull-20s.", begun), (said.Message, said.PullingSince));
+        var status = await _worker.SaysAsync(first, o => o.PullingSince is not null);
+        Assert.Equal(("Pulling sim:pull-20s.", startedAt), (status.Message, status.PullingSince));
 
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(2));
         _worker.Run(second);
@@ -48,7 +48,7 @@ public sealed class TaskPullTests : IAsyncDisposable
         Assert.Equal("Pulling sim:pull-20s.", (await _worker.SaysAsync(second, o => o.PullingSince is not null)).Message);
 
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(first.Id)?.Message == "Pulling sim:pull-20s: 9 of 38 MiB.");
-        Assert.Equal(begun, _worker.FindStatus(first.Id)?.PullingSince);
+        Assert.Equal(startedAt, _worker.FindStatus(first.Id)?.PullingSince);
 
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(first.Id)?.State == TaskState.Running);
         Assert.Null(_worker.FindStatus(first.Id)?.PullingSince);
@@ -57,20 +57,20 @@ public sealed class TaskPullTests : IAsyncDisposable
     [Fact]
     public async Task An_image_that_is_never_to_be_pulled_and_is_missing_fails_its_task_without_asking_a_registry()
     {
-        var asked = new System.Collections.Concurrent.ConcurrentBag<string>();
+        var requested = new System.Collections.Concurrent.ConcurrentBag<string>();
         _worker.Engine.Gate.Fault = call =>
         {
-            asked.Add(call.Operation);
+            requested.Add(call.Operation);
             return null;
         };
         var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { PullPolicy = PullPolicy.Never });
 
         _worker.Run(task);
 
-        var said = await _worker.ReachesAsync(task, TaskState.Failed);
-        Assert.Matches("'sim:runs'.*There is no manager.*'never'", said.Message);
-        Wording.Check(said.Message);
-        Assert.DoesNotContain("pull image", asked);
+        var status = await _worker.ReachesAsync(task, TaskState.Failed);
+        Assert.Matches("'sim:runs'.*There is no manager.*'never'", status.Message);
+        Wording.Check(status.Message);
+        Assert.DoesNotContain("pull image", requested);
         Assert.Empty(await _worker.ContainersAsync());
     }
 
@@ -136,9 +136,9 @@ public sealed class TaskPullTests : IAsyncDisposable
 
         _worker.Run(task);
 
-        var said = await _worker.ReachesAsync(task, TaskState.Rejected);
-        Assert.Matches("'sim:runs'.* docker.io", said.Message);
-        Wording.Check(said.Message);
+        var status = await _worker.ReachesAsync(task, TaskState.Rejected);
+        Assert.Matches("'sim:runs'.* docker.io", status.Message);
+        Wording.Check(status.Message);
     }
 
     [Fact]
@@ -151,8 +151,8 @@ public sealed class TaskPullTests : IAsyncDisposable
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown });
 
-        var said = await _worker.ReachesAsync(task, TaskState.Shutdown);
-        Assert.True(said.IsContainerGone);
+        var status = await _worker.ReachesAsync(task, TaskState.Shutdown);
+        Assert.True(status.IsContainerGone);
         await _worker.AdvanceAsync(TimeSpan.FromMinutes(1));
         Assert.Empty(await _worker.Engine.Images.ListAsync(EngineObjectFilter.None, Ct));
         Assert.Empty(await _worker.ContainersAsync());

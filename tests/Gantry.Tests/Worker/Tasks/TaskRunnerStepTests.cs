@@ -75,8 +75,8 @@ public sealed class TaskRunnerStepTests
         var table = new StringBuilder();
         foreach (var desired in Enum.GetValues<DesiredTaskState>().Where(d => d != DesiredTaskState.Unrecognized).Order())
         {
-            foreach (var (name, view) in Containers)
-                table.Append($"{desired,-8} {name,-7} | {Row(desired, view)}\n");
+            foreach (var (name, container) in Containers)
+                table.Append($"{desired,-8} {name,-7} | {Row(desired, container)}\n");
         }
 
         return table.ToString().TrimEnd();

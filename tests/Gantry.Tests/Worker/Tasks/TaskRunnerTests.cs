@@ -75,10 +75,10 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { Privileged = true, Mounts = [new Gantry.Model.Services.Mount(MountType.Bind, "/etc", "/host")] }) with { GrantedAccess = granted?.Split("; ") };
         _worker.Run(task);
 
-        var said = await _worker.ReachesAsync(task, runs ? TaskState.Running : TaskState.Failed);
+        var status = await _worker.ReachesAsync(task, runs ? TaskState.Running : TaskState.Failed);
 
         Assert.Equal(runs ? 1 : 0, (await _worker.ContainersAsync()).Count);
-        Assert.Equal(!runs, said.Message?.Contains("volumes: /etc of the node", StringComparison.Ordinal));
+        Assert.Equal(!runs, status.Message?.Contains("volumes: /etc of the node", StringComparison.Ordinal));
     }
 
     /// <summary>S24 and S26: the node may have joined after the deploy.</summary>
@@ -89,12 +89,12 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     [InlineData(false, "another", "/srv", true)]
     public async Task A_volume_that_must_be_plain_is_mounted_only_if_it_is_so_on_this_node(bool mustBePlain, string cluster, string? device, bool runs)
     {
-        var made = new CreateVolumeRequest("data")
+        var created = new CreateVolumeRequest("data")
         {
             Labels = new Dictionary<string, string> { [GantryObjectLabels.Cluster] = cluster },
             DriverOpts = device is null ? null : new Dictionary<string, string> { ["type"] = "none", ["o"] = "bind", ["device"] = device },
         };
-        await _worker.Engine.Volumes.CreateAsync(made, TestContext.Current.CancellationToken);
+        await _worker.Engine.Volumes.CreateAsync(created, TestContext.Current.CancellationToken);
         var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { Mounts = [new Gantry.Model.Services.Mount(MountType.Volume, "data", "/data")] }) with { PlainVolumes = mustBePlain ? ["data"] : null };
         _worker.Run(task);
 
@@ -109,12 +109,12 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         var task = OnNetwork("shop_default");
         _worker.Run(task);
 
-        var said = await _worker.ReachesAsync(task, TaskState.Running);
+        var status = await _worker.ReachesAsync(task, TaskState.Running);
 
         var container = Assert.Single(await _worker.ContainersAsync());
-        Assert.Equal(container.Id, said.ContainerId);
-        Assert.Equal([new TaskAddress("shop_default", "10.128.0.2")], said.Addresses);
-        Assert.Contains('@', said.ImageIdentity ?? "");
+        Assert.Equal(container.Id, status.ContainerId);
+        Assert.Equal([new TaskAddress("shop_default", "10.128.0.2")], status.Addresses);
+        Assert.Contains('@', status.ImageIdentity ?? "");
         Assert.Equal([task.Id], _worker.Started);
         Assert.Equal(task.Id.ToString(), container.Labels[GantryObjectLabels.Task]);
     }
@@ -162,11 +162,11 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         var task = _worker.NewTask();
         _worker.Engine.AddLocalImage("sim:runs");
         var body = ContainerCreateRequestBuilder.Build(task, WorkerNode.Cluster, "sim:runs", []);
-        var made = await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct);
+        var created = await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct);
 
         _worker.Run(task);
 
-        Assert.Equal(made.Id, (await _worker.ReachesAsync(task, TaskState.Running)).ContainerId);
+        Assert.Equal(created.Id, (await _worker.ReachesAsync(task, TaskState.Running)).ContainerId);
         Assert.Single(await _worker.ContainersAsync());
     }
 
@@ -179,8 +179,8 @@ public sealed class TaskRunnerTests : IAsyncDisposable
 
         _worker.Run(task);
 
-        var said = await _worker.ReachesAsync(task, TaskState.Failed);
-        Assert.Contains("is already in use", said.Message);
+        var status = await _worker.ReachesAsync(task, TaskState.Failed);
+        Assert.Contains("is already in use", status.Message);
         Assert.Equal("created", Assert.Single(await _worker.ContainersAsync()).State);
     }
 
@@ -238,8 +238,8 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         await _worker.Engine.Containers.RemoveAsync(running.ContainerId ?? "", force: true, volumes: true, Ct);
         runner.MarkStale();
 
-        var said = await _worker.ReachesAsync(task, TaskState.Failed);
-        Assert.True(said.IsContainerGone);
+        var status = await _worker.ReachesAsync(task, TaskState.Failed);
+        Assert.True(status.IsContainerGone);
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(30));
         Assert.Empty(await _worker.ContainersAsync());
     }
@@ -257,9 +257,9 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         _worker.Time.Advance(TimeSpan.FromSeconds(5));
         runner.MarkStale();
 
-        var said = await _worker.ReachesAsync(task, state);
-        Assert.Equal(exitCode, said.ExitCode);
-        Assert.Equal(exitCode == 137, said.OomKilled);
+        var status = await _worker.ReachesAsync(task, state);
+        Assert.Equal(exitCode, status.ExitCode);
+        Assert.Equal(exitCode == 137, status.OomKilled);
     }
 
     [Fact]

@@ -48,8 +48,8 @@ internal static class DrainBlockerFinder
     private static DrainBlockingTask DescribeTaskOnNode(Snapshot state, Node node, ServiceTask task)
     {
         var name = task.Slot > 0 ? task.Name : $"{task.Stack}_{task.Service}.{node.Name}";
-        var (why, hasNoPlace) = ExplainRemainingTask(state, node, task);
-        return new DrainBlockingTask(task.Id, name, task.State.ToDisplayString(), IsGone: false, hasNoPlace, why);
+        var (reason, hasNoPlace) = ExplainRemainingTask(state, node, task);
+        return new DrainBlockingTask(task.Id, name, task.State.ToDisplayString(), IsGone: false, hasNoPlace, reason);
     }
 
     private static (string Why, bool HasNoPlace) ExplainRemainingTask(Snapshot state, Node node, ServiceTask task)
@@ -82,11 +82,11 @@ internal static class DrainBlockerFinder
     private static string DescribeDisruptionWait(Snapshot state, Service service)
     {
         var missing = DisruptionBudget.GetUnavailableSlots(state, service).ToList();
-        var most = DisruptionBudget.GetMaxUnavailable(service);
-        if (missing.Count < most)
+        var max = DisruptionBudget.GetMaxUnavailable(service);
+        if (missing.Count < max)
             return "";
         var named = string.Join(", ", missing.Take(MaxSlotsShown).Select(slot => $"{service.FullName}.{slot}")) + (missing.Count > MaxSlotsShown ? ", …" : "");
-        return $" It keeps running: {missing.Count} of {service.WantedReplicas} {(missing.Count == 1 ? "is" : "are")} already unavailable ({named}), and at most {most} may be.";
+        return $" It keeps running: {missing.Count} of {service.WantedReplicas} {(missing.Count == 1 ? "is" : "are")} already unavailable ({named}), and at most {max} may be.";
     }
 
     private static bool HasNoPlace(ServiceTask task) => task.Observed.Message != TaskStatusMessages.NoNodeYet;

@@ -13,14 +13,14 @@ internal static class PlacementScoreExplainer
     private const int MaxScoredNodes = 10;
     private const int MaxRejectedNodes = 10;
 
-    public static List<NodeFitResult> Explain(NodeRanking survey, ServiceTask task)
+    public static List<NodeFitResult> Explain(NodeRanking ranking, ServiceTask task)
     {
-        var own = survey.Scores.FirstOrDefault(s => s.NodeId == task.NodeId);
-        var shown = survey.Scores.Take(MaxScoredNodes).ToList();
+        var own = ranking.Scores.FirstOrDefault(s => s.NodeId == task.NodeId);
+        var shown = ranking.Scores.Take(MaxScoredNodes).ToList();
         if (own is not null && !shown.Contains(own))
             shown.Add(own);
-        var refusing = TaskExplainer.ToNodeResults(survey.Refusals.OrderBy(r => r.NodeId == task.NodeId ? 0 : 1)).Take(MaxRejectedNodes);
-        return [.. shown.Select(s => ToFitResult(s, survey.Strategy, task)), .. refusing];
+        var rejecting = TaskExplainer.ToNodeResults(ranking.Refusals.OrderBy(r => r.NodeId == task.NodeId ? 0 : 1)).Take(MaxRejectedNodes);
+        return [.. shown.Select(s => ToFitResult(s, ranking.Strategy, task)), .. rejecting];
     }
 
     private static NodeFitResult ToFitResult(NodeScore score, SchedulingStrategy strategy, ServiceTask task) =>
@@ -30,8 +30,8 @@ internal static class PlacementScoreExplainer
     {
         foreach (var branch in score.Branches)
             yield return new ExplanationDetail(branch.Property, $"{(branch.Value.Length > 0 ? branch.Value : "-")}: {branch.Tasks}");
-        if (score.Wished is { } wished)
-            yield return new ExplanationDetail("wished", FormatNumber(wished));
+        if (score.Wished is { } preferenceScore)
+            yield return new ExplanationDetail("wished", FormatNumber(preferenceScore));
         var failures = new ExplanationDetail("failures", score.IsTroubled ? $"{score.RecentFailures}, avoided" : FormatNumber(score.RecentFailures));
         IEnumerable<ExplanationDetail> own = strategy switch
         {
@@ -43,8 +43,8 @@ internal static class PlacementScoreExplainer
                 [new("memory cost", FormatCost(score.Epvm?.Memory)), new("cpu cost", FormatCost(score.Epvm?.Cpu)), new("cost", FormatCost(score.Epvm?.Total)), failures],
             _ => throw new ArgumentOutOfRangeException(nameof(strategy), strategy, "No such strategy."),
         };
-        foreach (var fact in own)
-            yield return fact;
+        foreach (var detail in own)
+            yield return detail;
         yield return new ExplanationDetail("image", score.HasImage ? "here" : "-");
     }
 

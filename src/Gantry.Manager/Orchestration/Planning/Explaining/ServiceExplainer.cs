@@ -31,8 +31,8 @@ internal static class ServiceExplainer
         {
             var task = TaskExplainer.Explain(state, worst, now);
             var summary = $"{inService} of {live.Count} tasks are ready. {worst.Name}: {task.Summary}";
-            var logsOf = FindTaskWithLogs(state, worst);
-            return (task with { Subject = service.FullName, State = worst.IsCrashLooping ? ServiceTask.CrashLoop : "degraded", Summary = summary }, logsOf);
+            var logTask = FindTaskWithLogs(state, worst);
+            return (task with { Subject = service.FullName, State = worst.IsCrashLooping ? ServiceTask.CrashLoop : "degraded", Summary = summary }, logTask);
         }
 
         if (ConflictingPortDetector.DescribeConflict(state, service) is { } held)
@@ -76,14 +76,14 @@ internal static class ServiceExplainer
         // A task that never ran has no exit code; the reason is then the one that stopped the update.
         var hasRun = failed?.Observed.ContainerId is not null;
         var old = tasks.Count(t => t.IsLive && t.Revision != service.Revision);
-        var (what, other) = service.IsRollingBack ? ("rollback", "newer") : ("update", "previous");
-        var kept = old switch
+        var (description, other) = service.IsRollingBack ? ("rollback", "newer") : ("update", "previous");
+        var retained = old switch
         {
             0 => $"no task of the {other} revision is left",
             1 => $"1 task of the {other} revision keeps running",
             _ => $"{old} tasks of the {other} revision keep running",
         };
-        var explanation = CreateExplanation(service, "halted", $"The last {what} was stopped, and {kept}. {TaskExplainer.ToSentence(service.HaltReason ?? "")}") with
+        var explanation = CreateExplanation(service, "halted", $"The last {description} was stopped, and {retained}. {TaskExplainer.ToSentence(service.HaltReason ?? "")}") with
         {
             Facts = failed is null ? [] : [.. TaskExplanationDetailCollector.Collect(state, failed, now).Where(f => hasRun || f.Name != TaskExplanationDetailCollector.LastExit)],
             Fix = failed is null ? $"Fix the compose file and deploy again, or retry the update: gantry service update --force {service.FullName}" : TaskExitAdvisor.Suggest(state, failed),

@@ -27,19 +27,19 @@ internal static class TaskExplainer
         var (summary, fix) = ExplainState(state, task, now);
         var placement = task is { WantsNode: true, NotBefore: null } ? PendingTaskScheduler.Explain(state, task, now) : null;
         var unplaced = placement as PlacementDecision.Unschedulable;
-        var survey = task is { NodeId: not null, IsLive: true, Slot: > 0 } ? PendingTaskScheduler.RankNodes(state, task, now) : null;
+        var ranking = task is { NodeId: not null, IsLive: true, Slot: > 0 } ? PendingTaskScheduler.RankNodes(state, task, now) : null;
         return new Explanation(
             task.Name,
             task.StateWord,
             unplaced is null ? summary : $"The task is waiting for a node: {unplaced.Summary}.",
             TaskExplanationDetailCollector.Collect(state, task, now),
-            unplaced is not null ? ToNodeResults(unplaced.Refusals) : survey is not null ? PlacementScoreExplainer.Explain(survey, task) : [],
+            unplaced is not null ? ToNodeResults(unplaced.Refusals) : ranking is not null ? PlacementScoreExplainer.Explain(ranking, task) : [],
             [],
             unplaced is null ? fix : unplaced.SuggestedChange?.Text ?? NoNode);
     }
 
-    internal static List<NodeFitResult> ToNodeResults(IEnumerable<PlacementRejection> refusals) =>
-        [.. refusals.GroupBy(r => r.Node).Select(g => new NodeFitResult(g.Key, false, [.. g.Select(r => r.Reason)]))];
+    internal static List<NodeFitResult> ToNodeResults(IEnumerable<PlacementRejection> rejections) =>
+        [.. rejections.GroupBy(r => r.Node).Select(g => new NodeFitResult(g.Key, false, [.. g.Select(r => r.Reason)]))];
 
     private static (string Summary, string? Fix) ExplainState(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
@@ -72,20 +72,20 @@ internal static class TaskExplainer
 
     private static (string, string?) ExplainUnreachableNode(Snapshot state, ServiceTask task, Node node)
     {
-        var see = $"Check the node: gantry node inspect {node.Name}";
+        var hint = $"Check the node: gantry node inspect {node.Name}";
         var problem = $"Node {node.Name} has been {FormatNodeState(node.State)} since {node.StateSince:HH:mm:ss} UTC: {ToSentence(node.Problem ?? "")}";
         if (task is { IsLost: false, Desired: <= DesiredTaskState.Running } && node.State is NodeState.Down or NodeState.EngineDown
-            && state.Find(task.ServiceId) is { } service && LostTaskRetentionReason.Find(state, service) is { } tie)
+            && state.Find(task.ServiceId) is { } service && LostTaskRetentionReason.Find(state, service) is { } retentionReason)
         {
             return (
-                $"The last known state of the task is {task.State.ToDisplayString()}. It is waiting for node {node.Name}, which has been {FormatNodeState(node.State)} since {node.StateSince:HH:mm:ss} UTC. It is not replaced on another node, because {tie.Why}.",
-                node.IsManager ? see : $"{see}. If the node is gone for good: gantry node rm {node.Name}");
+                $"The last known state of the task is {task.State.ToDisplayString()}. It is waiting for node {node.Name}, which has been {FormatNodeState(node.State)} since {node.StateSince:HH:mm:ss} UTC. It is not replaced on another node, because {retentionReason.Why}.",
+                node.IsManager ? hint : $"{hint}. If the node is gone for good: gantry node rm {node.Name}");
         }
 
         var summary = task.IsLost
             ? $"The task was marked as lost at {task.LostAt:HH:mm:ss} UTC, but may still be running on its node. {problem} {DescribeSuccessor(state, task)}"
             : $"The last known state of the task is {task.State.ToDisplayString()}. {problem}";
-        return (summary, see);
+        return (summary, hint);
     }
 
     private static string FormatNodeState(NodeState state) => state switch
@@ -107,9 +107,9 @@ internal static class TaskExplainer
     private static (string, string?) ExplainBackoff(Snapshot state, ServiceTask task, DateTimeOffset due, DateTimeOffset now)
     {
         var last = TaskExplanationDetailCollector.FindPredecessor(state, task);
-        var why = last is null ? "the previous task failed" : $"the previous task ended: {ToSentence(last.Observed.Reason)}";
+        var reason = last is null ? "the previous task failed" : $"the previous task ended: {ToSentence(last.Observed.Reason)}";
         var wait = Math.Ceiling((due - now).TotalSeconds);
-        return ($"The task restarts in {wait:0} s (restart {task.RestartCount} in a row), because {why}", last is null ? null : TaskExitAdvisor.Suggest(state, last));
+        return ($"The task restarts in {wait:0} s (restart {task.RestartCount} in a row), because {reason}", last is null ? null : TaskExitAdvisor.Suggest(state, last));
     }
 
     private static (string, string?) ExplainStopping(Snapshot state, ServiceTask task) => task.Observed.FailedItsCheck
@@ -160,8 +160,8 @@ internal static class TaskExplainer
 
     private static (string, string?) ExplainNotHealthyYet(Snapshot state, ServiceTask task)
     {
-        if (task.Observed.HealthWords is { } words)
-            return ($"The task is running, but its health check has not passed yet: {ToSentence(words)}", HealthCheckAdvisor.Suggest(state, task));
+        if (task.Observed.HealthWords is { } message)
+            return ($"The task is running, but its health check has not passed yet: {ToSentence(message)}", HealthCheckAdvisor.Suggest(state, task));
         return TaskExplanationDetailCollector.FindPredecessor(state, task) is { } last && last.Observed.FailedItsCheck
             ? ($"The task is running, but its health check has not passed yet. The previous task ended: {ToSentence(last.Observed.Reason)}", HealthCheckAdvisor.Suggest(state, task))
             : ("The task is running, but its health check has not passed yet.", null);

@@ -15,7 +15,7 @@ internal static class TaskExplanationDetailCollector
     public static IReadOnlyList<ExplanationDetail> Collect(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         var ended = task.HasEnded ? task : FindPredecessor(state, task);
-        (string Name, string? Value)[] facts =
+        (string Name, string? Value)[] details =
         [
             ("node", task.NodeId is { } id ? state.Find(id)?.Name ?? id.ToString() : null),
             ("image", state.FindRevision(task.ServiceId, task.Revision)?.Container.Image),
@@ -24,7 +24,7 @@ internal static class TaskExplanationDetailCollector
             .. DescribeHealth(task, ended),
             .. task.Observed.EngineWarnings.Select(w => (EngineWarning, (string?)w)),
         ];
-        return [.. facts.Where(f => f.Value is { Length: > 0 }).Select(f => new ExplanationDetail(f.Name, f.Value ?? ""))];
+        return [.. details.Where(f => f.Value is { Length: > 0 }).Select(f => new ExplanationDetail(f.Name, f.Value ?? ""))];
     }
 
     /// <summary>The newest task of the slot that has ended.</summary>
@@ -35,10 +35,10 @@ internal static class TaskExplanationDetailCollector
 
     private static IEnumerable<(string, string?)> DescribeTimes(ServiceTask task, DateTimeOffset now)
     {
-        if (task is { HasEnded: false, Observed: { PullingSince: { } begun, At: var heard } })
+        if (task is { HasEnded: false, Observed: { PullingSince: { } startedAt, At: var lastContact } })
         {
-            yield return ("pull", $"for {FormatDuration(now - begun)}, since {begun:yyyy-MM-ddTHH:mm:ssZ}");
-            yield return ("last progress", $"{FormatDuration(now - heard)} ago: {task.Observed.Message}");
+            yield return ("pull", $"for {FormatDuration(now - startedAt)}, since {startedAt:yyyy-MM-ddTHH:mm:ssZ}");
+            yield return ("last progress", $"{FormatDuration(now - lastContact)} ago: {task.Observed.Message}");
         }
 
         if (task is { IsInService: true, InServiceSince: { } since })
@@ -66,7 +66,7 @@ internal static class TaskExplanationDetailCollector
     private static string FormatExit(ServiceTask ended, DateTimeOffset now)
     {
         var code = ended.Observed.ExitCode is { } exit ? $"code {exit}" : ended.State.ToDisplayString();
-        var ago = ended.EndedAt is { } at ? $", {FormatDuration(now - at)} ago" : "";
+        var ago = ended.EndedAt is { } timestamp ? $", {FormatDuration(now - timestamp)} ago" : "";
         return $"{code}{ago}: {ended.Observed.Reason}";
     }
 

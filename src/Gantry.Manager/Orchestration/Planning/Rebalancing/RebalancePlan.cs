@@ -21,9 +21,9 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
 
     private static readonly CommitSizeLimits NoLimits = new(int.MaxValue, Bytes: null);
 
-    /// <param name="most">Maximum concurrent moves in total.</param>
+    /// <param name="max">Maximum concurrent moves in total.</param>
     /// <param name="perService">Maximum concurrent moves of one service.</param>
-    public static RebalancePlan Create(Snapshot state, int most, int perService, DateTimeOffset now)
+    public static RebalancePlan Create(Snapshot state, int max, int perService, DateTimeOffset now)
     {
         var underWay = state.Tasks.Where(t => t is { IsLive: true, Move: not null }).Select(t => FindMoveInProgress(state, t)).OfType<PlannedMove>().ToList();
         var moves = new List<PlannedMove>();
@@ -32,7 +32,7 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
         var copy = new Transaction(state, NoLimits, static () => { });
         foreach (var move in underWay)
             copy.Put(move.Task with { NodeId = move.To.Id, Move = null });
-        while (underWay.Count + moves.Count < most && FindBestMove(copy.State, state, FindServicesAtLimit(underWay.Concat(moves), perService), now) is { } best)
+        while (underWay.Count + moves.Count < max && FindBestMove(copy.State, state, FindServicesAtLimit(underWay.Concat(moves), perService), now) is { } best)
         {
             moves.Add(best);
             copy.Put(best.Task with { NodeId = best.To.Id });
@@ -42,7 +42,7 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
     }
 
     private static HashSet<ServiceId> FindServicesAtLimit(IEnumerable<PlannedMove> moves, int perService) =>
-        [.. moves.CountBy(m => m.Task.ServiceId).Where(of => of.Value >= perService).Select(of => of.Key)];
+        [.. moves.CountBy(m => m.Task.ServiceId).Where(entry => entry.Value >= perService).Select(entry => entry.Key)];
 
     private static PlannedMove? FindMoveInProgress(Snapshot state, ServiceTask task) =>
         task is { NodeId: { } from, Move.To: { } to } && state.Find(from) is { } source && state.Find(to) is { } target
@@ -80,7 +80,7 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
     private static bool HasLocalData(Snapshot state, ContainerSpec container) => container.Mounts.Any(mount => mount.Type switch
     {
         MountType.Tmpfs or MountType.Image => false,
-        MountType.Volume => mount.Source is null || state.FindVolume(mount.Source) is not { } known || known.Spec.IsLocal,
+        MountType.Volume => mount.Source is null || state.FindVolume(mount.Source) is not { } existing || existing.Spec.IsLocal,
         MountType.Bind => !mount.ReadOnly,
         MountType.Unrecognized => true,
         _ => throw new ArgumentOutOfRangeException(nameof(container), mount.Type, "No such mount."),
@@ -97,12 +97,12 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
 
     private static PlannedMove? PlanMove(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        if (PendingTaskScheduler.RankNodes(state, task, now) is not { Scores: var scores } || scores.FirstOrDefault(s => s.NodeId == task.NodeId) is not { } here)
+        if (PendingTaskScheduler.RankNodes(state, task, now) is not { Scores: var scores } || scores.FirstOrDefault(s => s.NodeId == task.NodeId) is not { } source)
             return null;
-        var there = scores[0];
-        if (there.NodeId == here.NodeId || TaskMoveEvaluator.Evaluate(here, there, $"{task.Stack}_{task.Service}") is not var (gain, why))
+        var target = scores[0];
+        if (target.NodeId == source.NodeId || TaskMoveEvaluator.Evaluate(source, target, $"{task.Stack}_{task.Service}") is not var (gain, reason))
             return null;
-        return state.Find(here.NodeId) is { } from && state.Find(there.NodeId) is { } to ? new PlannedMove(task, from, to, gain, why) : null;
+        return state.Find(source.NodeId) is { } from && state.Find(target.NodeId) is { } to ? new PlannedMove(task, from, to, gain, reason) : null;
     }
 }
 

@@ -44,6 +44,6 @@ internal static class Rebalancer
             return;
         Put(tx, RebalancePlan.Create(state, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, now), actor: null, now);
 
-        bool IsRecent(DateTimeOffset? at) => at is { } known && now - known < Cooldown;
+        bool IsRecent(DateTimeOffset? timestamp) => timestamp is { } known && now - known < Cooldown;
     }
 }

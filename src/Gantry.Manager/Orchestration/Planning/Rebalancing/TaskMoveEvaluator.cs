@@ -16,35 +16,35 @@ internal static class TaskMoveEvaluator
     private const int MinTasks = 2;
 
     /// <returns>Null when the task should stay where it is.</returns>
-    public static (MoveGain Gain, string Why)? Evaluate(NodeScore here, NodeScore there, string service)
+    public static (MoveGain Gain, string Why)? Evaluate(NodeScore source, NodeScore target, string service)
     {
-        if (there.IsTroubled || there.RecentFailures > here.RecentFailures)
+        if (target.IsTroubled || target.RecentFailures > source.RecentFailures)
             return null;
-        if (here.Branches.Zip(there.Branches).FirstOrDefault(level => level.First.Tasks != level.Second.Tasks) is ({ } mine, { } other))
+        if (source.Branches.Zip(target.Branches).FirstOrDefault(level => level.First.Tasks != level.Second.Tasks) is ({ } mine, { } other))
             return CompareSpread(mine, other, service);
-        if (here.Wished != there.Wished)
-            return ComparePreferences(here, there);
-        return here.ServiceTasks == there.ServiceTasks ? CompareLoad(here, there)
-            : here.ServiceTasks > there.ServiceTasks ? (new MoveGain(2, here.ServiceTasks - there.ServiceTasks), $"{here.Node} has {here.ServiceTasks + 1} of {service}, {there.Node} {there.ServiceTasks}")
+        if (source.Wished != target.Wished)
+            return ComparePreferences(source, target);
+        return source.ServiceTasks == target.ServiceTasks ? CompareLoad(source, target)
+            : source.ServiceTasks > target.ServiceTasks ? (new MoveGain(2, source.ServiceTasks - target.ServiceTasks), $"{source.Node} has {source.ServiceTasks + 1} of {service}, {target.Node} {target.ServiceTasks}")
             : null;
     }
 
-    private static (MoveGain, string)? CompareSpread(SpreadGroupTaskCount here, SpreadGroupTaskCount there, string service) => here.Tasks > there.Tasks
-        ? (new MoveGain(0, here.Tasks - there.Tasks), $"{here.Property} '{here.Value}' has {here.Tasks + 1} of {service}, '{there.Value}' {there.Tasks}")
+    private static (MoveGain, string)? CompareSpread(SpreadGroupTaskCount source, SpreadGroupTaskCount target, string service) => source.Tasks > target.Tasks
+        ? (new MoveGain(0, source.Tasks - target.Tasks), $"{source.Property} '{source.Value}' has {source.Tasks + 1} of {service}, '{target.Value}' {target.Tasks}")
         : null;
 
-    private static (MoveGain, string)? ComparePreferences(NodeScore here, NodeScore there) => here.Wished is { } mine && there.Wished is { } other && other > mine
-        ? (new MoveGain(1, other - mine), $"{there.Node} has the preference weight {other}, {here.Node} {mine}")
+    private static (MoveGain, string)? ComparePreferences(NodeScore source, NodeScore target) => source.Wished is { } mine && target.Wished is { } other && other > mine
+        ? (new MoveGain(1, other - mine), $"{target.Node} has the preference weight {other}, {source.Node} {mine}")
         : null;
 
-    private static (MoveGain, string)? CompareLoad(NodeScore here, NodeScore there)
+    private static (MoveGain, string)? CompareLoad(NodeScore source, NodeScore target)
     {
-        var share = here.HeldShareAfter - there.HeldShareAfter;
+        var share = source.HeldShareAfter - target.HeldShareAfter;
         if (share >= MinShare)
-            return (new MoveGain(3, share), string.Create(CultureInfo.InvariantCulture, $"{here.HeldShareAfter:0%} of {here.Node} is reserved, and only {there.HeldShareAfter:0%} of {there.Node} would be after the move"));
-        var tasks = here.Tasks - there.Tasks;
+            return (new MoveGain(3, share), string.Create(CultureInfo.InvariantCulture, $"{source.HeldShareAfter:0%} of {source.Node} is reserved, and only {target.HeldShareAfter:0%} of {target.Node} would be after the move"));
+        var tasks = source.Tasks - target.Tasks;
         return tasks >= MinTasks && share > -MinShare
-            ? (new MoveGain(4, tasks), $"{here.Node} runs {here.Tasks + 1} tasks, {there.Node} {there.Tasks}")
+            ? (new MoveGain(4, tasks), $"{source.Node} runs {source.Tasks + 1} tasks, {target.Node} {target.Tasks}")
             : null;
     }
 }

@@ -18,12 +18,12 @@ internal static class JobDeploymentProgressCalculator
         if (service.Spec.Cron is not null)
             return new ServiceDeploymentProgress(service.Name, DeploymentState.Succeeded, 0, 0) { IsScheduled = true };
 
-        var wanted = service.Spec.Mode.IsGlobal ? context.NodesFor(service).Count : service.WantedReplicas;
+        var desired = service.Spec.Mode.IsGlobal ? context.NodesFor(service).Count : service.WantedReplicas;
         if (JobRunQueries.FindDecidingRun(state, service) is not { } run || JobRunQueries.IsToBeRepeated(service, run))
-            return new ServiceDeploymentProgress(service.Name, DeploymentState.Running, wanted, 0);
+            return new ServiceDeploymentProgress(service.Name, DeploymentState.Running, desired, 0);
         if (run.Trigger == JobTrigger.Rollback)
             return new ServiceDeploymentProgress(service.Name, DeploymentState.Succeeded, 0, 0);
-        return new ServiceDeploymentProgress(service.Name, ToDeploymentState(run), run.Wanted > 0 ? run.Wanted : wanted, run.Succeeded)
+        return new ServiceDeploymentProgress(service.Name, ToDeploymentState(run), run.Wanted > 0 ? run.Wanted : desired, run.Succeeded)
         {
             Failures = run.Failed,
             Blocked = run.State == JobRunState.Succeeded ? null : run.Reason,

@@ -16,9 +16,9 @@ internal static class JobHistoryPruner
     {
         var tx = context.Tx;
         var runs = tx.State.GetRuns(service.Id).ToList();
-        var kept = service.IsRemoved ? [] : GetRetainedRuns(service, runs);
+        var retained = service.IsRemoved ? [] : GetRetainedRuns(service, runs);
         var tasks = tx.State.GetTasks(service.Id).ToList();
-        foreach (var task in tasks.Where(t => t.HasEnded).GroupBy(t => (t.Run, t.Slot, Node: t.Slot > 0 ? null : t.NodeId)).SelectMany(slot => FindSurplusTasks(kept, slot.Key.Run, slot)))
+        foreach (var task in tasks.Where(t => t.HasEnded).GroupBy(t => (t.Run, t.Slot, Node: t.Slot > 0 ? null : t.NodeId)).SelectMany(slot => FindSurplusTasks(retained, slot.Key.Run, slot)))
         {
             if (tx.IsFull)
                 return;
@@ -28,24 +28,24 @@ internal static class JobHistoryPruner
         }
 
         var used = tasks.Select(t => t.Run).ToHashSet();
-        foreach (var run in runs.Where(r => !kept.Contains(r.Number) && !used.Contains(r.Number)).TakeWhile(_ => !tx.IsFull))
+        foreach (var run in runs.Where(r => !retained.Contains(r.Number) && !used.Contains(r.Number)).TakeWhile(_ => !tx.IsFull))
             tx.Remove(run);
     }
 
-    private static IEnumerable<ServiceTask> FindSurplusTasks(HashSet<int> kept, int? run, IEnumerable<ServiceTask> slot) =>
-        run is { } number && kept.Contains(number) ? slot.OrderByDescending(t => t.CreatedAt).ThenByDescending(t => t.RestartCount).Skip(TasksPerSlot) : slot;
+    private static IEnumerable<ServiceTask> FindSurplusTasks(HashSet<int> retained, int? run, IEnumerable<ServiceTask> slot) =>
+        run is { } number && retained.Contains(number) ? slot.OrderByDescending(t => t.CreatedAt).ThenByDescending(t => t.RestartCount).Skip(TasksPerSlot) : slot;
 
     // Two more decide what happens next: without the last success a job would run again, and without the last time of its
     // schedule a run could be started twice.
     private static HashSet<int> GetRetainedRuns(Service service, List<JobRun> runs)
     {
-        var most = service.Spec.Cron?.History ?? JobPolicy.DefaultHistory;
+        var max = service.Spec.Cron?.History ?? JobPolicy.DefaultHistory;
         var finished = Enumerable.Reverse(runs).Where(r => r.HasFinished).ToList();
         return
         [
             .. runs.Where(r => !r.HasFinished)
-                .Concat(finished.Where(r => r.State != JobRunState.Skipped).Take(most))
-                .Concat(finished.Where(r => r.State == JobRunState.Skipped).Take(most))
+                .Concat(finished.Where(r => r.State != JobRunState.Skipped).Take(max))
+                .Concat(finished.Where(r => r.State == JobRunState.Skipped).Take(max))
                 .Concat(finished.Where(r => r.State == JobRunState.Succeeded).Take(1))
                 .Concat(finished.Where(r => r.ScheduledFor is not null).Take(1))
                 .Select(r => r.Number),

@@ -27,10 +27,10 @@ internal static class JobRunReconciler
             JobReconciler.Finish(context, next, JobRunState.Failed, DescribeFailure(context, final));
         else if (slots.Count > 0 && next.Succeeded == next.Wanted)
             JobReconciler.Finish(context, next, JobRunState.Succeeded, reason: null);
-        else if (GetExceededDeadline(context, service, next) is { } deadline)
-            JobReconciler.Finish(context, next, JobRunState.Failed, $"It did not finish within its deadline of {deadline.TotalSeconds:0.###} s.");
+        else if (GetExceededDeadline(context, service, next) is { } timeout)
+            JobReconciler.Finish(context, next, JobRunState.Failed, $"It did not finish within its deadline of {timeout.TotalSeconds:0.###} s.");
         else
-            Continue(context, service, Put(context, run, next), slots, mayStart: waitsFor is null);
+            Continue(context, service, Put(context, run, next), slots, canStart: waitsFor is null);
     }
 
     private static JobRun UpdateCounts(ReconcileContext context, Service service, JobRun run, List<JobSlot> slots, string? waitsFor)
@@ -56,30 +56,30 @@ internal static class JobRunReconciler
         return state.GetTasks(service.Id).FirstOrDefault(t => t.Run != run.Number && !t.IsOver) is { } task ? $"waiting for {task.Name} of an earlier run to stop" : null;
     }
 
-    private static void Continue(ReconcileContext context, Service service, JobRun run, List<JobSlot> slots, bool mayStart)
+    private static void Continue(ReconcileContext context, Service service, JobRun run, List<JobSlot> slots, bool canStart)
     {
-        var room = service.Spec.Job?.Parallelism ?? int.MaxValue;
+        var capacity = service.Spec.Job?.Parallelism ?? int.MaxValue;
         foreach (var task in slots.SelectMany(s => s.Tasks.Tasks).Where(t => t.IsLive).TakeWhile(_ => !context.Tx.IsFull))
         {
-            ReconcileTask(context, service, run, task, mayStart);
-            room--;
+            ReconcileTask(context, service, run, task, canStart);
+            capacity--;
         }
 
-        foreach (var slot in slots.Where(s => s.IsVacant).TakeWhile(_ => room > 0 && !context.Tx.IsFull))
+        foreach (var slot in slots.Where(s => s.IsVacant).TakeWhile(_ => capacity > 0 && !context.Tx.IsFull))
         {
             var delay = slot.GetRetryDelay(service.Spec.Restart);
-            context.CreateTask(service, slot.Tasks, mayStart ? DesiredTaskState.Running : DesiredTaskState.Ready, delay > TimeSpan.Zero ? context.Now + delay : null, slot.Failures, run: run);
-            room--;
+            context.CreateTask(service, slot.Tasks, canStart ? DesiredTaskState.Running : DesiredTaskState.Ready, delay > TimeSpan.Zero ? context.Now + delay : null, slot.Failures, run: run);
+            capacity--;
         }
     }
 
-    private static void ReconcileTask(ReconcileContext context, Service service, JobRun run, ServiceTask task, bool mayStart)
+    private static void ReconcileTask(ReconcileContext context, Service service, JobRun run, ServiceTask task, bool canStart)
     {
         if (task.Revision != run.Revision || (task.NodeId is { } id && context.Tx.State.Find(id) is { Availability: NodeAvailability.Drain }))
             context.Stop(task);
         else if (task is { Observed.Health: TaskHealth.Unhealthy, State: TaskState.Running })
             context.SetDesired(task, DesiredTaskState.Shutdown);
-        else if (mayStart && task.Desired == DesiredTaskState.Ready)
+        else if (canStart && task.Desired == DesiredTaskState.Ready)
             context.SetDesired(task, DesiredTaskState.Running);
         else if (task.WantsNode && RestartDecision.FindEarlierRestartTime(task, service.Spec.Restart, context.Now) is { } sooner)
             context.Tx.Put(task with { NotBefore = sooner });
@@ -91,10 +91,10 @@ internal static class JobRunReconciler
     /// <returns>The deadline if it has passed; otherwise null.</returns>
     private static TimeSpan? GetExceededDeadline(ReconcileContext context, Service service, JobRun run)
     {
-        if (service.Spec.Job?.Deadline is not { } deadline || run.StartedAt + deadline is not { } due)
+        if (service.Spec.Job?.Deadline is not { } timeout || run.StartedAt + timeout is not { } due)
             return null;
         if (due <= context.Now)
-            return deadline;
+            return timeout;
         context.Schedule.Schedule(service.Id, due);
         return null;
     }

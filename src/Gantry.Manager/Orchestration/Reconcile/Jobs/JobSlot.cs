@@ -31,7 +31,7 @@ internal sealed record JobSlot(SlotTasks Tasks)
 
         // A node that is drained or removed meanwhile no longer counts, unless it has completed.
         var byNode = tasks.Where(t => t.NodeId is not null).ToLookup(t => t.NodeId!.Value);
-        var nodes = context.NodesFor(service).Union(byNode.Where(of => of.Any(t => t.HasCompleted || !t.IsOver)).Select(of => of.Key)).Order();
+        var nodes = context.NodesFor(service).Union(byNode.Where(group => group.Any(t => t.HasCompleted || !t.IsOver)).Select(group => group.Key)).Order();
         return [.. nodes.Select(node => new JobSlot(SlotTasks.OrderByAge(0, node, [.. byNode[node]])))];
     }
 

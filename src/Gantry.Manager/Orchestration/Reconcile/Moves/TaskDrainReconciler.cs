@@ -16,7 +16,7 @@ internal static class TaskDrainReconciler
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
     /// <returns>True when the slot has changed.</returns>
-    public static bool Apply(ReconcileContext context, Service service, SlotTasks slot, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
+    public static bool Apply(ReconcileContext context, Service service, SlotTasks slot, Lazy<DisruptionBudget> budget, TasksLeavingNode leaving)
     {
         // Tasks of a global service are stopped with their node; the service's constraints decide which nodes it runs on.
         if (service.Spec.Mode == ServiceMode.Global)
@@ -25,8 +25,8 @@ internal static class TaskDrainReconciler
         var isChanged = false;
         foreach (var task in slot.Tasks.Where(t => t.IsLive).ToList())
         {
-            var hasChanged = leaving.IsOnDrained(task) ? DrainTask(context, service, slot, task, minimum, leaving)
-                : leaving.IsMisplaced(task) ? Relocate(context, service, slot, task, minimum, leaving)
+            var hasChanged = leaving.IsOnDrained(task) ? DrainTask(context, service, slot, task, budget, leaving)
+                : leaving.IsMisplaced(task) ? Relocate(context, service, slot, task, budget, leaving)
                 : CancelReplacement(context, service, slot, task, leaving);
             if (!hasChanged)
                 continue;
@@ -37,23 +37,23 @@ internal static class TaskDrainReconciler
         return isChanged;
     }
 
-    private static bool DrainTask(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
+    private static bool DrainTask(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, Lazy<DisruptionBudget> budget, TasksLeavingNode leaving)
     {
         var successor = FindSuccessor(slot, task, leaving);
         var hasFailed = slot.Tasks.Any(t => t.HasEnded && t.CreatedAt > task.CreatedAt);
-        var mayWait = task.State == TaskState.Running && task.Revision == service.Revision && !hasFailed;
-        if (mayWait && successor is not null && IsOnItsWay(service, successor))
+        var canWait = task.State == TaskState.Running && task.Revision == service.Revision && !hasFailed;
+        if (canWait && successor is not null && IsOnItsWay(service, successor))
             return false;
-        if (mayWait && successor is null)
+        if (canWait && successor is null)
             context.CreateTask(service, slot, DesiredTaskState.Ready);
-        else if (minimum.Value.TryReserveStop(task))
+        else if (budget.Value.TryReserveStop(task))
             context.Stop(task);
         else
             return false;
         return true;
     }
 
-    private static bool Relocate(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
+    private static bool Relocate(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, Lazy<DisruptionBudget> budget, TasksLeavingNode leaving)
     {
         if (task.State != TaskState.Running)
         {
@@ -71,7 +71,7 @@ internal static class TaskDrainReconciler
             return false;
         }
 
-        if (!StartFirstPolicy.IsReady(service, successor) || !minimum.Value.TryReserveStop(task))
+        if (!StartFirstPolicy.IsReady(service, successor) || !budget.Value.TryReserveStop(task))
             return false;
         context.Stop(task);
         context.RecordEvent(task, EventType.TaskMoved, $"{task.Name} is being stopped on node {GetNodeName(context, task)}, because the placement rules of its service no longer allow this node; its replacement is on node {GetNodeName(context, successor)}.");

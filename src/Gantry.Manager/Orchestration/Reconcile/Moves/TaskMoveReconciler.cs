@@ -12,15 +12,15 @@ namespace Gantry.Manager.Orchestration.Reconcile.Moves;
 internal static class TaskMoveReconciler
 {
     /// <returns>True when the slot has changed.</returns>
-    public static bool Apply(ReconcileContext context, Service service, SlotTasks slot, bool mayStart, Lazy<DisruptionBudget> minimum)
+    public static bool Apply(ReconcileContext context, Service service, SlotTasks slot, bool canStart, Lazy<DisruptionBudget> budget)
     {
         if (slot.Tasks.LastOrDefault(t => t is { IsLive: true, Move: not null }) is not { Move: { } move } task)
             return false;
         var successor = slot.Tasks.LastOrDefault(t => t.Id != task.Id && t.IsLive);
-        if ((FindBlocker(context, service, slot, task, move) ?? FindReplacementBlocker(successor, move)) is { } obstacle)
+        if ((FindBlocker(context, service, slot, task, move) ?? FindReplacementBlocker(successor, move)) is { } blocker)
         {
             context.Tx.Put(task with { Move = null });
-            context.RecordEvent(task, EventType.TaskStays, $"{task.Name} cannot be moved: {obstacle}.");
+            context.RecordEvent(task, EventType.TaskStays, $"{task.Name} cannot be moved: {blocker}.");
             return true;
         }
 
@@ -30,7 +30,7 @@ internal static class TaskMoveReconciler
             return true;
         }
 
-        if (!StartFirstPolicy.IsReady(service, successor) || !mayStart || !minimum.Value.TryReserveStop(task))
+        if (!StartFirstPolicy.IsReady(service, successor) || !canStart || !budget.Value.TryReserveStop(task))
             return false;
         context.Stop(task);
         context.RecordEvent(task, EventType.TaskMoved, $"{task.Name} stops: its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")} on node {context.Tx.State.Find(move.To)?.Name}.");

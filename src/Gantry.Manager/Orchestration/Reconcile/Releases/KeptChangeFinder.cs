@@ -15,32 +15,32 @@ internal static class KeptChangeFinder
         Snapshot state, string stack, StackRelease release, ReleaseFailure failure)
     {
         var awaited = OneTimeJobs.FindAwaited(state.GetServices(stack).Select(s => s.FileSpec));
-        var kept = new Dictionary<string, string>();
+        var retained = new Dictionary<string, string>();
         var others = state.GetServices(stack).Where(s => s.Name != failure.Service);
         foreach (var service in others.Where(s => !s.Spec.Mode.IsJob && !awaited.Contains(s.Name)))
         {
             if (release.Services.GetValueOrDefault(service.Name) is { IsRemoved: false } change
                 && FindReasonToKeep(state, service, change, release.StartedAt) is { } reason)
             {
-                kept[service.Name] = reason;
+                retained[service.Name] = reason;
             }
         }
 
-        foreach (var name in kept.Keys.ToList())
+        foreach (var name in retained.Keys.ToList())
         {
             var needed = DependencyFinder.FindAll(name, other => state.FindService(stack, other)?.FileSpec);
             foreach (var added in needed.Where(other => release.Services.GetValueOrDefault(other) is { Previous: null }))
-                kept.TryAdd(added, $"{name} depends on it");
+                retained.TryAdd(added, $"{name} depends on it");
         }
 
-        var staying = kept.Keys.Select(name => state.FindService(stack, name)).OfType<Service>().ToList();
+        var staying = retained.Keys.Select(name => state.FindService(stack, name)).OfType<Service>().ToList();
         foreach (var (name, change) in release.Services)
         {
-            if (change is { IsRemoved: true, Previous: { } previous } && FindObstacle(state, stack, previous, staying) is { } obstacle)
-                kept[name] = obstacle;
+            if (change is { IsRemoved: true, Previous: { } previous } && FindObstacle(state, stack, previous, staying) is { } blocker)
+                retained[name] = blocker;
         }
 
-        return kept;
+        return retained;
     }
 
     /// <returns>What the release of a failed deployment leaves changed; nothing for the first deploy of a stack.</returns>

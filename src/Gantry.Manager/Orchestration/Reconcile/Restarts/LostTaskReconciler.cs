@@ -56,16 +56,16 @@ internal static class LostTaskReconciler
 
     private static void HandleMissingTask(ReconcileContext context, Service service, ServiceTask task, Node node, DateTimeOffset since)
     {
-        var tie = LostTaskRetentionReason.Find(context.Tx.State, service);
+        var retentionReason = LostTaskRetentionReason.Find(context.Tx.State, service);
         var due = task switch
         {
             { IsLost: true, Desired: <= DesiredTaskState.Running, LostAt: { } lost } => ClampToObservedTime(context, lost) + OrphanTimeout,
             { Desired: > DesiredTaskState.Running } => since,
-            _ => since + (tie is null ? service.Spec.NodeLoss?.ReplaceAfter ?? TimeSpan.Zero : OrphanTimeout),
+            _ => since + (retentionReason is null ? service.Spec.NodeLoss?.ReplaceAfter ?? TimeSpan.Zero : OrphanTimeout),
         };
         if (due > context.Now)
             context.Schedule.Schedule(service.Id, due);
-        else if (task.Desired > DesiredTaskState.Running || task.IsLost || tie is not null)
+        else if (task.Desired > DesiredTaskState.Running || task.IsLost || retentionReason is not null)
             MarkOrphaned(context, task, $"Node {node.Name} is unreachable.");
         else
             MarkLost(context, task, node);

@@ -58,10 +58,10 @@ internal abstract record RestartDecision
     {
         // The task was healthy but asked to stop, by a drain or by scaling down and up again: its slot is simply
         // refilled. So is the slot of a lost node's task, unless it must never run twice: then it was not marked as lost.
-        var wasAsked = ended.State == TaskState.Orphaned && !ended.IsLost
+        var wasRequested = ended.State == TaskState.Orphaned && !ended.IsLost
             ? policy.Condition != RestartCondition.None
             : ended.IsLost || ended.IsStopRequested || (ended.State == TaskState.Shutdown && ended.Observed.Health != TaskHealth.Unhealthy);
-        if (wasAsked)
+        if (wasRequested)
             return new Restart(null, 0);
         if (ended.State == TaskState.Complete && policy.Condition is (RestartCondition.None or RestartCondition.OnFailure))
             return new Completed();
@@ -88,8 +88,8 @@ internal abstract record RestartDecision
     /// </returns>
     public static DateTimeOffset? FindEarlierRestartTime(ServiceTask waiting, RestartPolicy policy, DateTimeOffset now)
     {
-        var longest = policy.GetDelay(waiting.RestartCount);
-        return waiting.NotBefore > now + longest ? now + longest : null;
+        var maxDuration = policy.GetDelay(waiting.RestartCount);
+        return waiting.NotBefore > now + maxDuration ? now + maxDuration : null;
     }
 
     // After a clock jump, a slot must not stay empty for longer than the delay.
@@ -109,11 +109,11 @@ internal abstract record RestartDecision
     // Counted back from the end, not from now: a decision to give up must not change when it is evaluated again later.
     private static bool IsSpent(ServiceTask ended, RestartPolicy policy, IEnumerable<ServiceTask> history, DateTimeOffset now)
     {
-        if (policy.MaxAttempts is not { } most)
+        if (policy.MaxAttempts is not { } max)
             return false;
         return policy.Window > TimeSpan.Zero
-            ? history.Count(t => IsInWindow(t, policy, ended.EndedAt ?? now)) >= most
-            : CountConsecutiveRestarts(ended) >= most;
+            ? history.Count(t => IsInWindow(t, policy, ended.EndedAt ?? now)) >= max
+            : CountConsecutiveRestarts(ended) >= max;
     }
 
     private static int CountConsecutiveRestarts(ServiceTask ended) => GetTimeInService(ended) >= BackoffResetUptime ? 0 : ended.RestartCount;

@@ -190,10 +190,10 @@ internal static class DeploymentProgressRecorder
     {
         if (service.Spec.Ports.Count == 0 || service.WantedReplicas == 0 || context.Tx.State.GetTasks(service.Id).Where(t => t.IsInService).All(t => t.Observed.IsPublished))
             return true;
-        var heardAt = service.UpdatedAt + TaskStabilityCheck.MinStableTime;
-        if (heardAt > context.Now)
+        var lastContactAt = service.UpdatedAt + TaskStabilityCheck.MinStableTime;
+        if (lastContactAt > context.Now)
         {
-            context.Schedule.Schedule(service.Stack, heardAt);
+            context.Schedule.Schedule(service.Stack, lastContactAt);
             return false;
         }
 
@@ -248,14 +248,14 @@ internal static class DeploymentProgressRecorder
     private static string? CheckSays(List<ServiceTask> current)
     {
         var unsure = current.FirstOrDefault(t => t is { IsLive: true, State: TaskState.Running, Observed.Health: TaskHealth.Starting });
-        return unsure?.Observed.HealthWords is { } words ? $"{unsure.Name}: its health check has not passed yet: {words}" : null;
+        return unsure?.Observed.HealthWords is { } message ? $"{unsure.Name}: its health check has not passed yet: {message}" : null;
     }
 
     private static void Finish(ReconcileContext context, Deployment deployment, DeploymentState state, string? reason)
     {
-        var kept = state == DeploymentState.Failed ? DeploymentRelease.FindKeptChanges(context.Tx.State, deployment) : [];
-        reason = DeploymentRelease.AppendKeptChanges(reason, kept);
-        var finished = deployment with { State = state, Reason = reason, FinishedAt = context.Now, AllowedActions = [], KeptChanges = kept };
+        var retained = state == DeploymentState.Failed ? DeploymentRelease.FindKeptChanges(context.Tx.State, deployment) : [];
+        reason = DeploymentRelease.AppendKeptChanges(reason, retained);
+        var finished = deployment with { State = state, Reason = reason, FinishedAt = context.Now, AllowedActions = [], KeptChanges = retained };
         context.Tx.Put(TaskOutcomeCollector.WithOutcomes(context.Tx.State, GetServices(context.Tx.State, deployment), finished));
         var word = state.ToString().ToLowerInvariant();
         context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.FromFinalState(state), $"Deployment {deployment.Id.Value.Shown} of {deployment.Stack} {word}{(reason is null ? "." : $": {reason}")}")

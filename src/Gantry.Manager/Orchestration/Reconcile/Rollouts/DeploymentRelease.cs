@@ -59,12 +59,12 @@ internal static class DeploymentRelease
             : [];
 
     /// <summary>Names the services in the reason, which lists, events and the last line of a pipeline's log show.</summary>
-    public static string? AppendKeptChanges(string? reason, IReadOnlyList<KeptChange> kept)
+    public static string? AppendKeptChanges(string? reason, IReadOnlyList<KeptChange> retained)
     {
-        if (kept.Count == 0)
+        if (retained.Count == 0)
             return reason;
-        var names = kept.Take(MaxNamed).Select(k => k.IsRemoved ? $"{k.Service} (removed)" : k.Service);
-        var rest = kept.Count > MaxNamed ? $" and {kept.Count - MaxNamed} more" : "";
+        var names = retained.Take(MaxNamed).Select(k => k.IsRemoved ? $"{k.Service} (removed)" : k.Service);
+        var rest = retained.Count > MaxNamed ? $" and {retained.Count - MaxNamed} more" : "";
         return $"{reason?.TrimEnd('.')}. Not rolled back: {string.Join(", ", names)}{rest}.";
     }
 

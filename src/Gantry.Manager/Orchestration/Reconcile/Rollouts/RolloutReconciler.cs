@@ -22,10 +22,10 @@ internal static class RolloutReconciler
     /// </summary>
     private const int UnprovenOneIn = 3;
 
-    /// <param name="mayStart">Whether the service has what it needs to start.</param>
-    public static void Apply(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool mayStart)
+    /// <param name="canStart">Whether the service has what it needs to start.</param>
+    public static void Apply(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool canStart)
     {
-        if (service.IsHalted || Follow(context, service, slots, mayStart) is not { Rollout: { } rollout } updated || slots.Count == 0)
+        if (service.IsHalted || Follow(context, service, slots, canStart) is not { Rollout: { } rollout } updated || slots.Count == 0)
             return;
 
         service = updated;
@@ -43,7 +43,7 @@ internal static class RolloutReconciler
         if (holders.Count > 0)
             holders.ForEach(context.Stop);
         else if (RolloutProgressLimit.GetSlotsToReplace(context, service, rollout, slots) is { Count: > 0 } next)
-            Advance(context, service, next, mayStart);
+            Advance(context, service, next, canStart);
     }
 
     /// <returns>The record of the update, which is new and not stored yet if the update begins now; null if there is none.</returns>
@@ -74,10 +74,10 @@ internal static class RolloutReconciler
 
     /// <summary>Begins, continues or ends the record of the update.</summary>
     /// <returns>The service as stored; without a rollout when there is nothing to update.</returns>
-    private static Service Follow(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool mayStart)
+    private static Service Follow(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool canStart)
     {
         // Neither the wait for another service nor a pause counts as a lack of progress.
-        var rollout = ResolveRollout(context, service, slots) is { } now ? now with { ProgressAt = mayStart && !now.IsPaused ? now.ProgressAt ?? context.Now : null } : null;
+        var rollout = ResolveRollout(context, service, slots) is { } now ? now with { ProgressAt = canStart && !now.IsPaused ? now.ProgressAt ?? context.Now : null } : null;
 
         // After 'stack rollback' the service is what the stack's revision says, as after a deploy.
         var rollback = rollout is null && service.Rollback is { IsRequested: true, IsOfStack: true } ? null : service.Rollback;
@@ -114,18 +114,18 @@ internal static class RolloutReconciler
     private static bool IsProven(ReconcileContext context, Service service, SlotTasks slot) =>
         slot.FindCurrent(service.Revision) is { } task ? HasServed(context, task, service.UpdatePolicy.Monitor ?? MonitorPeriod) : slot.Newest is null or { IsOver: true };
 
-    private static void Advance(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool mayStart)
+    private static void Advance(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool canStart)
     {
-        var most = service.Release.Strategy == ReleaseStrategy.BlueGreen ? int.MaxValue : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.GetMaxUnavailable(service));
-        var (underWay, mayBegin) = (0, IsDelayOver(context, service, slots));
-        var trusted = CountTrustedSlots(context, service, slots, most);
+        var max = service.Release.Strategy == ReleaseStrategy.BlueGreen ? int.MaxValue : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.GetMaxUnavailable(service));
+        var (underWay, canBegin) = (0, IsDelayOver(context, service, slots));
+        var trusted = CountTrustedSlots(context, service, slots, max);
         var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
-        foreach (var (index, slot) in slots.Index().TakeWhile(_ => underWay < most && !context.Tx.IsFull))
+        foreach (var (index, slot) in slots.Index().TakeWhile(_ => underWay < max && !context.Tx.IsFull))
         {
             var (next, isTrusted) = (slot.FindCurrent(service.Revision), index < trusted);
             if (slot.FindOld(service.Revision) is { } old)
             {
-                if ((next is null && !mayBegin) || HasReplaced(context, service, slot, old, next, mayStart, isTrusted) || IsLeftBehind(context, service, slot, next, judge))
+                if ((next is null && !canBegin) || HasReplaced(context, service, slot, old, next, canStart, isTrusted) || IsLeftBehind(context, service, slot, next, judge))
                     continue;
             }
             else if (next is null || IsSettled(context, service, next, isTrusted) || IsLeftBehind(context, service, slot, next, judge))
@@ -146,7 +146,7 @@ internal static class RolloutReconciler
         RolloutFailure.HasFailed(service, slot, judge) && (next is null or { State: < TaskState.Ready } || StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next));
 
     /// <returns>True if the new task serves already, so that the next slot need not wait for this one.</returns>
-    private static bool HasReplaced(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old, ServiceTask? next, bool mayStart, bool isTrusted)
+    private static bool HasReplaced(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old, ServiceTask? next, bool canStart, bool isTrusted)
     {
         if (next is null)
         {
@@ -154,12 +154,12 @@ internal static class RolloutReconciler
             return false;
         }
 
-        var mayStop = CanStop(context, service, next, mayStart);
+        var canStop = CanStop(context, service, next, canStart);
 
         // An old task that has not started is not needed, unless the new one cannot serve in its place yet.
-        if (mayStop || (old.State < TaskState.Running && mayStart && !IsServedByOld(service, old)))
+        if (canStop || (old.State < TaskState.Running && canStart && !IsServedByOld(service, old)))
             context.Stop(old);
-        return mayStop && IsSettled(context, service, next, isTrusted);
+        return canStop && IsSettled(context, service, next, isTrusted);
     }
 
     private static bool IsServedByOld(Service service, ServiceTask old) =>
@@ -189,10 +189,10 @@ internal static class RolloutReconciler
             context.Stop(old);
     }
 
-    private static bool CanStop(ReconcileContext context, Service service, ServiceTask next, bool mayStart)
+    private static bool CanStop(ReconcileContext context, Service service, ServiceTask next, bool canStart)
     {
         if (!StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next))
-            return next.State >= TaskState.Ready && mayStart;
+            return next.State >= TaskState.Ready && canStart;
         return IsStable(context, next, TaskStabilityCheck.MinStableTime) && IsReachable(context, service, next) && RolloutProgressLimit.CanStopOld(context, service);
     }
 

@@ -12,13 +12,13 @@ internal sealed class SlotVersionSelector
 {
     private readonly Service _service;
     private readonly Rollout? _rollout;
-    private readonly bool _mayStart;
+    private readonly bool _canStart;
     private readonly int _slots;
     private readonly int _previousReplicas;
 
-    private SlotVersionSelector(Snapshot state, Service service, ServiceRevision previous, Rollout? rollout, int slots, bool mayStart)
+    private SlotVersionSelector(Snapshot state, Service service, ServiceRevision previous, Rollout? rollout, int slots, bool canStart)
     {
-        (_service, _rollout, _slots, _mayStart) = (service, rollout, slots, mayStart);
+        (_service, _rollout, _slots, _canStart) = (service, rollout, slots, canStart);
         _previousReplicas = previous.FileSpec!.Replicas;
         Previous = service.WithRevision(previous);
         MayStartPrevious = ServiceStartPrerequisiteCheck.CanRefill(state, Previous);
@@ -31,13 +31,13 @@ internal sealed class SlotVersionSelector
     public bool MayStartPrevious { get; }
 
     /// <returns>Null when every slot is to run the current revision. A plan shows the end, so it has no selector.</returns>
-    public static SlotVersionSelector? Create(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool mayStart)
+    public static SlotVersionSelector? Create(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool canStart)
     {
-        if (context.IsPlan || (service.IsRollingBack && mayStart && !service.IsHalted))
+        if (context.IsPlan || (service.IsRollingBack && canStart && !service.IsHalted))
             return null;
         var rollout = service.IsHalted ? null : RolloutReconciler.FindOrBegin(context, service, slots);
         return FindPrevious(context.Tx, service, rollout) is { } previous && CanRun(context.Tx.State, service, previous)
-            ? new SlotVersionSelector(context.Tx.State, service, previous, rollout, slots.Count, mayStart)
+            ? new SlotVersionSelector(context.Tx.State, service, previous, rollout, slots.Count, canStart)
             : null;
     }
 
@@ -48,7 +48,7 @@ internal sealed class SlotVersionSelector
             return HasSwitchedVersion(slot) ? SlotVersion.Current : SlotVersion.Previous;
         if (IsBeyondCanaries(index))
             return SelectBeyondCanaries(slot);
-        if (!_mayStart)
+        if (!_canStart)
             return HasSwitchedVersion(slot) || IsAddedByDeploy(slot) ? SlotVersion.Current : SlotVersion.Previous;
         if (_service.ServingRevision == Previous.Revision)
             return SelectBeforeSwitch(slot);
@@ -85,7 +85,7 @@ internal sealed class SlotVersionSelector
         _service.Overrides.Replicas is null && slot.Slot > _previousReplicas && slot.FindOld(_service.Revision) is null;
 
     /// <summary>Whether the new version is the one that ran last in the slot, or is about to take it over.</summary>
-    private bool HasSwitchedVersion(SlotTasks slot) => (_mayStart && HasHandedOver(slot)) || slot.Tasks
+    private bool HasSwitchedVersion(SlotTasks slot) => (_canStart && HasHandedOver(slot)) || slot.Tasks
         .Where(t => t.Desired != DesiredTaskState.Ready && (t.IsLive || t.Observed.StartedAt is not null || t.HasFailed))
         .MaxBy(t => (t.LostAt ?? t.EndedAt ?? DateTimeOffset.MaxValue, t.Revision == _service.Revision))?.Revision == _service.Revision;
 

@@ -45,7 +45,7 @@ internal static class TaskOutcomeCollector
             .SelectMany(s => state.GetTasks(s.Id).Where(t => t.CreatedAt >= deployment.CreatedAt).OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt))
             .Select(t => new TaskOutcome(
                 t.Id, t.Name, GetNodeName(state, t), failed.Contains(t.Id) ? TaskState.Failed.ToDisplayString() : t.StateWord,
-                t.InServiceSince - t.CreatedAt is { } took ? Math.Round(took.TotalSeconds, 1) : null));
+                t.InServiceSince - t.CreatedAt is { } elapsed ? Math.Round(elapsed.TotalSeconds, 1) : null));
         return deployment with { Failures = failures, Tasks = [.. removed.Concat(present).Take(Deployment.MaxTasks)] };
     }
 

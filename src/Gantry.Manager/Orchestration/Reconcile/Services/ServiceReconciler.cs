@@ -37,7 +37,7 @@ internal static class ServiceReconciler
     private static void Reconcile(ReconcileContext context, Service service)
     {
         var present = SlotTasks.ListForService(context.Tx.State, service).ToDictionary(s => (s.Slot, s.Node));
-        var wanted = GetDesiredSlots(context, service).Select(key => present.Remove(key, out var known) ? known : new SlotTasks(key.Slot, key.Node, [])).ToList();
+        var desired = GetDesiredSlots(context, service).Select(key => present.Remove(key, out var known) ? known : new SlotTasks(key.Slot, key.Node, [])).ToList();
 
         // What is left is surplus. The highest slots go first: scaling 5 -> 3 must leave 1..3, the slots that a user's templates name.
         foreach (var surplus in present.Values.OrderByDescending(s => s.Slot))
@@ -47,12 +47,12 @@ internal static class ServiceReconciler
             StopAll(context, surplus);
         }
 
-        var mayStart = ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) is null;
-        var minimum = new Lazy<DisruptionBudget>(() => new DisruptionBudget(context.Tx.State, service));
+        var canStart = ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) is null;
+        var budget = new Lazy<DisruptionBudget>(() => new DisruptionBudget(context.Tx.State, service));
         var leaving = new TasksLeavingNode(context, service);
-        var slots = new List<SlotTasks>(wanted.Count);
-        var versions = SlotVersionSelector.Create(context, service, wanted, mayStart);
-        foreach (var (index, known) in wanted.Index())
+        var slots = new List<SlotTasks>(desired.Count);
+        var versions = SlotVersionSelector.Create(context, service, desired, canStart);
+        foreach (var (index, known) in desired.Index())
         {
             if (context.Tx.IsFull)
                 return;
@@ -60,11 +60,11 @@ internal static class ServiceReconciler
             if (SidecarReconciler.IsOne(service) && !SidecarReconciler.Follow(context, service, known, out slot))
                 continue;
             slots.Add(versions?.Select(index, slot) is { } version and not SlotVersion.Current
-                ? ReconcilePreviousRevision(context, service, slot, versions, version, minimum, leaving)
-                : ReconcileSlot(context, service, slot, mayStart, minimum, leaving));
+                ? ReconcilePreviousRevision(context, service, slot, versions, version, budget, leaving)
+                : ReconcileSlot(context, service, slot, canStart, budget, leaving));
         }
 
-        RolloutReconciler.Apply(context, service, slots, mayStart);
+        RolloutReconciler.Apply(context, service, slots, canStart);
 
         // A plan shows no history.
         if (!context.IsPlan || service.IsRemoved)
@@ -85,15 +85,15 @@ internal static class ServiceReconciler
             context.Stop(task);
     }
 
-    private static SlotTasks ReconcileSlot(ReconcileContext context, Service service, SlotTasks slot, bool mayStart, Lazy<DisruptionBudget> minimum, TasksLeavingNode leaving)
+    private static SlotTasks ReconcileSlot(ReconcileContext context, Service service, SlotTasks slot, bool canStart, Lazy<DisruptionBudget> budget, TasksLeavingNode leaving)
     {
-        if (ReconcileLiveTasks(context, service, slot, mayStart, leaving))
+        if (ReconcileLiveTasks(context, service, slot, canStart, leaving))
             slot = slot.Reload(context, service.Id);
-        if (!SidecarReconciler.IsOne(service) && TaskMoveReconciler.Apply(context, service, slot, mayStart, minimum))
+        if (!SidecarReconciler.IsOne(service) && TaskMoveReconciler.Apply(context, service, slot, canStart, budget))
             slot = slot.Reload(context, service.Id);
-        if (!SidecarReconciler.IsOne(service) && TaskDrainReconciler.Apply(context, service, slot, minimum, leaving))
+        if (!SidecarReconciler.IsOne(service) && TaskDrainReconciler.Apply(context, service, slot, budget, leaving))
             slot = slot.Reload(context, service.Id);
-        return Fill(context, service, slot, mayStart) is { } made ? slot.With(made) : slot;
+        return Fill(context, service, slot, canStart) is { } created ? slot.With(created) : slot;
     }
 
     /// <summary>Keeps a task of the previous version in the slot, by that version's rules.</summary>
@@ -103,13 +103,13 @@ internal static class ServiceReconciler
         SlotTasks slot,
         SlotVersionSelector versions,
         SlotVersion version,
-        Lazy<DisruptionBudget> minimum,
+        Lazy<DisruptionBudget> budget,
         TasksLeavingNode leaving)
     {
         var isShared = version is SlotVersion.Both or SlotVersion.Returning && StartFirstPolicy.ShouldStartFirst(service);
         if (slot.FindCurrent(service.Revision) is { } next)
         {
-            if (leaving.IsOnDrained(next) || (version == SlotVersion.Returning && CanRevertCanary(service, slot, next, minimum)))
+            if (leaving.IsOnDrained(next) || (version == SlotVersion.Returning && CanRevertCanary(service, slot, next, budget)))
                 context.Stop(next);
             else if (!StopIfHarmful(context, next, leaving) && version == SlotVersion.Both)
                 StartIfWaiting(context, service, slot, next, leaving);
@@ -117,23 +117,23 @@ internal static class ServiceReconciler
 
         var isFree = isShared || slot.Tasks.Where(t => t.Revision == service.Revision).All(t => t.IsOver || t.Desired == DesiredTaskState.Ready);
         var previous = slot with { Tasks = [.. slot.Tasks.Where(t => t.Revision != service.Revision)] };
-        ReconcileSlot(context, versions.Previous, previous, versions.MayStartPrevious && isFree, minimum, leaving);
+        ReconcileSlot(context, versions.Previous, previous, versions.MayStartPrevious && isFree, budget, leaving);
         return slot.Reload(context, service.Id);
     }
 
     /// <summary>Whether a canary that has become surplus may make way for the previous version now.</summary>
-    private static bool CanRevertCanary(Service service, SlotTasks slot, ServiceTask canary, Lazy<DisruptionBudget> minimum) =>
-        StartFirstPolicy.ShouldStartFirst(service) ? slot.FindOld(service.Revision) is { IsInService: true } : minimum.Value.TryReserveStop(canary);
+    private static bool CanRevertCanary(Service service, SlotTasks slot, ServiceTask canary, Lazy<DisruptionBudget> budget) =>
+        StartFirstPolicy.ShouldStartFirst(service) ? slot.FindOld(service.Revision) is { IsInService: true } : budget.Value.TryReserveStop(canary);
 
     /// <summary>Stops unhealthy tasks, and starts waiting ones that may start.</summary>
-    private static bool ReconcileLiveTasks(ReconcileContext context, Service service, SlotTasks slot, bool mayStart, TasksLeavingNode leaving)
+    private static bool ReconcileLiveTasks(ReconcileContext context, Service service, SlotTasks slot, bool canStart, TasksLeavingNode leaving)
     {
         var changed = false;
-        foreach (var known in slot.Tasks.Where(t => t.IsLive))
+        foreach (var existing in slot.Tasks.Where(t => t.IsLive))
         {
-            var task = UpdateRestartBackoff(context, service, known);
-            changed |= task != known;
-            changed |= StopIfHarmful(context, task, leaving) || (mayStart && StartIfWaiting(context, service, slot, task, leaving));
+            var task = UpdateRestartBackoff(context, service, existing);
+            changed |= task != existing;
+            changed |= StopIfHarmful(context, task, leaving) || (canStart && StartIfWaiting(context, service, slot, task, leaving));
         }
 
         return changed;
@@ -194,13 +194,13 @@ internal static class ServiceReconciler
     }
 
     /// <returns>The new task; null when none is needed.</returns>
-    private static ServiceTask? Fill(ReconcileContext context, Service service, SlotTasks slot, bool mayStart)
+    private static ServiceTask? Fill(ReconcileContext context, Service service, SlotTasks slot, bool canStart)
     {
         if (slot.HasLive)
             return null;
 
         // While the process of its predecessor may still be running, the new task waits in state ready.
-        var desired = mayStart && slot.Tasks.All(t => t.IsOver) ? DesiredTaskState.Running : DesiredTaskState.Ready;
+        var desired = canStart && slot.Tasks.All(t => t.IsOver) ? DesiredTaskState.Running : DesiredTaskState.Ready;
         if (slot.Newest is not { } newest || newest.Revision != service.Revision)
             return context.CreateTask(service, slot, desired);
 

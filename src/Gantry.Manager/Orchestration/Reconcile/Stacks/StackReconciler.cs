@@ -99,12 +99,12 @@ internal static class StackReconciler
         if (!revision.Prune)
             return touched;
         var named = revision.Services.Select(s => s.Name).ToHashSet();
-        foreach (var gone in context.Tx.State.GetServices(stack.Name).Where(s => !named.Contains(s.Name) && s is { IsRemoved: false, OneOffOf: null }).ToList())
+        foreach (var removed in context.Tx.State.GetServices(stack.Name).Where(s => !named.Contains(s.Name) && s is { IsRemoved: false, OneOffOf: null }).ToList())
         {
             if (context.Tx.IsFull)
                 return touched;
-            context.Tx.Put(gone with { IsRemoved = true, UpdatedAt = context.Now });
-            touched.Add(gone.Id);
+            context.Tx.Put(removed with { IsRemoved = true, UpdatedAt = context.Now });
+            touched.Add(removed.Id);
         }
 
         return touched;
@@ -174,39 +174,39 @@ internal static class StackReconciler
             DeriveNetwork(tx, stack, spec);
 
         var named = specs.Select(s => s.Name).ToHashSet();
-        foreach (var gone in tx.State.GetNetworks(stack).Where(n => !named.Contains(n.Name)).ToList().TakeWhile(_ => !tx.IsFull))
-            tx.Put(gone with { IsRemoved = true });
+        foreach (var removed in tx.State.GetNetworks(stack).Where(n => !named.Contains(n.Name)).ToList().TakeWhile(_ => !tx.IsFull))
+            tx.Put(removed with { IsRemoved = true });
     }
 
     /// <summary>Creates the network, or gives it this spec.</summary>
     public static void DeriveNetwork(Transaction tx, string stack, NetworkSpec spec)
     {
-        var known = tx.State.FindNetwork(spec.Name);
+        var existing = tx.State.FindNetwork(spec.Name);
 
         // A network of another stack that this one shares keeps its owner's spec.
-        if (spec.External && known is { Stack: { } owner } && owner != stack)
+        if (spec.External && existing is { Stack: { } owner } && owner != stack)
             return;
         var network = new Network(spec.External ? null : stack, spec, new Dictionary<NodeId, string>());
-        tx.Put(known is null ? network : WithKnownAddresses(known, network));
+        tx.Put(existing is null ? network : WithKnownAddresses(existing, network));
     }
 
-    private static Network WithKnownAddresses(Network known, Network network) => network with
+    private static Network WithKnownAddresses(Network existing, Network network) => network with
     {
-        Subnets = known.Subnets,
-        Blocks = network.Spec.HasOneSubnet ? known.Blocks : network.Blocks,
-        Ipv6Blocks = network.Spec.EnableIpv6 && network.Spec.Ipv6Subnet == known.Spec.Ipv6Subnet ? known.Ipv6Blocks : network.Ipv6Blocks,
+        Subnets = existing.Subnets,
+        Blocks = network.Spec.HasOneSubnet ? existing.Blocks : network.Blocks,
+        Ipv6Blocks = network.Spec.EnableIpv6 && network.Spec.Ipv6Subnet == existing.Spec.Ipv6Subnet ? existing.Ipv6Blocks : network.Ipv6Blocks,
     };
 
     private static void DeriveVolumes(Transaction tx, string stack, IReadOnlyList<VolumeSpec> specs)
     {
         foreach (var spec in specs.TakeWhile(_ => !tx.IsFull))
         {
-            var known = tx.State.FindVolume(spec.Name);
+            var existing = tx.State.FindVolume(spec.Name);
 
             // As for networks: whoever shares a volume does not become its owner, nor take it from them.
-            if (spec.External && known is { Stack: { } owner } && owner != stack)
+            if (spec.External && existing is { Stack: { } owner } && owner != stack)
                 continue;
-            tx.Put((known ?? new Volume(null, spec, [])) with { Stack = spec.External ? null : stack, Spec = spec, IsRemoved = false });
+            tx.Put((existing ?? new Volume(null, spec, [])) with { Stack = spec.External ? null : stack, Spec = spec, IsRemoved = false });
         }
     }
 

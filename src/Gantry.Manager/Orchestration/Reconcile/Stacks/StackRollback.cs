@@ -16,9 +16,9 @@ internal static class StackRollback
     /// <summary>Decides once what stays, and undoes as much of the rest as fits into the transaction.</summary>
     public static void Begin(ReconcileContext context, Stack stack, StackRelease release, ReleaseFailure failure)
     {
-        var kept = KeptChangeFinder.FindUnsafeToUndo(context.Tx.State, stack.Name, release, failure);
+        var retained = KeptChangeFinder.FindUnsafeToUndo(context.Tx.State, stack.Name, release, failure);
         var changes = Copy(release);
-        foreach (var (name, reason) in kept)
+        foreach (var (name, reason) in retained)
             changes[name] = changes[name] with { KeptBecause = reason };
         release = release with { Failure = failure, Services = changes };
         stack = stack with { Release = release };

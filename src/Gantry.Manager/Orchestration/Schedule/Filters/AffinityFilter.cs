@@ -5,18 +5,18 @@ internal static class AffinityFilter
 {
     public static int GetFailedFilters(in CandidateNode candidate)
     {
-        var refusing = 0;
-        foreach (var (neighbour, _) in candidate.Query.Neighbourhood?.GetViolations(candidate.Index) ?? [])
-            refusing |= 1 << (int)GetFilterKind(neighbour);
-        return refusing;
+        var failedFilters = 0;
+        foreach (var (affinity, _) in candidate.Query.Neighbourhood?.GetViolations(candidate.Index) ?? [])
+            failedFilters |= 1 << (int)GetFilterKind(affinity);
+        return failedFilters;
     }
 
     public static IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetRejections(CandidateNode candidate)
     {
-        foreach (var (neighbour, tasks) in candidate.Query.Neighbourhood?.GetViolations(candidate.Index) ?? [])
+        foreach (var (affinity, tasks) in candidate.Query.Neighbourhood?.GetViolations(candidate.Index) ?? [])
         {
-            var other = neighbour.Service;
-            yield return neighbour.Rule switch
+            var other = affinity.Service;
+            yield return affinity.Rule switch
             {
                 AffinityKind.MustBe => (NodeFilterKind.Affinity, $"affinity: needs a task of {other}, has none", $"run a task of {other} there"),
                 AffinityKind.MustNotBeForIt => (
@@ -24,12 +24,12 @@ internal static class AffinityFilter
                     $"anti-affinity of {other}: has {tasks} of its tasks, which must not run with {candidate.Query.Service}",
                     $"move {other} to another node"),
                 AffinityKind.MustNotBe => (NodeFilterKind.AntiAffinity, $"anti-affinity: must not run with {other}, has {tasks} of its tasks", $"move {other} to another node"),
-                AffinityKind.Weighs => throw new InvalidOperationException($"An optional affinity cannot exclude a node: {neighbour}."),
-                _ => throw new ArgumentOutOfRangeException(nameof(candidate), neighbour.Rule, "No such rule."),
+                AffinityKind.Weighs => throw new InvalidOperationException($"An optional affinity cannot exclude a node: {affinity}."),
+                _ => throw new ArgumentOutOfRangeException(nameof(candidate), affinity.Rule, "No such rule."),
             };
         }
     }
 
-    private static NodeFilterKind GetFilterKind(ResolvedServiceAffinity neighbour) =>
-        neighbour.Rule == AffinityKind.MustBe ? NodeFilterKind.Affinity : NodeFilterKind.AntiAffinity;
+    private static NodeFilterKind GetFilterKind(ResolvedServiceAffinity affinity) =>
+        affinity.Rule == AffinityKind.MustBe ? NodeFilterKind.Affinity : NodeFilterKind.AntiAffinity;
 }

@@ -57,9 +57,9 @@ internal sealed class Constraint
                 return constraint;
             problem = $"constraint '{text}': '{parts.Operands[0]}' is not a number or version.";
         }
-        catch (Exception error) when (error is ArgumentException or NotSupportedException)
+        catch (Exception ex) when (ex is ArgumentException or NotSupportedException)
         {
-            problem = $"constraint '{text}': '{parts.Operands[0]}' is not a valid regular expression: {error.Message}";
+            problem = $"constraint '{text}': '{parts.Operands[0]}' is not a valid regular expression: {ex.Message}";
         }
 
         return null;

@@ -5,9 +5,9 @@ internal static class DiscreteResourceFilter
 {
     public static bool Accepts(in CandidateNode candidate)
     {
-        foreach (var need in candidate.Query.Request.Counted)
+        foreach (var required in candidate.Query.Request.Counted)
         {
-            if (IsMissing(candidate, need))
+            if (IsMissing(candidate, required))
                 return false;
         }
 
@@ -16,30 +16,30 @@ internal static class DiscreteResourceFilter
 
     public static int GetFailedFilters(in CandidateNode candidate)
     {
-        var refusing = 0;
-        foreach (var need in candidate.Query.Request.Counted)
-            refusing |= IsMissing(candidate, need) ? 1 << (int)GetFilterKind(need) : 0;
-        return refusing;
+        var failedFilters = 0;
+        foreach (var required in candidate.Query.Request.Counted)
+            failedFilters |= IsMissing(candidate, required) ? 1 << (int)GetFilterKind(required) : 0;
+        return failedFilters;
     }
 
     /// <summary>One entry per resource of which too few are free.</summary>
     public static IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetRejections(CandidateNode candidate)
     {
-        var facts = candidate.Load.Node.Facts;
-        foreach (var need in candidate.Query.Request.Counted.Where(need => IsMissing(candidate, need)))
+        var properties = candidate.Load.Node.Facts;
+        foreach (var required in candidate.Query.Request.Counted.Where(required => IsMissing(candidate, required)))
         {
-            var (needed, free, all) = (need.GetRequiredAmount(facts), Math.Max(0, CountFree(candidate, need) ?? 0), need.GetCapacity(facts) ?? 0);
+            var (needed, free, all) = (required.GetRequiredAmount(properties), Math.Max(0, CountFree(candidate, required) ?? 0), required.GetCapacity(properties) ?? 0);
             yield return (
-                GetFilterKind(need),
-                $"{need.Name}: needs {needed}, {free} of {all} free",
-                free > 0 ? $"reserve at most {need.FormatAmount(free)}" : all >= needed ? $"free {need.FormatAmount(needed)}" : need.ToAdd(needed));
+                GetFilterKind(required),
+                $"{required.Name}: needs {needed}, {free} of {all} free",
+                free > 0 ? $"reserve at most {required.FormatAmount(free)}" : all >= needed ? $"free {required.FormatAmount(needed)}" : required.ToAdd(needed));
         }
     }
 
-    private static NodeFilterKind GetFilterKind(DiscreteResource need) => need.IsGpu ? NodeFilterKind.Gpu : NodeFilterKind.Generic;
+    private static NodeFilterKind GetFilterKind(DiscreteResource required) => required.IsGpu ? NodeFilterKind.Gpu : NodeFilterKind.Generic;
 
-    private static bool IsMissing(in CandidateNode candidate, DiscreteResource need) =>
-        CountFree(candidate, need) is { } free && need.GetRequiredAmount(candidate.Load.Node.Facts) > free;
+    private static bool IsMissing(in CandidateNode candidate, DiscreteResource required) =>
+        CountFree(candidate, required) is { } free && required.GetRequiredAmount(candidate.Load.Node.Facts) > free;
 
-    private static long? CountFree(in CandidateNode candidate, DiscreteResource need) => candidate.Load.Counted.CountFree(need, candidate.Slot?.Replaces ?? []);
+    private static long? CountFree(in CandidateNode candidate, DiscreteResource required) => candidate.Load.Counted.CountFree(required, candidate.Slot?.Replaces ?? []);
 }

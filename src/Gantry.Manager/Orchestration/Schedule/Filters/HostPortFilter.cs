@@ -28,10 +28,10 @@ internal static class HostPortFilter
             if (candidate.Load.FindPortHolder(port, candidate.Slot) is not { } holder)
                 continue;
 
-            var wanted = $"{port.Published}/{port.Protocol} on {FormatAddress(port)}";
-            var where = FormatAddress(holder) == FormatAddress(port) ? "" : $" on {FormatAddress(holder)}";
+            var requested = $"{port.Published}/{port.Protocol} on {FormatAddress(port)}";
+            var location = FormatAddress(holder) == FormatAddress(port) ? "" : $" on {FormatAddress(holder)}";
             yield return (
-                $"port {wanted} is in use by {holder.Holder}{where}",
+                $"port {requested} is in use by {holder.Holder}{location}",
                 $"free port {port.Published}/{port.Protocol}, in use by {holder.Holder}");
         }
     }

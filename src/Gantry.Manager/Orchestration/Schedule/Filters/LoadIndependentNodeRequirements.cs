@@ -16,14 +16,14 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement, bool 
     /// <summary>The filters that reject the node, as bits <c>1 &lt;&lt; filter</c>.</summary>
     public int GetFailedFilters(Node node)
     {
-        var refusing = IsUsable(node) ? 0 : 1 << (int)NodeFilterKind.State;
+        var failedFilters = IsUsable(node) ? 0 : 1 << (int)NodeFilterKind.State;
         if (node.Availability != NodeAvailability.Active)
-            refusing |= 1 << (int)NodeFilterKind.Availability;
+            failedFilters |= 1 << (int)NodeFilterKind.Availability;
         if (!PlatformFilter.Accepts(_platform, node))
-            refusing |= 1 << (int)NodeFilterKind.Platform;
-        if (_constraints.Any(wanted => wanted.Constraint?.IsMetBy(node) != true))
-            refusing |= 1 << (int)NodeFilterKind.Constraint;
-        return refusing;
+            failedFilters |= 1 << (int)NodeFilterKind.Platform;
+        if (_constraints.Any(desired => desired.Constraint?.IsMetBy(node) != true))
+            failedFilters |= 1 << (int)NodeFilterKind.Constraint;
+        return failedFilters;
     }
 
     public IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetRejections(Node node)

@@ -8,7 +8,7 @@ internal static class NodeStateFilter
 {
     public static string DescribeState(Node node)
     {
-        var what = node.State switch
+        var description = node.State switch
         {
             NodeState.Unknown => "has never connected",
             NodeState.EngineDown => "engine not responding",
@@ -19,10 +19,10 @@ internal static class NodeStateFilter
             NodeState.Unrecognized => "in a state that this version of Gantry does not know",
             _ => throw new ArgumentOutOfRangeException(nameof(node), node.State, "No such node state."),
         };
-        var since = node.StateSince is { } at
-            ? string.Create(CultureInfo.InvariantCulture, $" since {at.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z")
+        var since = node.StateSince is { } timestamp
+            ? string.Create(CultureInfo.InvariantCulture, $" since {timestamp.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z")
             : "";
-        return node.Problem is null ? what + since : $"{what}{since}: {node.Problem}";
+        return node.Problem is null ? description + since : $"{description}{since}: {node.Problem}";
     }
 
     public static string DescribeAvailability(Node node) => node.Availability switch

@@ -8,25 +8,25 @@ internal static class ResourceFilter
 {
     public static int GetFailedFilters(in CandidateNode candidate)
     {
-        var (need, free) = (candidate.Query.Need, candidate.Free);
-        var refusing = 0;
-        if (need.CpuNanos > 0 && need.CpuNanos > free.CpuNanos)
-            refusing |= 1 << (int)NodeFilterKind.Cpu;
-        if (need.MemoryBytes > 0 && need.MemoryBytes > free.MemoryBytes)
-            refusing |= 1 << (int)NodeFilterKind.Memory;
+        var (required, free) = (candidate.Query.Need, candidate.Free);
+        var failedFilters = 0;
+        if (required.CpuNanos > 0 && required.CpuNanos > free.CpuNanos)
+            failedFilters |= 1 << (int)NodeFilterKind.Cpu;
+        if (required.MemoryBytes > 0 && required.MemoryBytes > free.MemoryBytes)
+            failedFilters |= 1 << (int)NodeFilterKind.Memory;
 
         // Nodes that do not report their disk size are not checked for it.
-        if (need.DiskBytes > 0 && candidate.Load.Capacity.DiskBytes > 0 && need.DiskBytes > free.DiskBytes)
-            refusing |= 1 << (int)NodeFilterKind.Disk;
-        return refusing;
+        if (required.DiskBytes > 0 && candidate.Load.Capacity.DiskBytes > 0 && required.DiskBytes > free.DiskBytes)
+            failedFilters |= 1 << (int)NodeFilterKind.Disk;
+        return failedFilters;
     }
 
     public static (string Reason, string Change) GetCpuRejection(in CandidateNode candidate)
     {
-        var (need, free, all) = (candidate.Query.Need.CpuNanos, candidate.Free.CpuNanos, candidate.Load.Capacity.CpuNanos);
+        var (required, free, all) = (candidate.Query.Need.CpuNanos, candidate.Free.CpuNanos, candidate.Load.Capacity.CpuNanos);
         return (
-            $"cpu: needs {QuantityFormatter.FormatCoresRoundedUp(need)}, {QuantityFormatter.FormatCores(free)} of {QuantityFormatter.FormatCores(all)} cores free",
-            SuggestFix(QuantityFormatter.FormatCores(free), QuantityFormatter.FormatCoresRoundedUp(need), "cores", free));
+            $"cpu: needs {QuantityFormatter.FormatCoresRoundedUp(required)}, {QuantityFormatter.FormatCores(free)} of {QuantityFormatter.FormatCores(all)} cores free",
+            SuggestFix(QuantityFormatter.FormatCores(free), QuantityFormatter.FormatCoresRoundedUp(required), "cores", free));
     }
 
     public static (string Reason, string Change) GetMemoryRejection(in CandidateNode candidate) =>
@@ -39,22 +39,22 @@ internal static class ResourceFilter
     /// <returns>The largest share by which a reservation must be reduced, 0 to 1; above 1 when nothing at all is free.</returns>
     public static double GetLargestShortfall(in CandidateNode candidate)
     {
-        var (need, free) = (candidate.Query.Need, candidate.Free);
-        var disk = candidate.Load.Capacity.DiskBytes > 0 ? GetShortfall(need.DiskBytes, free.DiskBytes) : 0;
-        return Math.Max(disk, Math.Max(GetShortfall(need.CpuNanos, free.CpuNanos), GetShortfall(need.MemoryBytes, free.MemoryBytes)));
+        var (required, free) = (candidate.Query.Need, candidate.Free);
+        var disk = candidate.Load.Capacity.DiskBytes > 0 ? GetShortfall(required.DiskBytes, free.DiskBytes) : 0;
+        return Math.Max(disk, Math.Max(GetShortfall(required.CpuNanos, free.CpuNanos), GetShortfall(required.MemoryBytes, free.MemoryBytes)));
     }
 
-    private static double GetShortfall(long need, long free)
+    private static double GetShortfall(long required, long free)
     {
-        if (need <= 0 || need <= free)
+        if (required <= 0 || required <= free)
             return 0;
-        return free <= 0 ? 5 : (double)(need - free) / need;
+        return free <= 0 ? 5 : (double)(required - free) / required;
     }
 
-    private static (string Reason, string Change) CreateBytesRejection(string what, long need, long free, long all) => (
-        $"{what}: needs {QuantityFormatter.FormatBytesRoundedUp(need)}, {QuantityFormatter.FormatBytes(free)} of {QuantityFormatter.FormatBytes(all)} free",
-        SuggestFix(QuantityFormatter.FormatBytes(free), QuantityFormatter.FormatBytesRoundedUp(need), $"of {what}", free));
+    private static (string Reason, string Change) CreateBytesRejection(string description, long required, long free, long all) => (
+        $"{description}: needs {QuantityFormatter.FormatBytesRoundedUp(required)}, {QuantityFormatter.FormatBytes(free)} of {QuantityFormatter.FormatBytes(all)} free",
+        SuggestFix(QuantityFormatter.FormatBytes(free), QuantityFormatter.FormatBytesRoundedUp(required), $"of {description}", free));
 
-    private static string SuggestFix(string free, string need, string what, long freeAmount) =>
-        freeAmount > 0 ? $"reserve at most {free} {what}" : $"free {need} {what}";
+    private static string SuggestFix(string free, string need, string description, long freeAmount) =>
+        freeAmount > 0 ? $"reserve at most {free} {description}" : $"free {need} {description}";
 }

@@ -14,17 +14,17 @@ internal static class VolumeFilter
                 return false;
         }
 
-        return candidate.Query.Request.VolumeRefusals is var refusals && (refusals.Count == 0 || !refusals.ContainsKey(candidate.Load.Node.Id));
+        return candidate.Query.Request.VolumeRefusals is var rejections && (rejections.Count == 0 || !rejections.ContainsKey(candidate.Load.Node.Id));
     }
 
     /// <summary>One entry per volume whose data is on another node.</summary>
-    public static IEnumerable<(string Reason, string Change)> GetRejections(CandidateNode candidate, SchedulingCycle set)
+    public static IEnumerable<(string Reason, string Change)> GetRejections(CandidateNode candidate, SchedulingCycle cycle)
     {
         var node = candidate.Load.Node;
-        if (candidate.Query.Request.VolumeRefusals.TryGetValue(node.Id, out var refusal))
-            yield return refusal;
-        foreach (var volume in candidate.Query.Volumes.Where(volume => !set.Volumes.Admit(volume, candidate.Index)))
-            yield return DescribeRejection(volume, [.. set.Volumes.GetNodes(volume).Select(home => set.Nodes[home].Node)], node);
+        if (candidate.Query.Request.VolumeRefusals.TryGetValue(node.Id, out var rejection))
+            yield return rejection;
+        foreach (var volume in candidate.Query.Volumes.Where(volume => !cycle.Volumes.Admit(volume, candidate.Index)))
+            yield return DescribeRejection(volume, [.. cycle.Volumes.GetNodes(volume).Select(home => cycle.Nodes[home].Node)], node);
     }
 
     /// <summary>Says that the data of a volume is on other nodes than this one.</summary>

@@ -26,18 +26,18 @@ internal readonly record struct MarginalPlacementCost(double Memory, double Cpu)
     /// Computes the cost from measured usage as of the snapshot, and from reservations; both in bytes and shares of the
     /// node.
     /// </summary>
-    public static MarginalPlacementCost Compute(NodeAllocationState load, ResourceAmount need, ResourceAmount credit, int tasks)
+    public static MarginalPlacementCost Compute(NodeAllocationState load, ResourceAmount required, ResourceAmount released, int tasks)
     {
         var usage = load.Node.Usage;
         var memory = Math.Max(1, load.Capacity.MemoryBytes);
-        var usedMemory = usage.MemoryUsedBytes + load.Held.MemoryBytes - credit.MemoryBytes;
+        var usedMemory = usage.MemoryUsedBytes + load.Held.MemoryBytes - released.MemoryBytes;
         var cpu = Math.Max(1, load.Capacity.CpuNanos);
         var cpuUsage = usage.CpuShare + ((double)load.CpuNanosPlaced / cpu);
         var jobs = ComputeIncrease(Math.Min(tasks, MaxTasks) / EasyTasks, 1 / EasyTasks);
 
         return new MarginalPlacementCost(
-            ComputeIncrease((double)usedMemory / memory, (double)need.MemoryBytes / memory) + jobs,
-            ComputeIncrease(cpuUsage / CpuScale, (double)need.CpuNanos / cpu / CpuScale) + jobs);
+            ComputeIncrease((double)usedMemory / memory, (double)required.MemoryBytes / memory) + jobs,
+            ComputeIncrease(cpuUsage / CpuScale, (double)required.CpuNanos / cpu / CpuScale) + jobs);
     }
 
     /// <summary>A key that sorts like <see cref="Total"/>. Lower is better.</summary>

@@ -7,28 +7,28 @@ namespace Gantry.Manager.Orchestration.Schedule.Scoring;
 /// Ranks all fitting nodes for one slot, as they are before the slot is placed. Looks at every node: meant for
 /// explaining, not for placing.
 /// </summary>
-internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest query, PendingTask slot, ulong start)
+internal sealed class NodeRanker(SchedulingCycle cycle, PreparedPlacementRequest query, PendingTask slot, ulong start)
 {
-    private readonly int[] _branchTasks = CountBranches(set, query, slot);
+    private readonly int[] _branchTasks = CountBranches(cycle, query, slot);
 
     /// <returns>The winner, then the best <paramref name="runnersUp"/> of the others.</returns>
     public IReadOnlyList<NodeScore> RankWithWinner(int winner, int runnersUp) =>
         [ComputeScore(query.GetCandidate(winner, slot)), .. Rank(node => node != winner, runnersUp)];
 
-    /// <returns>The best <paramref name="most"/> of the nodes that fit, best first.</returns>
-    public IEnumerable<NodeScore> Rank(Func<int, bool> isAsked, int most)
+    /// <returns>The best <paramref name="max"/> of the nodes that fit, best first.</returns>
+    public IEnumerable<NodeScore> Rank(Func<int, bool> isRequested, int max)
     {
         var ranked = query.Class.ByRing.Nodes
-            .Where(isAsked)
+            .Where(isRequested)
             .Select(node => query.GetCandidate(node, slot))
             .Where(candidate => query.Accepts(candidate))
             .Select(candidate => (Candidate: candidate, Key: NodeSortKey.Compute(candidate)))
             .ToList();
         ranked.Sort((left, right) => Compare(left.Candidate, left.Key, right.Candidate, right.Key));
-        return ranked.Take(most).Select(node => ComputeScore(node.Candidate));
+        return ranked.Take(max).Select(node => ComputeScore(node.Candidate));
     }
 
-    private static int[] CountBranches(SchedulingCycle set, PreparedPlacementRequest query, PendingTask slot)
+    private static int[] CountBranches(SchedulingCycle cycle, PreparedPlacementRequest query, PendingTask slot)
     {
         var map = query.SpreadMap;
         var tasks = new int[map.BranchCount];
@@ -36,7 +36,7 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
             Add(entry.Node, entry.Tasks);
         foreach (var task in slot.Replaces)
         {
-            if (query.IsCounted(task) && set.IndexOf(task.Node) is >= 0 and var node)
+            if (query.IsCounted(task) && cycle.IndexOf(task.Node) is >= 0 and var node)
                 Add(node, -1);
         }
 
@@ -74,12 +74,12 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
     private int[] GetPath(in CandidateNode candidate) => query.SpreadMap.GetPath(query.SpreadMap.GetLeaf(candidate.Index));
 
     private ulong GetTieBreakPosition(in CandidateNode candidate) =>
-        query.Strategy == SchedulingStrategy.RoundRobin ? (ulong)set.GetNameRank(candidate.Index) : candidate.Load.RingPlace;
+        query.Strategy == SchedulingStrategy.RoundRobin ? (ulong)cycle.GetNameRank(candidate.Index) : candidate.Load.RingPlace;
 
     private NodeScore ComputeScore(in CandidateNode candidate)
     {
         var load = candidate.Load;
-        var held = load.Held - candidate.Vacated.Amount;
+        var reserved = load.Held - candidate.Vacated.Amount;
         var tasks = load.Tasks - candidate.Vacated.Tasks;
         return new NodeScore(
             load.Node.Id,
@@ -90,15 +90,15 @@ internal sealed class NodeRanker(SchedulingCycle set, PreparedPlacementRequest q
             query.Preferences?[candidate.Index],
             candidate.ServiceTasks,
             candidate.Failures,
-            ReservedShare.Compute(held, load.Capacity) / 1_000_000.0,
-            ReservedShare.Compute(held + query.Need, load.Capacity) / 1_000_000.0,
+            ReservedShare.Compute(reserved, load.Capacity) / 1_000_000.0,
+            ReservedShare.Compute(reserved + query.Need, load.Capacity) / 1_000_000.0,
             tasks,
             query.Strategy == SchedulingStrategy.Epvm ? MarginalPlacementCost.Compute(load, query.Need, candidate.Vacated.Amount, tasks) : null,
-            query.Strategy == SchedulingStrategy.RoundRobin ? GetRoundRobinOffset(set.GetNameRank(candidate.Index)) : null,
+            query.Strategy == SchedulingStrategy.RoundRobin ? GetRoundRobinOffset(cycle.GetNameRank(candidate.Index)) : null,
             query.NodesWithImage.Length > 0 && !query.IsImageMissing(candidate.Index));
     }
 
-    private int GetRoundRobinOffset(int nameRank) => (nameRank - (int)start + set.Nodes.Length) % set.Nodes.Length;
+    private int GetRoundRobinOffset(int nameRank) => (nameRank - (int)start + cycle.Nodes.Length) % cycle.Nodes.Length;
 
     private List<SpreadGroupTaskCount> GetBranches(in CandidateNode candidate)
     {

@@ -17,18 +17,18 @@ internal static class NodeSortKey
     public static ulong Compute(in CandidateNode candidate)
     {
         var (load, query) = (candidate.Load, candidate.Query);
-        var credit = candidate.Vacated.Amount;
+        var released = candidate.Vacated.Amount;
         var tasks = load.Tasks - candidate.Vacated.Tasks;
         var failures = candidate.Failures;
         var lacksImage = query.IsImageMissing(candidate.Index);
         var key = query.Strategy switch
         {
             SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized =>
-                SpreadSortKey.Compute(candidate.ServiceTasks, failures, load.GetReservedShare(credit), tasks, lacksImage),
+                SpreadSortKey.Compute(candidate.ServiceTasks, failures, load.GetReservedShare(released), tasks, lacksImage),
             SchedulingStrategy.Binpack =>
-                BinpackSortKey.Compute(ReservedShare.Compute(load.Held - credit + query.Need, load.Capacity), tasks, failures, lacksImage),
+                BinpackSortKey.Compute(ReservedShare.Compute(load.Held - released + query.Need, load.Capacity), tasks, failures, lacksImage),
             SchedulingStrategy.RoundRobin => 0UL,
-            SchedulingStrategy.Epvm => MarginalPlacementCost.Compute(load, query.Need, credit, tasks).ToKey(failures, lacksImage),
+            SchedulingStrategy.Epvm => MarginalPlacementCost.Compute(load, query.Need, released, tasks).ToKey(failures, lacksImage),
             _ => throw new ArgumentOutOfRangeException(nameof(candidate), query.Strategy, "No such scheduling strategy."),
         };
         return failures >= FailureThreshold ? key | FailingNodeBit : key;

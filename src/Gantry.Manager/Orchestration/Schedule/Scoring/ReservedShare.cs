@@ -9,8 +9,8 @@ internal static class ReservedShare
     /// </summary>
     public const int MaxValue = (1 << 21) - 1;
 
-    public static int Compute(ResourceAmount held, ResourceAmount capacity) =>
-        Math.Max(Compute(held.CpuNanos, capacity.CpuNanos), Compute(held.MemoryBytes, capacity.MemoryBytes));
+    public static int Compute(ResourceAmount reserved, ResourceAmount capacity) =>
+        Math.Max(Compute(reserved.CpuNanos, capacity.CpuNanos), Compute(reserved.MemoryBytes, capacity.MemoryBytes));
 
     private static int Compute(long held, long capacity)
     {

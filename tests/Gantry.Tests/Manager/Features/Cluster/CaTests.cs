@@ -60,9 +60,9 @@ public sealed class CaTests
         await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { Id = IdGenerator.CreateSeeded(9).CreateNodeId(), Name = "n2", Index = 1, KeyHash = "a" }), Ct);
         (await rig.SendAsync(HttpMethod.Post, Rotate, "{}")).Dispose();
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, Rotate, """{"finish":true}""");
+        using var response = await rig.SendAsync(HttpMethod.Post, Rotate, """{"finish":true}""");
 
-        Assert.True((await ApiRig.ReadAsync(answer, ApiJsonContext.Default.CaItem)).Rotation!.IsFinishing);
+        Assert.True((await ApiRig.ReadAsync(response, ApiJsonContext.Default.CaItem)).Rotation!.IsFinishing);
         var last = (await rig.Store.ReadEventsAsync(new(default, 1_000), Ct)).Last(e => e.Event.Type == EventType.CaRotating);
         Assert.Contains("without n2", last.Event.Message, StringComparison.Ordinal);
     }
@@ -72,10 +72,10 @@ public sealed class CaTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, Rotate, """{"finish":true}""");
+        using var response = await rig.SendAsync(HttpMethod.Post, Rotate, """{"finish":true}""");
 
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
-        Assert.Contains("No CA rotation is in progress", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
+        Assert.Contains("No CA rotation is in progress", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -87,9 +87,9 @@ public sealed class CaTests
 
         using var stale = await rig.SendAsync(HttpMethod.Post, Rotate, "{}", ("If-Match", seen));
         rig.Rights = AccessLevel.Write;
-        using var refused = await rig.SendAsync(HttpMethod.Post, Rotate, "{}");
+        using var rejected = await rig.SendAsync(HttpMethod.Post, Rotate, "{}");
 
-        Assert.Equal((HttpStatusCode.PreconditionFailed, HttpStatusCode.Forbidden), (stale.StatusCode, refused.StatusCode));
+        Assert.Equal((HttpStatusCode.PreconditionFailed, HttpStatusCode.Forbidden), (stale.StatusCode, rejected.StatusCode));
         Assert.Null(rig.Store.Current.Settings.CaRotation);
     }
 }

@@ -34,9 +34,9 @@ public sealed class ClusterTests
         await rig.DeployShopAsync();
         Assert.Single(Assert.Single(rig.Store.Current.Networks).Problems);
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"addressPool":"172.20.0.0/14"}""");
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"addressPool":"172.20.0.0/14"}""");
 
-        answer.EnsureSuccessStatusCode();
+        response.EnsureSuccessStatusCode();
         // At once, not when the reconcile duty looks at everything, as it does every 30 s.
         await rig.WhenAsync(
             state => state.Networks.All(n => n.Problems.Count == 0 && n.Subnets.Values.SequenceEqual(["172.20.0.0/25"])), seconds: 15);
@@ -50,9 +50,9 @@ public sealed class ClusterTests
         await using var rig = await ApiRig.StartAsync();
         Assert.Equal(TimeSpan.FromDays(90), (await rig.GetAsync("/v1/cluster", ApiJsonContext.Default.ClusterItem)).NodeCertificateLife);
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"nodeCertificateLife":"12:00:00"}""");
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"nodeCertificateLife":"12:00:00"}""");
 
-        Assert.Equal(TimeSpan.FromHours(12), (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ClusterItem)).NodeCertificateLife);
+        Assert.Equal(TimeSpan.FromHours(12), (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ClusterItem)).NodeCertificateLife);
         using var events = await rig.SendAsync(HttpMethod.Get, "/v1/events");
         Assert.Contains(" changed the cluster settings: node certificate lifetime 12 h.", await events.Content.ReadAsStringAsync(Ct), StringComparison.Ordinal);
     }
@@ -65,8 +65,8 @@ public sealed class ClusterTests
         await using var rig = await ApiRig.StartAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { Id = IdGenerator.CreateSeeded(9).CreateNodeId(), Name = "n2", Index = 1 }), Ct);
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", $$"""{"strategy":"{{strategy}}"}""");
-        answer.EnsureSuccessStatusCode();
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", $$"""{"strategy":"{{strategy}}"}""");
+        response.EnsureSuccessStatusCode();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1, deploy: {replicas: 4, resources: {reservations: {cpus: '0.1'}}}}}")).Dispose();
 
         await rig.WhenAsync(state => state.Tasks.Count(t => t.NodeId is not null) == 4);
@@ -90,10 +90,10 @@ public sealed class ClusterTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", body);
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", body);
 
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Matches(values, problem.Detail);
         Wording.Check(problem.Detail);
     }
@@ -104,9 +104,9 @@ public sealed class ClusterTests
         await using var rig = await ApiRig.StartAsync();
         await ChangeNodeAsync(rig, n => n with { Index = 4 });
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"addressPool":"10.0.0.0/16"}""");
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"addressPool":"10.0.0.0/16"}""");
 
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Matches(@"10\.0\.0\.0/16 .* 3 nodes .*/18 .* 5\b", problem.Detail);
     }
 

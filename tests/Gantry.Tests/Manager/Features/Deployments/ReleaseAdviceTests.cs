@@ -19,9 +19,9 @@ public sealed class ReleaseAdviceTests
         (await rig.DeployAsync("shop", Compose("web:1"))).EnsureSuccessStatusCode().Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        using var answer = await rig.DeployAsync("shop", Compose("web:2"), "?dryRun=true");
+        using var response = await rig.DeployAsync("shop", Compose("web:2"), "?dryRun=true");
 
-        var plan = await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+        var plan = await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
         Assert.Equal(reason is not null, plan.Contains("its old task stops before the new one starts", StringComparison.Ordinal));
         Assert.Contains(reason ?? "", plan, StringComparison.Ordinal);
 

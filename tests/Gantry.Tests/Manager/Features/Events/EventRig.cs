@@ -123,11 +123,11 @@ internal sealed class EventRig : IDisposable
     /// <summary>Lets time pass until it is so: the sealing goes on in a thread of its own after each step of the clock.</summary>
     public async Task AdvanceUntilAsync(Func<Task<bool>> isSo)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        patience.CancelAfter(WaitTimeout);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        timeoutCts.CancelAfter(WaitTimeout);
         for (; !await isSo(); Time.Advance(TimeSpan.FromSeconds(5)))
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeoutCts.Token.ThrowIfCancellationRequested();
             await Task.Yield();
         }
     }

@@ -166,15 +166,15 @@ public sealed class EventSealerTests : IDisposable
     [Fact]
     public void The_oldest_seals_expire_when_there_are_too_many_newer_events_but_not_because_a_seal_says_so()
     {
-        var key = _rig.Key();
+        var signer = _rig.Key();
         var now = State.SampleObjects.Time;
-        var seals = Enumerable.Range(0, 5).Select(n => key.Sign(new EventSeal(n, n + 1, EventSealChain.MaxRetainedEvents / 2, now, now, [], [], []))).ToList();
+        var seals = Enumerable.Range(0, 5).Select(n => signer.Sign(new EventSeal(n, n + 1, EventSealChain.MaxRetainedEvents / 2, now, now, [], [], []))).ToList();
 
-        Assert.Equal(3, EventSealChain.CountExpired(seals, now, key));
-        Assert.Equal(5, EventSealChain.CountExpired(seals, now + EventSealChain.EventRetention + TimeSpan.FromSeconds(1), key));
+        Assert.Equal(3, EventSealChain.CountExpired(seals, now, signer));
+        Assert.Equal(5, EventSealChain.CountExpired(seals, now + EventSealChain.EventRetention + TimeSpan.FromSeconds(1), signer));
 
         seals[4] = seals[4] with { Events = int.MaxValue, Newest = default };
-        Assert.Equal(2, EventSealChain.CountExpired(seals, now, key));
+        Assert.Equal(2, EventSealChain.CountExpired(seals, now, signer));
     }
 
     private static IEnumerable<string> Numbers(int first, int last) =>

@@ -15,7 +15,7 @@ namespace Gantry.Tests.Manager.Features.Images;
 public sealed class ImageDigestLookupTests
 {
     private readonly ManualTime _time = new();
-    private readonly Channel<WorkerStreamRequest> _asked = Channel.CreateUnbounded<WorkerStreamRequest>();
+    private readonly Channel<WorkerStreamRequest> _requested = Channel.CreateUnbounded<WorkerStreamRequest>();
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -27,9 +27,9 @@ public sealed class ImageDigestLookupTests
 
         // More than are asked at once: the last have not had their turn.
         var finding = Silent(rig).FindAsync(["a", "b", "c", "d", "e", "f"], [], Ct);
-        for (var asked = 0; asked < 4; asked++)
-            await _asked.Reader.ReadAsync(Ct);
-        Assert.False(_asked.Reader.TryRead(out _));
+        for (var requested = 0; requested < 4; requested++)
+            await _requested.Reader.ReadAsync(Ct);
+        Assert.False(_requested.Reader.TryRead(out _));
         _time.Advance(TimeSpan.FromSeconds(30));
 
         var found = await finding;
@@ -43,11 +43,11 @@ public sealed class ImageDigestLookupTests
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(new SampleObjects().Node("n1")), Ct);
-        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var finding = Silent(rig).FindAsync(["a"], [], leaving.Token);
-        await _asked.Reader.ReadAsync(Ct);
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        var finding = Silent(rig).FindAsync(["a"], [], stopCts.Token);
+        await _requested.Reader.ReadAsync(Ct);
 
-        await leaving.CancelAsync();
+        await stopCts.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => finding);
     }
@@ -72,7 +72,7 @@ public sealed class ImageDigestLookupTests
 
         await rig.Store.UpdateAsync(tx => tx.Put(new SampleObjects().Node("n1")), Ct);
 
-        Assert.Equal("a", (await _asked.Reader.ReadAsync(Ct)).Image);
+        Assert.Equal("a", (await _requested.Reader.ReadAsync(Ct)).Image);
         _time.Advance(TimeSpan.FromSeconds(30));
         await finding;
     }
@@ -84,7 +84,7 @@ public sealed class ImageDigestLookupTests
         new WorkerStreamOpener(
             async (_, request, ct) =>
             {
-                await _asked.Writer.WriteAsync(request, ct);
+                await _requested.Writer.WriteAsync(request, ct);
                 return new Pipe().Reader.AsStream();
             },
             IdGenerator.CreateSeeded(5)),

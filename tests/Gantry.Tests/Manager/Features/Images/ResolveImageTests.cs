@@ -15,7 +15,7 @@ public sealed class ResolveImageTests
     private const string Compose = "services: {web: {image: 'r.example/web:1'}, job: {image: 'web:1'}}";
     private const string One = "sha256:1111111111111111111111";
 
-    private readonly ConcurrentBag<WorkerStreamRequest> _asked = [];
+    private readonly ConcurrentBag<WorkerStreamRequest> _requested = [];
 
     [Fact]
     public async Task Each_tag_is_asked_for_once_with_the_requests_login_for_its_host_or_else_the_clusters()
@@ -23,16 +23,16 @@ public sealed class ResolveImageTests
         await using var rig = await StartAsync(new ResolvedImage(One));
         foreach (var host in (string[])["docker.io", "r.example"])
             (await rig.SendAsync(HttpMethod.Put, $"/v1/registries/{host}", """{"username":"stored","password":"p"}""")).EnsureSuccessStatusCode().Dispose();
-        _asked.Clear();
-        var twice = Compose.Replace("}}", "}, again: {image: 'web:1'}, fixed: {image: 'web@sha256:77'}}", StringComparison.Ordinal);
-        var request = ApiRig.Compose(twice) with { ResolveImage = ImageTagResolutionMode.Always };
+        _requested.Clear();
+        var duplicate = Compose.Replace("}}", "}, again: {image: 'web:1'}, fixed: {image: 'web@sha256:77'}}", StringComparison.Ordinal);
+        var request = ApiRig.Compose(duplicate) with { ResolveImage = ImageTagResolutionMode.Always };
 
-        using var answer = await PutAsync(rig, request with { Bundle = request.Bundle with { RegistryLogins = [new RegistryLogin("r.example", "sent", "p")] } });
+        using var response = await PutAsync(rig, request with { Bundle = request.Bundle with { RegistryLogins = [new RegistryLogin("r.example", "sent", "p")] } });
 
-        await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse);
+        await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         Assert.Equal(
             [(WorkerStreamType.ResolveImage, "r.example/web:1", "sent"), (WorkerStreamType.ResolveImage, "web:1", "stored")],
-            _asked.Select(r => (r.Kind, r.Image, r.Login?.Username)).OrderBy(r => r.Image));
+            _requested.Select(r => (r.Kind, r.Image, r.Login?.Username)).OrderBy(r => r.Image));
     }
 
     [Fact]
@@ -62,9 +62,9 @@ public sealed class ResolveImageTests
     {
         await using var rig = await StartAsync(new ResolvedImage(null, "Connection refused."));
 
-        using var answer = await PutAsync(rig, Always);
+        using var response = await PutAsync(rig, Always);
 
-        var change = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse);
+        var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         Assert.NotNull(change.DeploymentId);
         Assert.Equal(2, change.Warnings.Count);
         Assert.StartsWith("Could not resolve image r.example/web:1 to a digest in its registry", change.Warnings[0], StringComparison.Ordinal);
@@ -76,10 +76,10 @@ public sealed class ResolveImageTests
     {
         await using var rig = await StartAsync(new ResolvedImage(null, "Connection refused."));
 
-        using var answer = await PutAsync(rig, Always with { Strict = true });
+        using var response = await PutAsync(rig, Always with { Strict = true });
 
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
-        Assert.Contains("Connection refused.", await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
+        Assert.Contains("Connection refused.", await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
         Assert.Null(rig.Store.Current.FindStack("shop"));
     }
 
@@ -113,10 +113,10 @@ public sealed class ResolveImageTests
     {
         await using var rig = await StartAsync(new ResolvedImage(One));
 
-        using var answer = await PutAsync(rig, Always with { ResolveImage = resolve });
+        using var response = await PutAsync(rig, Always with { ResolveImage = resolve });
 
-        Assert.Empty((await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).Warnings);
-        Assert.Empty(_asked);
+        Assert.Empty((await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).Warnings);
+        Assert.Empty(_requested);
     }
 
     [Fact]
@@ -148,8 +148,8 @@ public sealed class ResolveImageTests
             TestContext.Current.CancellationToken);
         Assert.Equal([$"web@{One}"], await IdentitiesAsync(rig));
 
-        using var answer = await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { ResolveImage = ImageTagResolutionMode.Never });
-        var change = Assert.Single((await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).Plan.Services);
+        using var response = await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { ResolveImage = ImageTagResolutionMode.Never });
+        var change = Assert.Single((await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).Plan.Services);
         await WhenDoneAsync(rig);
 
         Assert.Equal((PlannedChangeType.Update, "image web:1: each node now runs its own local image with this name"), (change.Kind, Assert.Single(change.Reasons)));
@@ -164,10 +164,10 @@ public sealed class ResolveImageTests
         await using var rig = await ApiRig.StartAsync();
         var body = JsonSerializer.Serialize(Always, ApiJsonContext.Default.DeployRequest).Replace("\"always\"", "\"sometimes\"", StringComparison.Ordinal);
 
-        using var answer = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body);
+        using var response = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body);
 
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
-        Assert.Equal("resolveImage must be 'changed', 'always' or 'never'.", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Detail);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
+        Assert.Equal("resolveImage must be 'changed', 'always' or 'never'.", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail);
     }
 
     private static DeployRequest Always => ApiRig.Compose(Compose) with { ResolveImage = ImageTagResolutionMode.Always };
@@ -177,20 +177,20 @@ public sealed class ResolveImageTests
         var rig = await ApiRig.StartAsync();
         rig.Worker = request =>
         {
-            _asked.Add(request);
+            _requested.Add(request);
             return new MemoryStream(request.Kind == WorkerStreamType.ResolveImage ? JsonWithoutDefaults.WriteBytes(answer) : []);
         };
         return rig;
     }
 
-    private static async Task<string> WarningAsync(string? said)
+    private static async Task<string> WarningAsync(string? message)
     {
         await using var rig = await ApiRig.StartAsync();
-        if (said is not null)
-            rig.Worker = _ => new MemoryStream(System.Text.Encoding.UTF8.GetBytes(said));
+        if (message is not null)
+            rig.Worker = _ => new MemoryStream(System.Text.Encoding.UTF8.GetBytes(message));
 
-        using var answer = await PutAsync(rig, Always);
-        return (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).Warnings[0];
+        using var response = await PutAsync(rig, Always);
+        return (await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).Warnings[0];
     }
 
     private static Task<HttpResponseMessage> PutAsync(ApiRig rig, DeployRequest request, string query = "") =>

@@ -45,7 +45,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     {
         Lead();
         await RouteAsync("web", "slow.test", IngressTlsKeywords.Auto);
-        using var asked = await _acme.AcceptTcpClientAsync(Ct);
+        using var requested = await _acme.AcceptTcpClientAsync(Ct);
 
         await RouteAsync("api", "own.test", IngressTlsKeywords.Internal);
 
@@ -61,10 +61,10 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     {
         Lead();
         await RouteAsync("web", "bad.test", IngressTlsKeywords.Auto);
-        using (var asked = await _acme.AcceptTcpClientAsync(Ct))
+        using (var requested = await _acme.AcceptTcpClientAsync(Ct))
         {
-            _ = await asked.GetStream().ReadAsync(new byte[4096], Ct);
-            await asked.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: {body.Length}\r\n\r\n{body}"), Ct);
+            _ = await requested.GetStream().ReadAsync(new byte[4096], Ct);
+            await requested.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: {body.Length}\r\n\r\n{body}"), Ct);
         }
 
         var certificate = await WhenAsync(GeneratedIngressCertificateNames.GetAcmeName("bad.test"));
@@ -80,10 +80,10 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
         var directory = $$"""{"newNonce":"http://{{_acme.LocalEndpoint}}/nonce","newAccount":"http://{{_acme.LocalEndpoint}}/account"}""";
         foreach (var (head, body) in new[] { ("200 OK", directory), ("200 OK\r\nReplay-Nonce: a", ""), ("429 Too Many Requests\r\nRetry-After: 10800", """{"detail":"Too many orders."}""") })
         {
-            using var asked = await _acme.AcceptTcpClientAsync(Ct);
-            _ = await asked.GetStream().ReadAsync(new byte[4096], Ct);
-            await asked.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"), Ct);
-            await asked.GetStream().CopyToAsync(Stream.Null, Ct);
+            using var requested = await _acme.AcceptTcpClientAsync(Ct);
+            _ = await requested.GetStream().ReadAsync(new byte[4096], Ct);
+            await requested.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"), Ct);
+            await requested.GetStream().CopyToAsync(Stream.Null, Ct);
         }
 
         var certificate = await WhenAsync(GeneratedIngressCertificateNames.GetAcmeName("many.test"));
@@ -99,20 +99,20 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
 
     private async Task RouteAsync(string service, string host, string tls)
     {
-        var made = new SampleObjects().Service(service);
-        await _store.UpdateAsync(tx => tx.Put(made with { FileSpec = made.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = [host], Tls = tls }] } }), Ct);
+        var created = new SampleObjects().Service(service);
+        await _store.UpdateAsync(tx => tx.Put(created with { FileSpec = created.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = [host], Tls = tls }] } }), Ct);
     }
 
     private async Task<StoredIngressCertificate> WhenAsync(string name)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        patience.CancelAfter(WaitTimeout);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        timeoutCts.CancelAfter(WaitTimeout);
         while (true)
         {
             var state = _store.Current;
             if (state.FindCertificate(name) is { } found)
                 return found;
-            await _store.WaitForChangeAsync(state.Revision, patience.Token);
+            await _store.WaitForChangeAsync(state.Revision, timeoutCts.Token);
         }
     }
 }

@@ -13,14 +13,14 @@ public sealed class RequiredIngressCertificateFinderTests
     private static readonly DateTimeOffset Now = SampleObjects.Time;
 
     private readonly Transaction _tx = SampleObjects.Draft();
-    private readonly DataKeyCipher _box = new(new byte[32]);
+    private readonly DataKeyCipher _cipher = new(new byte[32]);
 
     public RequiredIngressCertificateFinderTests()
     {
-        var made = new SampleObjects().Service("web");
-        _tx.Put(made with
+        var created = new SampleObjects().Service("web");
+        _tx.Put(created with
         {
-            FileSpec = made.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = ["auto.test"], Tls = IngressTlsKeywords.Auto }, new IngressRoute(80) { Hosts = ["own.test"], Tls = IngressTlsKeywords.Internal }] },
+            FileSpec = created.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = ["auto.test"], Tls = IngressTlsKeywords.Auto }, new IngressRoute(80) { Hosts = ["own.test"], Tls = IngressTlsKeywords.Internal }] },
         });
     }
 
@@ -31,13 +31,13 @@ public sealed class RequiredIngressCertificateFinderTests
     [Fact]
     public void One_is_renewed_when_a_third_of_its_life_is_left()
     {
-        var authority = IngressCertificateFactory.CreateAuthority(_box, Now);
-        var certificate = IngressCertificateFactory.Sign(new StoredIngressCertificate("internal:own.test", IngressCertificateSource.Internal, Now), "own.test", authority, _box, Now);
+        var authority = IngressCertificateFactory.CreateAuthority(_cipher, Now);
+        var certificate = IngressCertificateFactory.Sign(new StoredIngressCertificate("internal:own.test", IngressCertificateSource.Internal, Now), "own.test", authority, _cipher, Now);
         _tx.Put(certificate);
 
-        var life = certificate.ValidUntil - certificate.ValidFrom;
-        Assert.DoesNotContain("internal:own.test", Due(certificate.ValidFrom + (life * 0.66)));
-        Assert.Contains("internal:own.test", Due(certificate.ValidFrom + (life * 0.67)));
+        var lifetime = certificate.ValidUntil - certificate.ValidFrom;
+        Assert.DoesNotContain("internal:own.test", Due(certificate.ValidFrom + (lifetime * 0.66)));
+        Assert.Contains("internal:own.test", Due(certificate.ValidFrom + (lifetime * 0.67)));
         Assert.Equal((1, "own.test"), (certificate.Version, Assert.Single(certificate.Hosts)));
     }
 

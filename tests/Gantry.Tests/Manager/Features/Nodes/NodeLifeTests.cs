@@ -25,9 +25,9 @@ public sealed class NodeLifeTests
     {
         await using var rig = await StartAsync(state, availability);
 
-        using var answer = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2");
+        using var response = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2");
 
-        Assert.Equal("n2", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.NodeItem)).Name);
+        Assert.Equal("n2", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.NodeItem)).Name);
         Assert.Null(rig.Store.Current.Find(Other));
         var removed = Assert.Single(await EventsAsync(rig), e => e.Type == EventType.NodeRemoved);
         Assert.Equal(("ann removed node n2.", Other), (removed.Message, removed.NodeId));
@@ -40,10 +40,10 @@ public sealed class NodeLifeTests
     {
         await using var rig = await StartAsync(NodeState.Ready, NodeAvailability.Active);
 
-        using var answer = await rig.SendAsync(HttpMethod.Delete, $"/v1/nodes/{node}");
+        using var response = await rig.SendAsync(HttpMethod.Delete, $"/v1/nodes/{node}");
 
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Contains($"gantry node drain {node}", problem.Detail, StringComparison.Ordinal);
         Wording.Check(problem.Detail);
         Assert.Equal(2, rig.Store.Current.Nodes.Count());
@@ -72,11 +72,11 @@ public sealed class NodeLifeTests
         await using var rig = await StartAsync(NodeState.Down, NodeAvailability.Active);
         await rig.Store.UpdateAsync(tx => tx.Put(new Volume("shop", new VolumeSpec("shop_data"), []).AddHome(Other, VolumeHomeState.Confirmed, [])), Ct);
 
-        using var answer = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2");
+        using var response = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2");
         using var forced = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2?force=true");
 
-        Assert.StartsWith("Node n2 has the only copy of the data of volume shop_data:", (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
-        Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK), (answer.StatusCode, forced.StatusCode));
+        Assert.StartsWith("Node n2 has the only copy of the data of volume shop_data:", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
+        Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK), (response.StatusCode, forced.StatusCode));
         Assert.Contains("gantry volume reset shop_data", (await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Problem, StringComparison.Ordinal);
     }
 
@@ -88,11 +88,11 @@ public sealed class NodeLifeTests
     {
         await using var rig = await StartAsync(state, NodeAvailability.Active, problem);
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n2/declare-lost");
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n2/declare-lost");
 
-        Assert.Equal(NodeState.Down, (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.NodeItem)).State);
-        var told = (await EventsAsync(rig)).Where(e => e.Type == EventType.NodeDown).Select(e => e.Message);
-        Assert.Equal(state == NodeState.Down ? [] : ["ann declared node n2 lost: its tasks are replaced on other nodes."], told);
+        Assert.Equal(NodeState.Down, (await ApiRig.ReadAsync(response, ApiJsonContext.Default.NodeItem)).State);
+        var reported = (await EventsAsync(rig)).Where(e => e.Type == EventType.NodeDown).Select(e => e.Message);
+        Assert.Equal(state == NodeState.Down ? [] : ["ann declared node n2 lost: its tasks are replaced on other nodes."], reported);
     }
 
     [Theory]
@@ -103,10 +103,10 @@ public sealed class NodeLifeTests
     {
         await using var rig = await StartAsync(state, NodeAvailability.Active);
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n2/declare-lost");
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n2/declare-lost");
 
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
-        Assert.StartsWith(reason, (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
+        Assert.StartsWith(reason, (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
         Assert.Equal(state, rig.Store.Current.Find(Other)!.State);
     }
 

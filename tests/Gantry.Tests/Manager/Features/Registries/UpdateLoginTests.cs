@@ -20,7 +20,7 @@ public sealed class UpdateLoginTests
 
         (await rig.SendAsync(HttpMethod.Post, $"/v1/services/web/update{query}", body.Replace("LOGIN", Login, StringComparison.Ordinal))).Dispose();
 
-        var kept = (await rig.GetAsync("/v1/registries", ApiJsonContext.Default.ListResponseRegistryItem)).Items;
-        Assert.Equal(username, string.Join(',', kept.Where(r => r.Host == "r.example").Select(r => r.Username)));
+        var retained = (await rig.GetAsync("/v1/registries", ApiJsonContext.Default.ListResponseRegistryItem)).Items;
+        Assert.Equal(username, string.Join(',', retained.Where(r => r.Host == "r.example").Select(r => r.Username)));
     }
 }

@@ -30,11 +30,11 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     [Fact]
     public async Task Everything_is_encrypted_with_the_new_key_alone()
     {
-        var box = EncryptionKeyStore.FromDataDirectory(_folder.FullName).CreateKeys();
-        await using var store = await CreateFilledStoreAsync(box);
+        var cipher = EncryptionKeyStore.FromDataDirectory(_folder.FullName).CreateKeys();
+        await using var store = await CreateFilledStoreAsync(cipher);
         var old = ReopenCipher();
 
-        await new RotateDataKeyOperation(store, box, TimeProvider.System).RunAsync(new ClusterEtagPrecondition(null), new Actor("ann"), dryRun: false, Ct);
+        await new RotateDataKeyOperation(store, cipher, TimeProvider.System).RunAsync(new ClusterEtagPrecondition(null), new Actor("ann"), dryRun: false, Ct);
 
         var renewed = ReopenCipher();
         Assert.False(renewed.HasOldKeys);
@@ -46,14 +46,14 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     [Fact]
     public async Task A_rotation_that_was_killed_at_any_time_leaves_everything_readable_and_is_completed()
     {
-        var box = EncryptionKeyStore.FromDataDirectory(_folder.FullName).CreateKeys();
-        await using var store = await CreateFilledStoreAsync(box);
-        box.AddKey();
+        var cipher = EncryptionKeyStore.FromDataDirectory(_folder.FullName).CreateKeys();
+        await using var store = await CreateFilledStoreAsync(cipher);
+        cipher.AddKey();
 
         // Killed after the new key was stored, and with a part of the values encrypted with it.
         Assert.Equal(Expected, Values(store.Current, ReopenCipher()));
         var half = store.Current.Secrets.First();
-        await store.UpdateAsync(tx => tx.Put(half with { Sealed = box.Seal(box.Open(half.Sealed)) }), Ct);
+        await store.UpdateAsync(tx => tx.Put(half with { Sealed = cipher.Seal(cipher.Open(half.Sealed)) }), Ct);
         var next = ReopenCipher();
         Assert.Equal(Expected, Values(store.Current, next));
 
@@ -116,12 +116,12 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     private static IEnumerable<byte[]> GetCiphertexts(Snapshot state) =>
         [.. state.Secrets.Select(s => s.Sealed), .. state.Registries.Select(r => r.Secret), .. state.GetRevisions("shop").Select(r => r.Bundle), [.. state.Credentials.Single().Secret]];
 
-    private static IEnumerable<string> Values(Snapshot state, DataKeyCipher box) => GetCiphertexts(state).Select(s => Encoding.UTF8.GetString(box.Open(s)));
+    private static IEnumerable<string> Values(Snapshot state, DataKeyCipher cipher) => GetCiphertexts(state).Select(s => Encoding.UTF8.GetString(cipher.Open(s)));
 
     private DataKeyCipher ReopenCipher() => EncryptionKeyStore.FromDataDirectory(_folder.FullName).FindCipher() ?? throw new InvalidOperationException("There is no key.");
 
     // Its transactions are too small for all values.
-    private static async Task<StateStore> CreateFilledStoreAsync(DataKeyCipher box)
+    private static async Task<StateStore> CreateFilledStoreAsync(DataKeyCipher cipher)
     {
         var now = TimeProvider.System.GetUtcNow();
         var backend = new MemoryBackend(new CommitSizeLimits(Operations: 8, Bytes: null));
@@ -129,16 +129,16 @@ public sealed class RotateDataKeyOperationTests : IDisposable
         for (var i = 1; i <= Secrets; i++)
         {
             var value = Encoding.UTF8.GetBytes($"value {i}");
-            await store.UpdateAsync(tx => tx.Put(new StoredSecretVersion(SecretKind.Secret, "key", i, box.Seal(value), box.ComputeFingerprint(value), now, "ann")), Ct);
+            await store.UpdateAsync(tx => tx.Put(new StoredSecretVersion(SecretKind.Secret, "key", i, cipher.Seal(value), cipher.ComputeFingerprint(value), now, "ann")), Ct);
         }
 
         await store.UpdateAsync(
             tx =>
             {
-                tx.Put(new StoredRegistryLogin("r.example", "ann", box.Seal("login"u8), now));
-                tx.Put(new Credential(default, CredentialKind.AccessKey, "ann", "ci", now, now) { Secret = box.Seal("access key"u8) });
+                tx.Put(new StoredRegistryLogin("r.example", "ann", cipher.Seal("login"u8), now));
+                tx.Put(new Credential(default, CredentialKind.AccessKey, "ann", "ci", now, now) { Secret = cipher.Seal("access key"u8) });
                 tx.Put(new Stack("shop", 1, 1, now, now, "ann"));
-                tx.Put(new StackRevision("shop", 1, box.Seal("files"u8), [], [], [], now, "ann"));
+                tx.Put(new StackRevision("shop", 1, cipher.Seal("files"u8), [], [], [], now, "ann"));
             },
             Ct);
         return store;

@@ -78,8 +78,8 @@ public sealed class SecretTests
         (await rig.DeployAsync("shop", Users)).EnsureSuccessStatusCode().Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        using (var answer = await rig.SendAsync(HttpMethod.Post, "/v1/secrets/key/rollback", "{}"))
-            Assert.Equal((3, 1), await ApiRig.ReadAsync(answer, ApiJsonContext.Default.SecretItem) is var item ? (item.Version, item.RestoredVersion) : default);
+        using (var response = await rig.SendAsync(HttpMethod.Post, "/v1/secrets/key/rollback", "{}"))
+            Assert.Equal((3, 1), await ApiRig.ReadAsync(response, ApiJsonContext.Default.SecretItem) is var item ? (item.Version, item.RestoredVersion) : default);
         Assert.Equal(rig.Store.Current.FindSecret(SecretKind.Secret, "key", 1)!.Fingerprint, rig.Store.Current.FindSecret(SecretKind.Secret, "key")!.Fingerprint);
 
         await rig.WhenThroughAsync();
@@ -134,9 +134,9 @@ public sealed class SecretTests
         foreach (var value in (string[])["one", "two", "one"])
             await SetAsync(rig, "configs", value);
 
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/configs/key/rollback", body);
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/configs/key/rollback", body);
 
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
         Assert.Equal(3, (await ReadAsync(rig, "configs")).Version);
     }
 
@@ -187,8 +187,8 @@ public sealed class SecretTests
         await using var rig = await ApiRig.StartAsync();
         await SetAsync(rig, "configs", "one\n{{if .Task.Slot}}");
 
-        using (var refused = await rig.DeployAsync("shop", TemplateUser))
-            Assert.StartsWith("Line 2 of the config key contains {{if .Task.Slot}}, ", (await ApiRig.ReadAsync(refused, ApiJsonContext.Default.ApiProblem, mayFail: true)).Detail, StringComparison.Ordinal);
+        using (var rejected = await rig.DeployAsync("shop", TemplateUser))
+            Assert.StartsWith("Line 2 of the config key contains {{if .Task.Slot}}, ", (await ApiRig.ReadAsync(rejected, ApiJsonContext.Default.ApiProblem, mayFail: true)).Detail, StringComparison.Ordinal);
         await SetAsync(rig, "configs", "{{.Task.Slot}} {{.Service.Labels.zone}}");
         (await rig.DeployAsync("shop", TemplateUser)).EnsureSuccessStatusCode().Dispose();
         await rig.WhenInServiceAsync("shop", 1);
@@ -200,8 +200,8 @@ public sealed class SecretTests
 
     private static async Task<(string Versions, bool IsRemoved)> PruneAsync(ApiRig rig, string name, bool all)
     {
-        using var answer = await rig.SendAsync(HttpMethod.Post, $"/v1/secrets/{name}/prune", $$"""{"all":{{(all ? "true" : "false")}}}""");
-        var pruned = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.SecretPruneResult);
+        using var response = await rig.SendAsync(HttpMethod.Post, $"/v1/secrets/{name}/prune", $$"""{"all":{{(all ? "true" : "false")}}}""");
+        var pruned = await ApiRig.ReadAsync(response, ApiJsonContext.Default.SecretPruneResult);
         return (string.Join(' ', pruned.Versions), pruned.IsRemoved);
     }
 
@@ -209,14 +209,14 @@ public sealed class SecretTests
 
     private static async Task<SecretItem> SetAsync(ApiRig rig, string kind, string value, string name = "key")
     {
-        using var answer = await rig.SendAsync(HttpMethod.Put, $"/v1/{kind}/{name}", Body(value));
-        Assert.Equal(StatusCodes.Status200OK, (int)answer.StatusCode);
-        return await ApiRig.ReadAsync(answer, ApiJsonContext.Default.SecretItem);
+        using var response = await rig.SendAsync(HttpMethod.Put, $"/v1/{kind}/{name}", Body(value));
+        Assert.Equal(StatusCodes.Status200OK, (int)response.StatusCode);
+        return await ApiRig.ReadAsync(response, ApiJsonContext.Default.SecretItem);
     }
 
     private static async Task<SecretItem> ReadAsync(ApiRig rig, string kind)
     {
-        using var answer = await rig.SendAsync(HttpMethod.Get, $"/v1/{kind}/key");
-        return await ApiRig.ReadAsync(answer, ApiJsonContext.Default.SecretItem);
+        using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/{kind}/key");
+        return await ApiRig.ReadAsync(response, ApiJsonContext.Default.SecretItem);
     }
 }

@@ -49,9 +49,9 @@ public sealed class PlannedServiceChangeTests
     {
         await using var rig = await CreateDeployedRigAsync(ServiceMode.Global);
 
-        var refused = Assert.IsType<StackChangeOutcome.Rejected>(await ScaleAsync(rig, 3));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await ScaleAsync(rig, 3));
 
-        Assert.Contains("global", refused.Reason, StringComparison.Ordinal);
+        Assert.Contains("global", rejected.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

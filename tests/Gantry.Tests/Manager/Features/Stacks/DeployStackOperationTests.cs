@@ -19,10 +19,10 @@ public sealed class DeployStackOperationTests
     {
         await using var rig = await ChangeRig.OpenAsync();
 
-        var made = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
+        var created = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
 
         Assert.Equal(1, rig.State.FindStack("shop")?.Revision);
-        Assert.Equal(DeploymentTrigger.Deploy, rig.State.Find(made.DeploymentId)?.Kind);
+        Assert.Equal(DeploymentTrigger.Deploy, rig.State.Find(created.DeploymentId)?.Kind);
         var events = await rig.Store.ReadEventsAsync(new(default, 100), TestContext.Current.CancellationToken);
         Assert.Contains(events, e => e.Event is { Type: "stack.deployed", Actor: "ann", Stack: "shop" });
     }
@@ -33,9 +33,9 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
 
         var request = new PreparedStackDeployment(Shop(Web()), [], [], Prune: true, StackEtagPrecondition.None, "the new checkout");
-        var made = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.ApplyAsync(context => ChangeRig.Deployer().Apply(context, request)));
+        var created = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.ApplyAsync(context => ChangeRig.Deployer().Apply(context, request)));
 
-        Assert.Equal("the new checkout", rig.State.Find(made.DeploymentId)?.Message);
+        Assert.Equal("the new checkout", rig.State.Find(created.DeploymentId)?.Message);
         var events = await rig.Store.ReadEventsAsync(new(default, 100), TestContext.Current.CancellationToken);
         Assert.Contains(events, e => e.Event.Message == "ann deployed revision 1 of stack shop: the new checkout");
     }
@@ -88,11 +88,11 @@ public sealed class DeployStackOperationTests
         await rig.DeployAsync(Shop(Web()));
         await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, rig.Service("web").Id, 4, ServiceEtagPrecondition.None));
 
-        var made = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
+        var created = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
 
-        string[] said = ["shop_web: replicas 4 (set by scale or update) replaced by 1 from the compose file."];
-        Assert.Equal(said, rig.State.Find(made.DeploymentId)?.ReplacedOverrides);
-        Assert.Equal(said, made.Warnings);
+        string[] reported = ["shop_web: replicas 4 (set by scale or update) replaced by 1 from the compose file."];
+        Assert.Equal(reported, rig.State.Find(created.DeploymentId)?.ReplacedOverrides);
+        Assert.Equal(reported, created.Warnings);
         Assert.Equal(1, rig.Service("web").Spec.Replicas);
     }
 
@@ -104,9 +104,9 @@ public sealed class DeployStackOperationTests
         await rig.ApplyAsync(c => UpdateServiceOperation.Apply(
             c, rig.Service("web").Id, new ServiceUpdateRequest(Image: "web:2", EnvAdd: new Dictionary<string, string> { ["A"] = "1" }), ServiceEtagPrecondition.None));
 
-        var made = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web(image: "web:2"))));
+        var created = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web(image: "web:2"))));
 
-        Assert.Equal(["shop_web: variable A (set by scale or update) removed, because it is not in the compose file."], made.Warnings);
+        Assert.Equal(["shop_web: variable A (set by scale or update) removed, because it is not in the compose file."], created.Warnings);
     }
 
     [Fact]
@@ -129,9 +129,9 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web(port: 8080)) with { Name = "first" });
 
-        var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web(port: 8080))));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web(port: 8080))));
 
-        Assert.Contains("8080/tcp is already published by service 'first_web'", refused.Reason, StringComparison.Ordinal);
+        Assert.Contains("8080/tcp is already published by service 'first_web'", rejected.Reason, StringComparison.Ordinal);
         Assert.Null(rig.State.FindStack("shop"));
     }
 
@@ -189,10 +189,10 @@ public sealed class DeployStackOperationTests
     {
         await using var rig = await ChangeRig.OpenAsync();
 
-        var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web(port: 8080, hostIp: "::1"))));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web(port: 8080, hostIp: "::1"))));
 
-        Assert.Contains("cannot publish ::1:8080->", refused.Reason, StringComparison.Ordinal);
-        Assert.Contains("mode: host", refused.Reason, StringComparison.Ordinal);
+        Assert.Contains("cannot publish ::1:8080->", rejected.Reason, StringComparison.Ordinal);
+        Assert.Contains("mode: host", rejected.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -201,9 +201,9 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         var placement = Placement.Anywhere with { Preferences = [new NodePreference("node.colour == red", 5)] };
 
-        var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web() with { Placement = placement })));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web() with { Placement = placement })));
 
-        Assert.Matches(@"'web': x-gantry\.prefer: .*unknown .*'node\.colour'", refused.Reason);
+        Assert.Matches(@"'web': x-gantry\.prefer: .*unknown .*'node\.colour'", rejected.Reason);
     }
 
     [Fact]
@@ -212,9 +212,9 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()) with { Name = "first", Volumes = [new VolumeSpec("data")] });
 
-        var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web()) with { Volumes = [new VolumeSpec("data")] }));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web()) with { Volumes = [new VolumeSpec("data")] }));
 
-        Assert.Contains("belongs to stack 'first'", refused.Reason, StringComparison.Ordinal);
+        Assert.Contains("belongs to stack 'first'", rejected.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -26,9 +26,9 @@ public sealed class PrivilegedNeighbourTests
     {
         await using var rig = await CreatePrivilegedRigAsync();
 
-        using var answer = await rig.DeployAsync("shop", compose, "?dryRun=true");
+        using var response = await rig.DeployAsync("shop", compose, "?dryRun=true");
 
-        Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, answer.StatusCode);
+        Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, response.StatusCode);
     }
 
     // These requests are no web sockets: 400 says that the policy has let them pass.
@@ -41,9 +41,9 @@ public sealed class PrivilegedNeighbourTests
     {
         await using var rig = await CreatePrivilegedRigAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, path);
+        using var response = await rig.SendAsync(HttpMethod.Get, path);
 
-        Assert.Equal(expected, answer.StatusCode);
+        Assert.Equal(expected, response.StatusCode);
     }
 
     [Fact]

@@ -41,9 +41,9 @@ public sealed class SimultaneousDeployTests
         await Assert.ThrowsAsync<StoreConflictException>(async () => await rig.Store.CommitAsync(second, TestContext.Current.CancellationToken));
 
         // Its caller tries again on what is stored now.
-        var refused = Assert.IsType<StackChangeOutcome.Rejected>(Apply(rig.Store.Begin(), spec with { Name = "blog" }));
-        Assert.Contains(claimed, refused.Reason, StringComparison.Ordinal);
-        Assert.Contains("'shop'", refused.Reason, StringComparison.Ordinal);
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(Apply(rig.Store.Begin(), spec with { Name = "blog" }));
+        Assert.Contains(claimed, rejected.Reason, StringComparison.Ordinal);
+        Assert.Contains("'shop'", rejected.Reason, StringComparison.Ordinal);
 
         static StackChangeOutcome Apply(Transaction tx, StackSpec stack) => ChangeRig.Deployer().Apply(
             new ChangeContext(tx, new Actor("ann"), default, IdGenerator.CreateSeeded(stack.Name.Length)), new PreparedStackDeployment(stack, [], [], Prune: true, StackEtagPrecondition.None));

@@ -84,7 +84,7 @@ public sealed class StackEngineCompatibilityCheckTests
             Networks = [new NetworkAttachment("n", []) { MacAddress = "02:42:ac:11:65:43" }, new NetworkAttachment("m", []) { MacAddress = "02:42:ac:11:65:44", GatewayPriority = 1 }],
         };
 
-        var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web() with { Container = container })));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web() with { Container = container })));
 
         string[] named =
         [
@@ -92,7 +92,7 @@ public sealed class StackEngineCompatibilityCheckTests
             "volumes.bind.recursive needs Docker API 1.44", "volumes.volume.subpath needs Docker API 1.45",
             "networks.gw_priority needs Docker API 1.48", "mac_address on a network other than the first needs Docker API 1.44",
         ];
-        Assert.All(named, n => Assert.Contains(n, refused.Reason, StringComparison.Ordinal));
+        Assert.All(named, n => Assert.Contains(n, rejected.Reason, StringComparison.Ordinal));
     }
 
     private static StackSpec Shop(params ServiceSpec[] services) => new("shop", services, [], []);

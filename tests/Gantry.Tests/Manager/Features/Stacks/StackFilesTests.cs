@@ -66,9 +66,9 @@ public sealed class StackFilesTests
         await rig.DeployShopAsync();
         rig.Rights = AccessLevel.Read;
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, "/v1/stacks/shop/files");
+        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/stacks/shop/files");
 
-        Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
     }
 
     [Theory]

@@ -38,12 +38,12 @@ public sealed class TaskUsageCollectorTests
                     tx.Put(task);
             },
             Ct);
-        var asked = new List<string>();
+        var requested = new List<string>();
         var streams = new WorkerStreamOpener(
             async (id, _, ct) =>
             {
                 var node = nodes.Single(n => n.Id == id);
-                asked.Add(node.Name);
+                requested.Add(node.Name);
                 if (node.Name == "n2")
                     await Task.Delay(Timeout.InfiniteTimeSpan, _time, ct);
                 return node.Name == "n1" ? GetUsage(tasks[0]) : throw new WorkerConnectionException("Node n4 has no worker connected.");
@@ -51,7 +51,7 @@ public sealed class TaskUsageCollectorTests
             IdGenerator.CreateSeeded(5));
 
         var reading = new TaskUsageCollector(rig.Store, streams, _time).ReadAsync(tasks, Ct);
-        Assert.Equal(["n1", "n2", "n4"], asked);
+        Assert.Equal(["n1", "n2", "n4"], requested);
         _time.Advance(TimeSpan.FromSeconds(3));
 
         var usage = await reading;

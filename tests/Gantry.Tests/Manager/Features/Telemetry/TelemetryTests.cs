@@ -33,8 +33,8 @@ public sealed partial class TelemetryTests : IAsyncLifetime
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         _app = builder.Build();
-        var facts = new ServerRuntimeStatus("1.2.3", "memory", TimeProvider.System.GetUtcNow(), () => null, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>(_checks));
-        _app.MapTelemetry(_rig.Store, _rig.Usages, facts, TimeProvider.System, ct => OpenApiDocumentBuilder.WriteAsync(_rig.App.Services, ct));
+        var runtimeStatus = new ServerRuntimeStatus("1.2.3", "memory", TimeProvider.System.GetUtcNow(), () => null, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>(_checks));
+        _app.MapTelemetry(_rig.Store, _rig.Usages, runtimeStatus, TimeProvider.System, ct => OpenApiDocumentBuilder.WriteAsync(_rig.App.Services, ct));
         await _app.StartAsync(Ct);
         _http = new HttpClient { BaseAddress = new Uri(_app.Urls.Single()) };
     }
@@ -61,10 +61,10 @@ public sealed partial class TelemetryTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.OK, ready.StatusCode);
 
         _checks.Add(new ServerSelfCheckResult("store", "The disk is full."));
-        using var trouble = await _http.GetAsync("/ready", Ct);
+        using var reason = await _http.GetAsync("/ready", Ct);
 
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, trouble.StatusCode);
-        var item = await ApiRig.ReadAsync(trouble, ApiJsonContext.Default.ReadinessResponse, mayFail: true);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, reason.StatusCode);
+        var item = await ApiRig.ReadAsync(reason, ApiJsonContext.Default.ReadinessResponse, mayFail: true);
         Assert.False(item.Ready);
         Assert.Equal("The disk is full.", item.Checks.Single(c => c.Name == "store").Problem);
     }
@@ -129,11 +129,11 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     [Fact]
     public async Task Swagger_UI_comes_whole_from_the_server()
     {
-        using var answer = await _http.GetAsync("/swagger", Ct);
-        var page = await answer.Content.ReadAsStringAsync(Ct);
+        using var response = await _http.GetAsync("/swagger", Ct);
+        var page = await response.Content.ReadAsStringAsync(Ct);
 
-        Assert.Equal("/swagger/", answer.RequestMessage?.RequestUri?.AbsolutePath);
-        Assert.Equal("text/html", answer.Content.Headers.ContentType?.MediaType);
+        Assert.Equal("/swagger/", response.RequestMessage?.RequestUri?.AbsolutePath);
+        Assert.Equal("text/html", response.Content.Headers.ContentType?.MediaType);
         var files = Reference().Matches(page).Select(m => m.Groups[1].Value).ToList();
         Assert.Equal(3, files.Count);
         foreach (var file in files)

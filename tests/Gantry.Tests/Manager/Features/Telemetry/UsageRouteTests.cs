@@ -42,10 +42,10 @@ public sealed class UsageRouteTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var answer = await rig.SendAsync(HttpMethod.Get, $"/v1/usage?last={last}");
+        using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/usage?last={last}");
 
-        Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Equal($"'last' must be a duration from 1m to 24h, such as 90m, but it is '{last}'.", problem.Detail);
     }
 }

@@ -22,15 +22,15 @@ public sealed class CredentialOperationsTests
     {
         var shared = new MemoryBackend();
         await using var store = await OpenAsync(shared);
-        var (credentials, text) = await WithTokenAsync(store);
+        var (credentials, encoded) = await WithTokenAsync(store);
 
         // Another process has written to the store: every change fails from now on.
         await using var rival = await OpenAsync(shared);
         await rival.UpdateAsync(tx => tx.Put(CreateGroup("rival")), Ct);
         await Assert.ThrowsAsync<StoreUnavailableException>(async () => await store.UpdateAsync(tx => tx.Put(CreateGroup("mine")), Ct));
-        await credentials.RecordUseAsync(text.Id, Ct);
+        await credentials.RecordUseAsync(encoded.Id, Ct);
 
-        Assert.Equal(("ann", AccessLevel.Read), (credentials.Authenticate(text)?.Name, credentials.Authenticate(text)?.Access));
+        Assert.Equal(("ann", AccessLevel.Read), (credentials.Authenticate(encoded)?.Name, credentials.Authenticate(encoded)?.Access));
 
         static UserGroup CreateGroup(string name) => new(name, [new RoleGrant(Role.Viewer)], DateTimeOffset.UnixEpoch);
     }
@@ -40,16 +40,16 @@ public sealed class CredentialOperationsTests
     public async Task The_time_to_refuse_a_token_does_not_tell_how_much_of_it_was_right()
     {
         await using var store = await OpenAsync(new MemoryBackend());
-        var (credentials, text) = await WithTokenAsync(store);
+        var (credentials, encoded) = await WithTokenAsync(store);
         var random = new Random(7);
-        var guesses = Enumerable.Range(0, 20_000).Select(_ => random.Next(text.Secret.Length)).ToArray();
-        var wrong = Enumerable.Range(0, text.Secret.Length).Select(right => text with { Secret = text.Secret[..right] + new string('x', text.Secret.Length - right) }).ToArray();
+        var guesses = Enumerable.Range(0, 20_000).Select(_ => random.Next(encoded.Secret.Length)).ToArray();
+        var invalid = Enumerable.Range(0, encoded.Secret.Length).Select(right => encoded with { Secret = encoded.Secret[..right] + new string('x', encoded.Secret.Length - right) }).ToArray();
 
         var times = new long[guesses.Length];
         for (var i = 0; i < guesses.Length; i++)
         {
             var start = Stopwatch.GetTimestamp();
-            Assert.Null(credentials.Authenticate(wrong[guesses[i]]));
+            Assert.Null(credentials.Authenticate(invalid[guesses[i]]));
             times[i] = Stopwatch.GetTimestamp() - start;
         }
 
@@ -65,13 +65,13 @@ public sealed class CredentialOperationsTests
     {
         var time = new ManualTime();
         await using var store = await OpenAsync(new MemoryBackend());
-        var (credentials, text) = await WithTokenAsync(store, time);
+        var (credentials, encoded) = await WithTokenAsync(store, time);
 
         time.Advance(TimeSpan.FromDays(89));
-        Assert.Equal("ann", credentials.Authenticate(text)?.Name);
+        Assert.Equal("ann", credentials.Authenticate(encoded)?.Name);
         time.Advance(TimeSpan.FromDays(1));
-        Assert.Null(credentials.Authenticate(text));
-        Assert.Null(credentials.FindCurrentCaller(text.Id));
+        Assert.Null(credentials.Authenticate(encoded));
+        Assert.Null(credentials.FindCurrentCaller(encoded.Id));
     }
 
     /// <summary>S10. Hashing takes nearly all of the time, so that leaving it out would be seen at once.</summary>
@@ -101,8 +101,8 @@ public sealed class CredentialOperationsTests
     {
         var credentials = new CredentialOperations(store, new DataKeyCipher(new byte[32]), IdGenerator.CreateSeeded(2), time ?? TimeProvider.System);
         await new UserOperations(store, time ?? TimeProvider.System).StoreAsync("ann", new PutUserRequest([new RoleGrant(Role.Viewer)]), default, new Actor("local"), dryRun: false, Ct);
-        var made = await credentials.CreateAsync("ann", new CreateCredentialRequest(CredentialKind.Token, "laptop"), new Actor("local"), dryRun: false, Ct);
-        return (credentials, Assert.IsType<ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded>(made).Item.Item2);
+        var created = await credentials.CreateAsync("ann", new CreateCredentialRequest(CredentialKind.Token, "laptop"), new Actor("local"), dryRun: false, Ct);
+        return (credentials, Assert.IsType<ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded>(created).Item.Item2);
     }
 
     private static Task<StateStore> OpenAsync(MemoryBackend shared) =>

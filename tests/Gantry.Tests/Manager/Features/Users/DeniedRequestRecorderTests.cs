@@ -20,12 +20,12 @@ public sealed class DeniedRequestRecorderTests
     public async Task A_flood_of_attempts_leaves_few_events_that_count_them()
     {
         await using var store = await StateStore.OpenAsync(new MemoryBackend(), _time, NullLogger<StateStore>.Instance, Ct);
-        var refused = new DeniedRequestRecorder(store, _time);
+        var deniedRequests = new DeniedRequestRecorder(store, _time);
 
         for (var hour = 0; hour < 48; hour++)
         {
             for (var attempt = 0; attempt < 100; attempt++)
-                await TryAsync(refused, Eve, $"/v1/stacks/{hour}-{attempt}");
+                await TryAsync(deniedRequests, Eve, $"/v1/stacks/{hour}-{attempt}");
             await AdvanceAsync(TimeSpan.FromHours(1));
         }
 
@@ -42,17 +42,17 @@ public sealed class DeniedRequestRecorderTests
     public async Task Others_and_other_routes_are_recorded_at_once()
     {
         await using var store = await StateStore.OpenAsync(new MemoryBackend(), _time, NullLogger<StateStore>.Instance, Ct);
-        var refused = new DeniedRequestRecorder(store, _time);
+        var deniedRequests = new DeniedRequestRecorder(store, _time);
 
-        await TryAsync(refused, Eve, "/v1/stacks/shop");
-        await TryAsync(refused, Eve, "/v1/stacks/shop");
-        await TryAsync(refused, new Actor("mallory"), "/v1/stacks/shop");
-        await refused.RecordAsync(Eve, "GET /v1/users", "GET", "/v1/users");
+        await TryAsync(deniedRequests, Eve, "/v1/stacks/shop");
+        await TryAsync(deniedRequests, Eve, "/v1/stacks/shop");
+        await TryAsync(deniedRequests, new Actor("mallory"), "/v1/stacks/shop");
+        await deniedRequests.RecordAsync(Eve, "GET /v1/users", "GET", "/v1/users");
 
         Assert.Equal(["eve", "mallory", "eve"], (await EventsAsync(store)).Select(e => e.Actor));
     }
 
-    private static Task TryAsync(DeniedRequestRecorder refused, Actor actor, string path) => refused.RecordAsync(actor, "DELETE /v1/stacks/{name}", "DELETE", path);
+    private static Task TryAsync(DeniedRequestRecorder deniedRequests, Actor actor, string path) => deniedRequests.RecordAsync(actor, "DELETE /v1/stacks/{name}", "DELETE", path);
 
     /// <summary>Lets time pass. When a pause has ended, the next one begins after its event is written.</summary>
     private async Task AdvanceAsync(TimeSpan by)

@@ -143,8 +143,8 @@ public sealed class UserTests
             var request = ApiRig.Compose($"services: {{web: {{image: web:1, {used}}}}}\n{declared}");
             List<RegistryLogin> logins = [new("r.example", "dora", "y"), new("new.example", "dora", "y")];
             var body = JsonSerializer.Serialize(request with { Bundle = request.Bundle with { RegistryLogins = logins } }, ApiJsonContext.Default.DeployRequest);
-            using var answer = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body, ("Authorization", dora));
-            return answer.StatusCode;
+            using var response = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body, ("Authorization", dora));
+            return response.StatusCode;
         }
     }
 
@@ -158,9 +158,9 @@ public sealed class UserTests
         var reading = await CreateTokenAsync(rig, "olga", new RoleGrant(Role.Viewer));
         Assert.Equal(Role.Viewer, (await MeAsync(rig, reading)).Role);
         var inShop = await CreateTokenAsync(rig, "olga", new RoleGrant(Role.Admin, "shop"));
-        var me = await MeAsync(rig, inShop);
-        Assert.Null(me.Role);
-        Assert.Equal(Role.Operator, me.Stacks["shop"]);
+        var currentUser = await MeAsync(rig, inShop);
+        Assert.Null(currentUser.Role);
+        Assert.Equal(Role.Operator, currentUser.Stacks["shop"]);
     }
 
     [Fact]
@@ -234,8 +234,8 @@ public sealed class UserTests
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
         await TokenAsync(rig, "ci", "deployer");
-        using var made = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"accessKey","name":"ci","user":"ci"}""");
-        Assert.True(EncodedCredential.TryParse((await ApiRig.ReadAsync(made, ApiJsonContext.Default.NewCredential)).Text, out var key));
+        using var created = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"accessKey","name":"ci","user":"ci"}""");
+        Assert.True(EncodedCredential.TryParse((await ApiRig.ReadAsync(created, ApiJsonContext.Default.NewCredential)).Text, out var key));
         const string Path = "/v1/services/web/scale?dryRun=true";
         const string Body = """{"replicas":2}""";
 
@@ -243,7 +243,7 @@ public sealed class UserTests
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(Path, Body, signature));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, signature));
 
-        string Fresh(DateTimeOffset at) => $"{RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), at)}";
+        string Fresh(DateTimeOffset timestamp) => $"{RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), timestamp)}";
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, """{"replicas":9}""", Fresh(TimeProvider.System.GetUtcNow())));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync("/v1/services/web/restart", Body, Fresh(TimeProvider.System.GetUtcNow())));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, Fresh(TimeProvider.System.GetUtcNow().AddMinutes(-6))));
@@ -261,8 +261,8 @@ public sealed class UserTests
 
         async Task<HttpStatusCode> StatusAsync(string path, string body, string authorization)
         {
-            using var answer = await rig.SendAsync(HttpMethod.Post, path, body, ("Authorization", authorization));
-            return answer.StatusCode;
+            using var response = await rig.SendAsync(HttpMethod.Post, path, body, ("Authorization", authorization));
+            return response.StatusCode;
         }
     }
 
@@ -288,13 +288,13 @@ public sealed class UserTests
 
         for (var i = 0; i < 10; i++)
         {
-            using var wrong = await LogInAsync(rig, new LoginRequest("ana", "wrong"));
-            Assert.Equal(HttpStatusCode.Unauthorized, wrong.StatusCode);
+            using var invalid = await LogInAsync(rig, new LoginRequest("ana", "wrong"));
+            Assert.Equal(HttpStatusCode.Unauthorized, invalid.StatusCode);
         }
 
-        using var refused = await LogInAsync(rig, new LoginRequest("ana", "wrong"));
-        Assert.Equal(HttpStatusCode.TooManyRequests, refused.StatusCode);
-        Assert.True(refused.Headers.RetryAfter?.Delta > TimeSpan.Zero);
+        using var rejected = await LogInAsync(rig, new LoginRequest("ana", "wrong"));
+        Assert.Equal(HttpStatusCode.TooManyRequests, rejected.StatusCode);
+        Assert.True(rejected.Headers.RetryAfter?.Delta > TimeSpan.Zero);
     }
 
     /// <summary>S13 and S49.</summary>
@@ -302,8 +302,8 @@ public sealed class UserTests
     public async Task The_first_user_needs_the_servers_code_and_a_browser_gets_a_cookie_that_other_pages_cannot_use()
     {
         await using var rig = await ApiRig.StartAsync();
-        using var asked = await rig.SendAsync(HttpMethod.Post, "/v1/first-user-code");
-        var code = (await ApiRig.ReadAsync(asked, ApiJsonContext.Default.WebUiAccessResponse)).Code;
+        using var requested = await rig.SendAsync(HttpMethod.Post, "/v1/first-user-code");
+        var code = (await ApiRig.ReadAsync(requested, ApiJsonContext.Default.WebUiAccessResponse)).Code;
         using var guessed = await LogInAsync(rig, new LoginRequest("ana", Password, "0000", Browser: true));
         Assert.Equal(HttpStatusCode.Unauthorized, guessed.StatusCode);
 
@@ -350,8 +350,8 @@ public sealed class UserTests
 
         async Task<HttpStatusCode> ChangeAsync(string from, string to)
         {
-            using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/me/password", JsonSerializer.Serialize(new ChangePasswordRequest(from, to), ApiJsonContext.Default.ChangePasswordRequest), session, ("Origin", "http://localhost"));
-            return answer.StatusCode;
+            using var response = await rig.SendAsync(HttpMethod.Post, "/v1/me/password", JsonSerializer.Serialize(new ChangePasswordRequest(from, to), ApiJsonContext.Default.ChangePasswordRequest), session, ("Origin", "http://localhost"));
+            return response.StatusCode;
         }
     }
 
@@ -370,15 +370,15 @@ public sealed class UserTests
 
         using var changed = await rig.SendAsync(HttpMethod.Put, path, change);
 
-        using var me = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]));
-        Assert.Equal((HttpStatusCode.OK, expected), (changed.StatusCode, me.StatusCode));
+        using var currentUser = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]));
+        Assert.Equal((HttpStatusCode.OK, expected), (changed.StatusCode, currentUser.StatusCode));
     }
 
     private static async Task<string> GetTextAsync(ApiRig rig, string path, string authorization, HttpStatusCode expected)
     {
-        using var answer = await rig.SendAsync(HttpMethod.Get, path, null, ("Authorization", authorization));
-        var text = await answer.Content.ReadAsStringAsync(Ct);
-        Assert.True(answer.StatusCode == expected, $"{path} answered {(int)answer.StatusCode}: {text}");
+        using var response = await rig.SendAsync(HttpMethod.Get, path, null, ("Authorization", authorization));
+        var text = await response.Content.ReadAsStringAsync(Ct);
+        Assert.True(response.StatusCode == expected, $"{path} answered {(int)response.StatusCode}: {text}");
         return text;
     }
 
@@ -391,15 +391,15 @@ public sealed class UserTests
     /// <returns>The header with which requests come from a new user with this role.</returns>
     internal static async Task<string> TokenAsync(ApiRig rig, string user, string role)
     {
-        using var made = await rig.SendAsync(HttpMethod.Put, $"/v1/users/{user}", $$"""{"roles":["{{role}}"]}""");
-        Assert.Equal(HttpStatusCode.OK, made.StatusCode);
+        using var created = await rig.SendAsync(HttpMethod.Put, $"/v1/users/{user}", $$"""{"roles":["{{role}}"]}""");
+        Assert.Equal(HttpStatusCode.OK, created.StatusCode);
         return await CreateTokenAsync(rig, user);
     }
 
     private static async Task<string> CreateTokenAsync(ApiRig rig, string user, params RoleGrant[] roles)
     {
         var request = new CreateCredentialRequest(CredentialKind.Token, "test", user, roles);
-        using var answer = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest));
-        return $"Bearer {(await ApiRig.ReadAsync(answer, ApiJsonContext.Default.NewCredential)).Text}";
+        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest));
+        return $"Bearer {(await ApiRig.ReadAsync(response, ApiJsonContext.Default.NewCredential)).Text}";
     }
 }

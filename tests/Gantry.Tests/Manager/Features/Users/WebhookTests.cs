@@ -59,8 +59,8 @@ public sealed class WebhookTests
 
         async Task<HttpStatusCode> StatusAsync(EncodedCredential by, string body, string? signature)
         {
-            using var answer = await DeliverAsync(rig, by, body, signature ?? "");
-            return answer.StatusCode;
+            using var response = await DeliverAsync(rig, by, body, signature ?? "");
+            return response.StatusCode;
         }
     }
 
@@ -70,13 +70,13 @@ public sealed class WebhookTests
     private static Task<HttpResponseMessage> DeliverAsync(ApiRig rig, EncodedCredential key, string body, string? signature = null) =>
         rig.SendAsync(HttpMethod.Post, $"/v1/stacks/shop/redeploy?key={key.Id}", body, ("X-Caller", "nobody"), ("X-Hub-Signature-256", signature ?? ComputeSignature(key, body)));
 
-    private static async Task<DeploymentId?> GetDeployment(HttpResponseMessage answer) => (await ApiRig.ReadAsync(answer, ApiJsonContext.Default.StackChangeResponse)).DeploymentId;
+    private static async Task<DeploymentId?> GetDeployment(HttpResponseMessage response) => (await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).DeploymentId;
 
     private static async Task<EncodedCredential> KeyAsync(ApiRig rig, string role)
     {
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/ci", $$"""{"roles":["{{role}}"]}""")).EnsureSuccessStatusCode().Dispose();
-        using var made = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"accessKey","name":"webhook","user":"ci"}""");
-        Assert.True(EncodedCredential.TryParse((await ApiRig.ReadAsync(made, ApiJsonContext.Default.NewCredential)).Text, out var key));
+        using var created = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"accessKey","name":"webhook","user":"ci"}""");
+        Assert.True(EncodedCredential.TryParse((await ApiRig.ReadAsync(created, ApiJsonContext.Default.NewCredential)).Text, out var key));
         return key;
     }
 

@@ -17,9 +17,9 @@ public sealed class KeptVolumeTests
         await using var rig = await ApiRig.StartAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("shop_data")] }), Ct);
 
-        var kept = Assert.Single((await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items);
-        Assert.Equal(("shop_data", null, true), (kept.Name, kept.Stack, kept.Kept));
-        Assert.Equal(["n1"], kept.Nodes);
+        var retained = Assert.Single((await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items);
+        Assert.Equal(("shop_data", null, true), (retained.Name, retained.Stack, retained.Kept));
+        Assert.Equal(["n1"], retained.Nodes);
         Assert.True((await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Kept);
 
         (await rig.DeployAsync("shop", Web)).Dispose();

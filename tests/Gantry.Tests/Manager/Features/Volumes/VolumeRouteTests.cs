@@ -38,12 +38,12 @@ public sealed class VolumeRouteTests
         var problem = "Containers still use the volume: db (exited).";
         rig.Worker = request => new MemoryStream([.. JsonWithoutDefaults.WriteBytes(new VolumeOperationResult(request.Kind == WorkerStreamType.RemoveVolume ? problem : "no")), (byte)'\n']);
 
-        using var refused = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
+        using var rejected = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
         problem = null;
         using var removed = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
         using var again = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
 
-        Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK, HttpStatusCode.NotFound), (refused.StatusCode, removed.StatusCode, again.StatusCode));
+        Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK, HttpStatusCode.NotFound), (rejected.StatusCode, removed.StatusCode, again.StatusCode));
         Assert.Equal(["n1"], (await ApiRig.ReadAsync(removed, ApiJsonContext.Default.VolumeItem)).Nodes);
     }
 

@@ -64,16 +64,16 @@ public sealed class NodeAddressBlockAllocatorTests
         await DeployAsync(rig, network, replicas: 62);
         Assert.Equal("fd00:6::/123 fd00:6::20/123; fd00:6::40/123", string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', SharedSubnetAddressMap.Build(rig.State).GetIpv6Ranges(n.Id)))));
 
-        var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(new StackSpec("blog", [], [network with { Name = "blog_default", Ipv6Subnet = "fd00:6::/112" }], [])));
-        Assert.Contains("fd00:6::/64 of network 'shop_default'", refused.Reason, StringComparison.Ordinal);
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(new StackSpec("blog", [], [network with { Name = "blog_default", Ipv6Subnet = "fd00:6::/112" }], [])));
+        Assert.Contains("fd00:6::/64 of network 'shop_default'", rejected.Reason, StringComparison.Ordinal);
     }
 
     private static async Task<ChangeRig> WithTwoNodesAsync()
     {
         var rig = await ChangeRig.OpenAsync();
-        var facts = new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 64, 1L << 36, 1L << 38);
-        await rig.AddNodeAsync("n1", facts);
-        await rig.AddNodeAsync("n2", facts);
+        var properties = new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 64, 1L << 36, 1L << 38);
+        await rig.AddNodeAsync("n1", properties);
+        await rig.AddNodeAsync("n2", properties);
         return rig;
     }
 

@@ -108,10 +108,10 @@ public sealed class PortAndSubnetAllocatorTests
         await using var rig = await ChangeRig.OpenAsync();
         await TakeAsync(rig, 30_000, 2_768);
 
-        var refused = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop([], Web(publishes: true))));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop([], Web(publishes: true))));
 
-        Assert.Matches(NoPortValues, refused.Reason);
-        Wording.Check(refused.Reason);
+        Assert.Matches(NoPortValues, rejected.Reason);
+        Wording.Check(rejected.Reason);
     }
 
     [Fact]
@@ -167,12 +167,12 @@ public sealed class PortAndSubnetAllocatorTests
 
     private static async Task<NodeId> AddNodeAsync(ChangeRig rig, int index, string pool = "10.128.0.0/9")
     {
-        var facts = new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 4, 1L << 33, 1L << 36);
+        var properties = new ReportedNodeProperties("linux", "amd64", "20.10.24", "1.41", 4, 1L << 33, 1L << 36);
         return await rig.Store.UpdateAsync(
             tx =>
             {
                 var node = new Node(
-                    IdGenerator.CreateSeeded(3).CreateNodeId(), "n1", NodeState.Ready, NodeAvailability.Active, "10.0.0.1", facts, index, ConvergedCluster.Now);
+                    IdGenerator.CreateSeeded(3).CreateNodeId(), "n1", NodeState.Ready, NodeAvailability.Active, "10.0.0.1", properties, index, ConvergedCluster.Now);
                 tx.Put(node);
                 tx.Put(tx.State.Settings with { AddressPool = pool });
                 return node.Id;

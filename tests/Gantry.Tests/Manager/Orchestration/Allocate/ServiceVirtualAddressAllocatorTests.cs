@@ -36,9 +36,9 @@ public sealed class ServiceVirtualAddressAllocatorTests
     {
         var web = Add("web");
         ServiceVirtualAddressAllocator.Assign(_tx, [web.Id]);
-        var given = _tx.State.Find(web.Id)!;
+        var specified = _tx.State.Find(web.Id)!;
 
-        _tx.Put(given with { FileSpec = given.FileSpec with { EndpointMode = EndpointMode.Dnsrr } });
+        _tx.Put(specified with { FileSpec = specified.FileSpec with { EndpointMode = EndpointMode.Dnsrr } });
         ServiceVirtualAddressAllocator.Assign(_tx, [web.Id]);
 
         Assert.Null(GetAddress(web));
@@ -59,8 +59,8 @@ public sealed class ServiceVirtualAddressAllocatorTests
 
     private Service Add(string name)
     {
-        var made = _samples.Service(name);
-        var service = made with { FileSpec = made.FileSpec with { Container = made.FileSpec.Container with { Networks = [new NetworkAttachment("shop_default", [])] } } };
+        var created = _samples.Service(name);
+        var service = created with { FileSpec = created.FileSpec with { Container = created.FileSpec.Container with { Networks = [new NetworkAttachment("shop_default", [])] } } };
         _tx.Put(service);
         return service;
     }

@@ -28,12 +28,12 @@ public sealed class EndpointsTests
         _tx.Put(new ClusterSettings(new SampleObjects().Ids.CreateClusterId(), SampleObjects.Time));
         _node = _samples.Node("n1");
         _tx.Put(_node);
-        var made = _samples.Service("web");
-        _service = made with
+        var created = _samples.Service("web");
+        _service = created with
         {
-            FileSpec = made.FileSpec with
+            FileSpec = created.FileSpec with
             {
-                Container = made.FileSpec.Container with { Networks = [new NetworkAttachment(Front, ["www", "shop"]), new NetworkAttachment(Back, [])] },
+                Container = created.FileSpec.Container with { Networks = [new NetworkAttachment(Front, ["www", "shop"]), new NetworkAttachment(Back, [])] },
                 Ports = [new PublishedPort(80, 8080)],
             },
         };

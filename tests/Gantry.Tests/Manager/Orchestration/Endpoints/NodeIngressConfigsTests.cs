@@ -23,8 +23,8 @@ public sealed class NodeIngressConfigsTests
         _tx.Put(new ClusterSettings(new SampleObjects().Ids.CreateClusterId(), SampleObjects.Time));
         _node = _samples.Node("n1");
         _tx.Put(_node);
-        var made = _samples.Service("web");
-        _service = made with { FileSpec = made.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = ["a.test"] }] } };
+        var created = _samples.Service("web");
+        _service = created with { FileSpec = created.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = ["a.test"] }] } };
         _tx.Put(_service);
         _tx.Put(_samples.Service("without"));
     }

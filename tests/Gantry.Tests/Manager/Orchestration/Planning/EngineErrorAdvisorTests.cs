@@ -52,11 +52,11 @@ public sealed class EngineErrorAdvisorTests
         Assert.StartsWith("Check the logs: gantry logs ", Explain(ended).Fix, StringComparison.Ordinal);
     }
 
-    private static (string Fix, string Summary) Explain(ObservedTaskStatus how)
+    private static (string Fix, string Summary) Explain(ObservedTaskStatus mode)
     {
         var samples = new SampleObjects();
         var (node, service) = (samples.Node("n1"), samples.Service("web"));
-        var task = samples.Task(service, 1, node.Id) with { Observed = how };
+        var task = samples.Task(service, 1, node.Id) with { Observed = mode };
         var tx = SampleObjects.Draft();
         tx.Put(node);
         tx.Put(service);

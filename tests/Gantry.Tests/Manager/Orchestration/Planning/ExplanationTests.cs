@@ -129,8 +129,8 @@ public sealed class ExplanationTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
-        var held = new ConflictingPort("shop", "web", 80, "tcp", "process nginx (pid 812) on 0.0.0.0:80");
-        await cluster.AddNodesAsync([Node() with { HeldPorts = [held, held with { Service = "other", Port = 81 }] }], SchedulingStrategy.Spread, ct);
+        var conflicts = new ConflictingPort("shop", "web", 80, "tcp", "process nginx (pid 812) on 0.0.0.0:80");
+        await cluster.AddNodesAsync([Node() with { HeldPorts = [conflicts, conflicts with { Service = "other", Port = 81 }] }], SchedulingStrategy.Spread, ct);
         var web = new ServiceSpec("web", new ContainerSpec("web:1")) { Ports = [new PublishedPort(81, 81), new PublishedPort(80, 80)] };
         await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [web], [], [])), ct);
         await cluster.SettleAsync(ct);
@@ -211,19 +211,19 @@ public sealed class ExplanationTests
         return cluster;
     }
 
-    private static async Task SeeAsync(ConvergedCluster cluster, ObservedTaskStatus how)
+    private static async Task SeeAsync(ConvergedCluster cluster, ObservedTaskStatus mode)
     {
         var ct = TestContext.Current.CancellationToken;
         await cluster.Store.UpdateAsync(
             tx =>
             {
                 var task = tx.State.Tasks.Single();
-                tx.Put(task with { Observed = how, EndedAt = how.State.IsTerminal() ? Now : null, InServiceSince = Now });
+                tx.Put(task with { Observed = mode, EndedAt = mode.State.IsTerminal() ? Now : null, InServiceSince = Now });
             },
             ct);
 
         // What still runs is looked at before the cluster answers to it.
-        if (how.State.IsTerminal())
+        if (mode.State.IsTerminal())
             await cluster.SettleAsync(ct);
     }
 

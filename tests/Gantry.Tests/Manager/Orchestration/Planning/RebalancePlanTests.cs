@@ -31,7 +31,7 @@ public sealed class RebalancePlanTests
         for (; Plan(cluster.Store.Current).Moves is { Count: > 0 } moves; plans++)
         {
             Assert.True(plans < MaxPlans, $"Seed {seed} goes on for ever: {string.Join("; ", moves.Select(m => $"{m.Task.Name} {m.From.Name} -> {m.To.Name}: {m.Why}"))}");
-            Assert.All(moves.CountBy(m => m.Task.ServiceId), of => Assert.Equal(1, of.Value));
+            Assert.All(moves.CountBy(m => m.Task.ServiceId), entry => Assert.Equal(1, entry.Value));
             await cluster.Store.UpdateAsync(tx => RebalanceTasksOperation.Apply(tx, new RebalanceRequest(), default, new Actor("ann"), ConvergedCluster.Now), Ct);
             await cluster.SettleAsync(Ct);
             Assert.All(moves, m => Assert.Equal(m.To.Id, Live(cluster.Store.Current).Single(t => t.ServiceId == m.Task.ServiceId && t.Slot == m.Task.Slot).NodeId));
@@ -70,7 +70,7 @@ public sealed class RebalancePlanTests
         Assert.Empty(one.Moves);
         Assert.NotEqual(first.Task.ServiceId, Assert.Single(two.Moves).Task.ServiceId);
 
-        RebalancePlan CreatePlan(int most) => RebalancePlan.Create(cluster.Store.Current, most, perService: 1, ConvergedCluster.Now);
+        RebalancePlan CreatePlan(int max) => RebalancePlan.Create(cluster.Store.Current, max, perService: 1, ConvergedCluster.Now);
     }
 
     private static RebalancePlan Plan(Snapshot state) =>

@@ -15,15 +15,15 @@ namespace Gantry.Tests.Manager.Orchestration.Planning;
 public sealed class ReconcileLoopTests : IAsyncDisposable
 {
     private readonly ManualTime _time = new();
-    private readonly CancellationTokenSource _ending = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+    private readonly CancellationTokenSource _stopCts = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
     private int _rounds;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     public async ValueTask DisposeAsync()
     {
-        await _ending.CancelAsync();
-        _ending.Dispose();
+        await _stopCts.CancelAsync();
+        _stopCts.Dispose();
     }
 
     [Theory]
@@ -32,7 +32,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
     public async Task What_never_settles_is_put_off_until_something_else_happens(bool writes, string what)
     {
         await using var store = await OpenAsync();
-        var duty = Run(store, (tx, _, now) =>
+        var loopName = Run(store, (tx, _, now) =>
         {
             _rounds++;
             if (writes)
@@ -59,18 +59,18 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
             await Task.Yield();
         }
 
-        await _ending.CancelAsync();
-        await duty;
+        await _stopCts.CancelAsync();
+        await loopName;
     }
 
     [Fact]
     public async Task What_others_change_all_the_time_is_followed_without_a_complaint()
     {
         await using var store = await OpenAsync();
-        var duty = Run(store, (tx, _, _) =>
+        var loopName = Run(store, (tx, _, _) =>
         {
-            if (tx.State.FindStack("shop") is { Revision: var told } stack && stack.AppliedRevision < told)
-                tx.Put(stack with { AppliedRevision = told });
+            if (tx.State.FindStack("shop") is { Revision: var reported } stack && stack.AppliedRevision < reported)
+                tx.Put(stack with { AppliedRevision = reported });
             return new ReconcileSchedule();
         });
 
@@ -81,8 +81,8 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
                 await UntilAsync(store, s => s.FindStack("shop")?.AppliedRevision == revision);
         }
 
-        await _ending.CancelAsync();
-        await duty;
+        await _stopCts.CancelAsync();
+        await loopName;
         Assert.Empty(await store.ReadEventsAsync(new(default, 10), Ct));
     }
 
@@ -91,9 +91,9 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
     {
         await using var store = await OpenAsync();
         var fullLooks = 0;
-        var duty = Run(store, (_, look, _) =>
+        var loopName = Run(store, (_, scope, _) =>
         {
-            fullLooks += look.IsEverything ? 1 : 0;
+            fullLooks += scope.IsEverything ? 1 : 0;
             return new ReconcileSchedule();
         });
         await RestAsync();
@@ -105,8 +105,8 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
             await RestAsync();
         }
 
-        await _ending.CancelAsync();
-        await duty;
+        await _stopCts.CancelAsync();
+        await loopName;
         Assert.InRange(fullLooks, 2, 3);
     }
 
@@ -115,11 +115,11 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
     {
         await using var store = await OpenAsync();
         var looks = new List<DateTimeOffset>();
-        var duty = Run(store, (tx, look, now) =>
+        var loopName = Run(store, (tx, scope, now) =>
         {
             looks.Add(now);
             var schedule = new ReconcileSchedule();
-            if (!look.IsEverything)
+            if (!scope.IsEverything)
                 return schedule;
 
             // The first attempt loses against another writer.
@@ -143,8 +143,8 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
             await RestAsync();
         }
 
-        await _ending.CancelAsync();
-        await duty;
+        await _stopCts.CancelAsync();
+        await loopName;
         Assert.Equal([looks[0] + TimeSpan.FromSeconds(10)], looks.Skip(rounds));
     }
 
@@ -161,7 +161,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
         StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
 
     private Task Run(StateStore store, Func<Transaction, ReconcileScope, DateTimeOffset, ReconcileSchedule> decide) =>
-        Task.Run(() => new ReconcileLoop(store, decide, _time, NullLogger<ReconcileLoop>.Instance).RunAsync(_ending.Token), Ct);
+        Task.Run(() => new ReconcileLoop(store, decide, _time, NullLogger<ReconcileLoop>.Instance).RunAsync(_stopCts.Token), Ct);
 
     private static async Task UntilAsync(StateStore store, Func<Snapshot, bool> isSo)
     {
@@ -172,15 +172,15 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
     /// <returns>What the event of this number says; waits for it.</returns>
     private static async Task<string> EventAsync(StateStore store, int number)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        patience.CancelAfter(TimeSpan.FromSeconds(30));
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        timeoutCts.CancelAfter(TimeSpan.FromSeconds(30));
         while (true)
         {
-            var seen = store.Current.Revision;
-            var events = await store.ReadEventsAsync(new(default, 10), patience.Token);
+            var seenRevision = store.Current.Revision;
+            var events = await store.ReadEventsAsync(new(default, 10), timeoutCts.Token);
             if (events.Count >= number)
                 return events[number - 1].Event.Message;
-            await store.WaitForChangeAsync(seen, patience.Token);
+            await store.WaitForChangeAsync(seenRevision, timeoutCts.Token);
         }
     }
 }

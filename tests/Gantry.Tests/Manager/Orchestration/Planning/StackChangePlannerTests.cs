@@ -21,11 +21,11 @@ public sealed class StackChangePlannerTests
     [InlineData(SchedulingStrategy.Epvm)]
     public async Task What_a_plan_predicts_is_what_a_deploy_does_and_planning_again_gives_nothing(SchedulingStrategy strategy)
     {
-        List<string> wrong = [];
+        List<string> invalid = [];
         for (var seed = 0; seed < Clusters; seed++)
-            wrong.AddRange(await DifferencesAsync(seed, strategy, late: false));
+            invalid.AddRange(await DifferencesAsync(seed, strategy, late: false));
 
-        Assert.Equal([], wrong);
+        Assert.Equal([], invalid);
     }
 
     // Two updates that run side by side take room from each other in the order in which their workers come along:
@@ -33,11 +33,11 @@ public sealed class StackChangePlannerTests
     [Fact]
     public async Task Late_workers_seldom_prove_a_plan_wrong()
     {
-        List<string> wrong = [];
+        List<string> invalid = [];
         for (var seed = 0; seed < Clusters / 5; seed++)
-            wrong.AddRange(await DifferencesAsync(seed, SchedulingStrategy.Spread, late: true));
+            invalid.AddRange(await DifferencesAsync(seed, SchedulingStrategy.Spread, late: true));
 
-        Assert.True(wrong.Count <= Clusters / 100, string.Join('\n', wrong));
+        Assert.True(invalid.Count <= Clusters / 100, string.Join('\n', invalid));
     }
 
     private static async Task<IReadOnlyList<string>> DifferencesAsync(int seed, SchedulingStrategy strategy, bool late)
@@ -75,9 +75,9 @@ public sealed class StackChangePlannerTests
     [Fact]
     public async Task A_plan_of_twice_the_replicas_costs_twice_as_much()
     {
-        var (some, twice) = (await ReplaceAsync(500), await ReplaceAsync(1_000));
+        var (some, duplicate) = (await ReplaceAsync(500), await ReplaceAsync(1_000));
 
-        Assert.InRange((double)twice.Allocated / some.Allocated, 1, 2.2);
+        Assert.InRange((double)duplicate.Allocated / some.Allocated, 1, 2.2);
     }
 
     private static async Task<(StackChangePlan Plan, long Allocated)> ReplaceAsync(int replicas)

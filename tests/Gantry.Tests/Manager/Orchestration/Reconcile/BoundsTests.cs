@@ -27,9 +27,9 @@ public sealed class BoundsTests
 
         TaskHistoryPruner.Apply(Context, service);
 
-        var kept = GetRetainedTasks(service).Where(t => t.HasEnded).ToList();
-        Assert.Equal([1, 2, 3, 4, 5], kept.Select(MinutesDead).Order());
-        Assert.Equal([1, 2], kept.Where(t => t.Desired < DesiredTaskState.Remove).Select(MinutesDead).Order());
+        var retained = GetRetainedTasks(service).Where(t => t.HasEnded).ToList();
+        Assert.Equal([1, 2, 3, 4, 5], retained.Select(MinutesDead).Order());
+        Assert.Equal([1, 2], retained.Where(t => t.Desired < DesiredTaskState.Remove).Select(MinutesDead).Order());
     }
 
     [Fact]
@@ -69,8 +69,8 @@ public sealed class BoundsTests
         TaskHistoryPruner.Apply(Context, service);
         ServiceReconciler.Apply(Context, service.Id);
 
-        var kept = Assert.Single(GetRetainedTasks(service));
-        Assert.Equal((task.Id, DesiredTaskState.Remove), (kept.Id, kept.Desired));
+        var retained = Assert.Single(GetRetainedTasks(service));
+        Assert.Equal((task.Id, DesiredTaskState.Remove), (retained.Id, retained.Desired));
     }
 
     [Fact]

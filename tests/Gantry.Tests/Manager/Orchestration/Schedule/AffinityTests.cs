@@ -146,8 +146,8 @@ public sealed class AffinityTests
 
     private Service Service(string name, ServiceAffinity[]? near, ServiceAffinity[]? apart)
     {
-        if (_tx.State.FindService("shop", name) is { } known)
-            return known;
+        if (_tx.State.FindService("shop", name) is { } existing)
+            return existing;
         var service = _samples.Service(name);
         service = service with
         {

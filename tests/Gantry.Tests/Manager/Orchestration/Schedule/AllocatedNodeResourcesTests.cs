@@ -16,45 +16,45 @@ public sealed class AllocatedNodeResourcesTests
     public void A_replacement_counts_for_what_it_needs_beyond_its_predecessor(long need, long held)
     {
         var old = Task(2);
-        var holdings = Having(old);
+        var allocated = Having(old);
 
-        holdings.Add(new ResourceAmount(need, 0), [old]);
+        allocated.Add(new ResourceAmount(need, 0), [old]);
 
-        Assert.Equal(held, holdings.Held.CpuNanos);
+        Assert.Equal(held, allocated.Held.CpuNanos);
     }
 
     [Fact]
     public void The_seat_that_one_replacement_took_gives_no_credit_to_another()
     {
         var old = Task(2);
-        var holdings = Having(old);
-        holdings.Add(new ResourceAmount(2, 0), [old]);
+        var allocated = Having(old);
+        allocated.Add(new ResourceAmount(2, 0), [old]);
 
-        Assert.Equal(0, holdings.GetReleased([old]).CpuNanos);
+        Assert.Equal(0, allocated.GetReleased([old]).CpuNanos);
     }
 
     [Fact]
     public void What_a_smaller_replacement_leaves_of_the_seat_is_there_for_another()
     {
         var old = Task(3);
-        var holdings = Having(old);
-        holdings.Add(new ResourceAmount(1, 0), [old]);
+        var allocated = Having(old);
+        allocated.Add(new ResourceAmount(1, 0), [old]);
 
-        Assert.Equal(2, holdings.GetReleased([old]).CpuNanos);
-        holdings.Add(new ResourceAmount(2, 0), [old]);
-        Assert.Equal(3, holdings.Held.CpuNanos);
+        Assert.Equal(2, allocated.GetReleased([old]).CpuNanos);
+        allocated.Add(new ResourceAmount(2, 0), [old]);
+        Assert.Equal(3, allocated.Held.CpuNanos);
     }
 
     [Fact]
     public void One_replacement_of_two_tasks_takes_the_seats_of_both()
     {
         var (one, two) = (Task(2), Task(2));
-        var holdings = Having(one, two);
+        var allocated = Having(one, two);
 
-        holdings.Add(new ResourceAmount(5, 0), [one, two]);
+        allocated.Add(new ResourceAmount(5, 0), [one, two]);
 
-        Assert.Equal(5, holdings.Held.CpuNanos);
-        Assert.Equal(0, holdings.GetReleased([one, two]).CpuNanos);
+        Assert.Equal(5, allocated.Held.CpuNanos);
+        Assert.Equal(0, allocated.GetReleased([one, two]).CpuNanos);
     }
 
     [Fact]

@@ -71,9 +71,9 @@ public sealed class ConstraintTests
     [InlineData("node.labels.cores > many", "'many' is not a number or version.")]
     public void A_mistake_is_told_with_its_remedy(string text, string problem)
     {
-        Assert.Null(Constraint.TryParse(text, out var told));
+        Assert.Null(Constraint.TryParse(text, out var reported));
 
-        Assert.Equal($"constraint '{text}': {problem}", told);
+        Assert.Equal($"constraint '{text}': {problem}", reported);
     }
 
     [Theory]
@@ -81,10 +81,10 @@ public sealed class ConstraintTests
     [InlineData("node.name =~ (?=a)")]
     public void A_pattern_that_cannot_be_used_is_a_mistake(string text)
     {
-        Assert.Null(Constraint.TryParse(text, out var told));
+        Assert.Null(Constraint.TryParse(text, out var reported));
 
-        Assert.StartsWith($"constraint '{text}': '", told, StringComparison.Ordinal);
-        Assert.Contains("is not a valid regular expression", told, StringComparison.Ordinal);
+        Assert.StartsWith($"constraint '{text}': '", reported, StringComparison.Ordinal);
+        Assert.Contains("is not a valid regular expression", reported, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -102,9 +102,9 @@ public sealed class ConstraintTests
     private static bool Met(string text)
     {
         var node = PlacementFixture.Node("front-1", labels: ["zone=eu", "kernel=5.10", "empty=", "com.example/tier=gold"]).Node;
-        var facts = node.Facts with { EngineLabels = new Dictionary<string, string> { ["operatingsystem"] = "ubuntu 22.04" } };
+        var properties = node.Facts with { EngineLabels = new Dictionary<string, string> { ["operatingsystem"] = "ubuntu 22.04" } };
         var constraint = Constraint.TryParse(text, out var problem);
         Assert.True(constraint is not null, problem);
-        return constraint.IsMetBy(node with { Facts = facts });
+        return constraint.IsMetBy(node with { Facts = properties });
     }
 }

@@ -142,10 +142,10 @@ public sealed class FilterTests
     [Fact]
     public void Disk_counts_where_the_node_tells_it()
     {
-        var told = PlacementFixture.With(PlacementFixture.Node("n1"), node => node with { Facts = node.Facts with { DiskBytes = 10 * PlacementFixture.GiB } }) with { HeldDiskBytes = 4 * PlacementFixture.GiB };
+        var reported = PlacementFixture.With(PlacementFixture.Node("n1"), node => node with { Facts = node.Facts with { DiskBytes = 10 * PlacementFixture.GiB } }) with { HeldDiskBytes = 4 * PlacementFixture.GiB };
         var request = PlacementFixture.Request(1) with { DiskBytes = 8 * PlacementFixture.GiB };
 
-        AssertRefused(request, told, "n1: disk: needs 8 GiB, 6 GiB of 10 GiB free", "n1: reserve at most 6 GiB of disk");
+        AssertRefused(request, reported, "n1: disk: needs 8 GiB, 6 GiB of 10 GiB free", "n1: reserve at most 6 GiB of disk");
         var silent = PlacementFixture.Node("n2");
         Assert.Equal(["n2"], PlacementFixture.GetNames(new TaskPlacer([silent]).Place(request), silent));
     }
@@ -215,7 +215,7 @@ public sealed class FilterTests
 
         var unplaced = PlacementFixture.AssertUnschedulable(PlacementFixture.Request(1) with { Volumes = ["shop_data"] }, home, PlacementFixture.Node("n2"));
 
-        Assert.Equal(["n1: drained", "n2: the data of volume shop_data is on n1"], unplaced.Refusals.Select(refusal => refusal.ToString()));
+        Assert.Equal(["n1: drained", "n2: the data of volume shop_data is on n1"], unplaced.Refusals.Select(rejection => rejection.ToString()));
         Assert.Equal("n1: undrain the node", unplaced.SuggestedChange?.Text);
     }
 

@@ -73,69 +73,69 @@ internal sealed class NaivePlacer(RandomCluster cluster)
             ? CountHeld(task) - Math.Min(CountHeld(task), CountHeld(leaving))
             : CountHeld(task));
 
-        long CountHeld(PlacedTask task) => task.Counted.Where(need => need.Kind == kind.Kind).Sum(need => GetAmount(need, node));
+        long CountHeld(PlacedTask task) => task.Counted.Where(required => required.Kind == kind.Kind).Sum(required => GetAmount(required, node));
     }
 
-    private static long GetAmount(DiscreteResource need, Node node) => need.Count >= 0 ? need.Count : Math.Max(1, node.Facts.Gpus ?? 1);
+    private static long GetAmount(DiscreteResource required, Node node) => required.Count >= 0 ? required.Count : Math.Max(1, node.Facts.Gpus ?? 1);
 
-    private static long GetCapacity(DiscreteResource need, Node node) => need.Kind == "gpu" ? node.Facts.Gpus ?? long.MaxValue : node.Facts.GenericResources[need.Kind];
+    private static long GetCapacity(DiscreteResource required, Node node) => required.Kind == "gpu" ? node.Facts.Gpus ?? long.MaxValue : node.Facts.GenericResources[required.Kind];
 
-    private bool CountedFits(Node node, DiscreteResource need, PendingTask slot) =>
-        CountedOn(node, need, [.. slot.Replaces.Where(task => task.Node == node.Id)]) + GetAmount(need, node) <= GetCapacity(need, node);
+    private bool CountedFits(Node node, DiscreteResource required, PendingTask slot) =>
+        CountedOn(node, required, [.. slot.Replaces.Where(task => task.Node == node.Id)]) + GetAmount(required, node) <= GetCapacity(required, node);
 
-    private bool HasNeighbour(Node node, ResolvedServiceAffinity neighbour) =>
-        _tasks.Exists(task => task.Node == node.Id && task.Service == neighbour.Service && task.IsLive);
+    private bool HasNeighbour(Node node, ResolvedServiceAffinity affinity) =>
+        _tasks.Exists(task => task.Node == node.Id && task.Service == affinity.Service && task.IsLive);
 
-    private bool MayMeet(Node node, ResolvedServiceAffinity neighbour) => neighbour.Rule switch
+    private bool MayMeet(Node node, ResolvedServiceAffinity affinity) => affinity.Rule switch
     {
         AffinityKind.Weighs => true,
-        AffinityKind.MustBe => HasNeighbour(node, neighbour),
-        AffinityKind.MustNotBe or AffinityKind.MustNotBeForIt => !HasNeighbour(node, neighbour),
-        _ => throw new ArgumentOutOfRangeException(nameof(neighbour)),
+        AffinityKind.MustBe => HasNeighbour(node, affinity),
+        AffinityKind.MustNotBe or AffinityKind.MustNotBeForIt => !HasNeighbour(node, affinity),
+        _ => throw new ArgumentOutOfRangeException(nameof(affinity)),
     };
 
     private int GetPreferenceScore(Node node, PlacementRequest request) =>
         request.Placement.Preferences.Where(preference => IsMet(node, preference.Constraint)).Sum(preference => preference.Weight)
-        + request.Neighbours.Where(neighbour => HasNeighbour(node, neighbour)).Sum(neighbour => neighbour.Weight);
+        + request.Neighbours.Where(affinity => HasNeighbour(node, affinity)).Sum(affinity => affinity.Weight);
 
     private ResourceAmount HeldOn(Node node, List<PlacedTask> without)
     {
-        var held = default(ResourceAmount);
+        var reserved = default(ResourceAmount);
         var tasks = _tasks.FindAll(task => task.Node == node.Id && !without.Exists(gone => gone.Id == task.Id));
         foreach (var task in tasks)
         {
-            held += ResourceAmount.FromReservation(task.Reservation);
+            reserved += ResourceAmount.FromReservation(task.Reservation);
             if (_waitsFor.TryGetValue(task.Id, out var leaving) && tasks.Contains(leaving))
-                held -= ResourceAmount.Min(ResourceAmount.FromReservation(leaving.Reservation), ResourceAmount.FromReservation(task.Reservation));
+                reserved -= ResourceAmount.Min(ResourceAmount.FromReservation(leaving.Reservation), ResourceAmount.FromReservation(task.Reservation));
         }
 
-        return held;
+        return reserved;
     }
 
     private static Node? FindPreferredNode(PlacementRequest request, PendingTask slot, List<Node> fitting)
     {
-        var wanted = fitting.Find(node => node.Id == (slot.Only ?? slot.Preferred));
-        return slot.Only is null && wanted is not null && RandomCluster.GetFailures(request.Service, wanted) >= 5 ? null : wanted;
+        var desired = fitting.Find(node => node.Id == (slot.Only ?? slot.Preferred));
+        return slot.Only is null && desired is not null && RandomCluster.GetFailures(request.Service, desired) >= 5 ? null : desired;
     }
 
     private bool Fits(Node node, PlacementRequest request, PendingTask slot)
     {
         var free = new ResourceAmount(node.Facts.Cpus * 1_000_000_000L, node.Facts.MemoryBytes) - Held(node, slot);
-        var most = request.Placement.MaxReplicasPerNode;
+        var max = request.Placement.MaxReplicasPerNode;
         return node.TakesTasks
             && IsWanted(node, request, slot)
             && (request.Reservation.CpuNanos == 0 || request.Reservation.CpuNanos <= free.CpuNanos)
             && (request.Reservation.MemoryBytes == 0 || request.Reservation.MemoryBytes <= free.MemoryBytes)
-            && (most == 0 || CountTasks(request, slot, [node]) < most)
-            && !Others(node, slot).Any(task => task.HostPorts.Any(port => request.HostPorts.Any(wanted => Conflict(port, wanted))))
+            && (max == 0 || CountTasks(request, slot, [node]) < max)
+            && !Others(node, slot).Any(task => task.HostPorts.Any(port => request.HostPorts.Any(desired => Conflict(port, desired))))
             && request.Volumes.All(volume => !_homes.TryGetValue(volume, out var homes) || homes.Contains(node.Name));
     }
 
     private bool IsWanted(Node node, PlacementRequest request, PendingTask slot) =>
         (request.Placement.Platform is not { } platform || platform == $"{node.Facts.Os}/{node.Facts.Architecture}")
         && request.Placement.Constraints.All(constraint => IsMet(node, constraint))
-        && request.Counted.All(need => CountedFits(node, need, slot))
-        && request.Neighbours.All(neighbour => MayMeet(node, neighbour));
+        && request.Counted.All(required => CountedFits(node, required, slot))
+        && request.Neighbours.All(affinity => MayMeet(node, affinity));
 
     private static bool IsMet(Node node, string constraint)
     {
@@ -143,10 +143,10 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         return node.Labels.GetValueOrDefault(parts[0]) == parts[1];
     }
 
-    private static bool Conflict(PublishedPort held, PublishedPort wanted) =>
-        held.Published == wanted.Published
-        && held.Protocol == wanted.Protocol
-        && (held.HostIp is null || wanted.HostIp is null || held.HostIp == wanted.HostIp);
+    private static bool Conflict(PublishedPort held, PublishedPort desired) =>
+        held.Published == desired.Published
+        && held.Protocol == desired.Protocol
+        && (held.HostIp is null || desired.HostIp is null || held.HostIp == desired.HostIp);
 
     private IEnumerable<PlacedTask> Others(Node node, PendingTask slot) =>
         _tasks.Where(task => task.Node == node.Id && slot.Replaces.All(replaced => replaced.Id != task.Id));
@@ -190,15 +190,15 @@ internal sealed class NaivePlacer(RandomCluster cluster)
     private ulong[] RankByStrategy(Node node, PlacementRequest request, PendingTask slot, string? cursor)
     {
         var failures = (ulong)RandomCluster.GetFailures(request.Service, node);
-        var held = Held(node, slot);
-        var need = ResourceAmount.FromReservation(request.Reservation);
+        var reserved = Held(node, slot);
+        var required = ResourceAmount.FromReservation(request.Reservation);
         var tasks = Others(node, slot).Count();
         return request.Strategy switch
         {
-            SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized => [(ulong)CountTasks(request, slot, [node]), failures, GetShare(node, held), (ulong)tasks],
-            SchedulingStrategy.Binpack => [uint.MaxValue - GetShare(node, held + need), uint.MaxValue - (ulong)tasks, failures],
+            SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized => [(ulong)CountTasks(request, slot, [node]), failures, GetShare(node, reserved), (ulong)tasks],
+            SchedulingStrategy.Binpack => [uint.MaxValue - GetShare(node, reserved + required), uint.MaxValue - (ulong)tasks, failures],
             SchedulingStrategy.RoundRobin => [TurnsUntil(node, cursor)],
-            SchedulingStrategy.Epvm => [BitConverter.DoubleToUInt64Bits(GetCost(node, request, held, tasks)) >> 12],
+            SchedulingStrategy.Epvm => [BitConverter.DoubleToUInt64Bits(GetCost(node, request, reserved, tasks)) >> 12],
             _ => throw new ArgumentOutOfRangeException(nameof(request)),
         };
     }
@@ -211,17 +211,17 @@ internal sealed class NaivePlacer(RandomCluster cluster)
     }
 
     // Beyond about twice what there is, one share is like the other.
-    private static ulong GetShare(Node node, ResourceAmount held) => Math.Min(2_097_151, Math.Max(
-        (ulong)(held.CpuNanos * 1_000_000.0 / (node.Facts.Cpus * 1_000_000_000L)),
-        (ulong)(held.MemoryBytes * 1_000_000.0 / node.Facts.MemoryBytes)));
+    private static ulong GetShare(Node node, ResourceAmount reserved) => Math.Min(2_097_151, Math.Max(
+        (ulong)(reserved.CpuNanos * 1_000_000.0 / (node.Facts.Cpus * 1_000_000_000L)),
+        (ulong)(reserved.MemoryBytes * 1_000_000.0 / node.Facts.MemoryBytes)));
 
-    private double GetCost(Node node, PlacementRequest request, ResourceAmount held, int tasks)
+    private double GetCost(Node node, PlacementRequest request, ResourceAmount reserved, int tasks)
     {
         var placedNow = _cpuPlaced.GetValueOrDefault(node.Name);
         var scale = Math.Pow(2, 0.8);
         var cpu = node.Usage.CpuShare + ((double)placedNow / (node.Facts.Cpus * 1_000_000_000L));
         var cpuAfter = cpu + ((double)request.Reservation.CpuNanos / (node.Facts.Cpus * 1_000_000_000L));
-        double memory = node.Usage.MemoryUsedBytes + held.MemoryBytes;
+        double memory = node.Usage.MemoryUsedBytes + reserved.MemoryBytes;
         var memoryAfter = memory + request.Reservation.MemoryBytes;
         var jobs = Lieb((tasks + 1) / 4.0) - Lieb(tasks / 4.0);
         return Lieb(cpuAfter / scale) - Lieb(cpu / scale) + jobs

@@ -28,7 +28,7 @@ internal static class NodeViewing
         /// <summary>So many tasks of the service, and so many failures, are on these nodes already.</summary>
         public PlacementRequest Having(params (SchedulerNode On, int Tasks, int Failures)[] present) => request with
         {
-            Present = [.. present.Select(of => new TaskCountOnNode(of.On.Node.Id, of.Tasks, of.Failures))],
+            Present = [.. present.Select(entry => new TaskCountOnNode(entry.On.Node.Id, entry.Tasks, entry.Failures))],
         };
     }
 }

@@ -38,7 +38,7 @@ public sealed class PlacementFailureReportTests
                 "a: down",
                 "a: constraint node.labels.zone == eu: not set",
             ],
-            unplaced.Refusals.Select(refusal => refusal.ToString()));
+            unplaced.Refusals.Select(rejection => rejection.ToString()));
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class PlacementFailureReportTests
 
         var unplaced = PlacementFixture.AssertUnschedulable(request, PlacementFixture.Nodes(20));
 
-        Assert.Equal(["n1", "n10", "n11"], unplaced.Refusals.Select(refusal => refusal.Node));
+        Assert.Equal(["n1", "n10", "n11"], unplaced.Refusals.Select(rejection => rejection.Node));
         Assert.StartsWith("0 of 20 nodes suitable (cpu 20)", unplaced.Summary, StringComparison.Ordinal);
     }
 

@@ -45,9 +45,9 @@ public sealed class PlacerPropertyTests
                     ledger.Take(cluster.Nodes.Single(node => node.Id == task.Node), request, task.Slot);
                 foreach (var node in cluster.Nodes.Where(node => placed.Exists(task => task.Node == node.Id)))
                 {
-                    var held = ledger.HeldOn(node);
-                    Assert.True(held.CpuNanos <= Math.Max(before[node.Id].CpuNanos, node.Facts.Cpus * ResourceAmount.NanosPerCore), $"{cluster}: cpu of {node.Name}");
-                    Assert.True(held.MemoryBytes <= Math.Max(before[node.Id].MemoryBytes, node.Facts.MemoryBytes), $"{cluster}: memory of {node.Name}");
+                    var reserved = ledger.HeldOn(node);
+                    Assert.True(reserved.CpuNanos <= Math.Max(before[node.Id].CpuNanos, node.Facts.Cpus * ResourceAmount.NanosPerCore), $"{cluster}: cpu of {node.Name}");
+                    Assert.True(reserved.MemoryBytes <= Math.Max(before[node.Id].MemoryBytes, node.Facts.MemoryBytes), $"{cluster}: memory of {node.Name}");
                     Assert.True(
                         ledger.CountedOn(node, RandomCluster.Gpus) <= Math.Max(gpusBefore[node.Id], node.Facts.Gpus ?? long.MaxValue),
                         $"{cluster}: GPUs of {node.Name}");
@@ -66,9 +66,9 @@ public sealed class PlacerPropertyTests
             var second = new TaskPlacer(cluster.Views(shuffle: 2));
             foreach (var request in cluster.Requests)
             {
-                var turned = request with { Slots = [.. request.Slots.Reverse().Select(Rename)] };
+                var stateChanged = request with { Slots = [.. request.Slots.Reverse().Select(Rename)] };
 
-                Assert.Equal(GetNames(cluster, first.Place(request)), GetNames(cluster, second.Place(turned)).Reverse());
+                Assert.Equal(GetNames(cluster, first.Place(request)), GetNames(cluster, second.Place(stateChanged)).Reverse());
             }
         }
 
@@ -88,8 +88,8 @@ public sealed class PlacerPropertyTests
                 {
                     if (decision is not PlacementDecision.Unschedulable unplaced)
                         continue;
-                    var refusing = unplaced.Refusals.Select(refusal => refusal.NodeId).Distinct().Count();
-                    Assert.Equal(unplaced.Slot.Only is null ? cluster.Nodes.Count : 1, refusing);
+                    var failedFilters = unplaced.Refusals.Select(rejection => rejection.NodeId).Distinct().Count();
+                    Assert.Equal(unplaced.Slot.Only is null ? cluster.Nodes.Count : 1, failedFilters);
                     Assert.NotNull(unplaced.SuggestedChange);
                 }
             }
@@ -119,6 +119,6 @@ public sealed class PlacerPropertyTests
     [
         .. from decision in result.Decisions
            let node = (decision as PlacementDecision.Scheduled)?.Node
-           select cluster.Nodes.FirstOrDefault(known => known.Id == node)?.Name,
+           select cluster.Nodes.FirstOrDefault(existing => existing.Id == node)?.Name,
     ];
 }

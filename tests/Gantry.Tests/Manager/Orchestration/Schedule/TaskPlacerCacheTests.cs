@@ -24,7 +24,7 @@ public sealed class TaskPlacerCacheTests
     {
         var random = new Random(seed);
         var samples = new SampleObjects(seed);
-        var kept = new TaskPlacerCache();
+        var placerCache = new TaskPlacerCache();
         var state = Cluster(samples);
         var placed = 0;
         for (var round = 0; round < Rounds; round++)
@@ -32,7 +32,7 @@ public sealed class TaskPlacerCacheTests
             var before = Next(state, tx => Happen(tx, samples, random));
 
             var expected = Next(before, tx => PendingTaskScheduler.Apply(tx, tx.State.WaitingServices, SampleObjects.Time, (_, _) => { }));
-            var after = Next(before, tx => PendingTaskScheduler.Apply(tx, tx.State.WaitingServices, SampleObjects.Time, (_, _) => { }, kept));
+            var after = Next(before, tx => PendingTaskScheduler.Apply(tx, tx.State.WaitingServices, SampleObjects.Time, (_, _) => { }, placerCache));
 
             Assert.Equal(PlacesIn(expected), PlacesIn(after));
             placed += after.Tasks.Count(t => t.NodeId is not null && before.Find(t.Id)?.NodeId is null);
@@ -46,12 +46,12 @@ public sealed class TaskPlacerCacheTests
     public void One_that_broke_off_in_the_middle_is_not_asked_again()
     {
         var state = Cluster(new SampleObjects());
-        var kept = new TaskPlacerCache();
-        var first = kept.BeginCycle(state);
-        kept.EndCycle();
-        Assert.Same(first, kept.BeginCycle(state));
+        var placerCache = new TaskPlacerCache();
+        var first = placerCache.BeginCycle(state);
+        placerCache.EndCycle();
+        Assert.Same(first, placerCache.BeginCycle(state));
 
-        Assert.NotSame(first, kept.BeginCycle(state));
+        Assert.NotSame(first, placerCache.BeginCycle(state));
     }
 
     private static List<string> PlacesIn(Snapshot state) =>

@@ -115,7 +115,7 @@ public sealed class TaskPlacerTests
         Assert.Equal([nodes[2].Node.Id, nodes[3].Node.Id], eligible.Nodes);
         Assert.Equal(
             ["b: cpu: needs 2, 1 of 1 cores free", "d: drained"],
-            eligible.Refusals.Select(refusal => refusal.ToString()));
+            eligible.Refusals.Select(rejection => rejection.ToString()));
     }
 
     [Fact]

@@ -20,9 +20,9 @@ public sealed class TournamentTreeTests
 
         for (var round = 0; round < 2_000; round++)
         {
-            var place = random.Next(count);
-            keys[place] = random.Next(4) == 0 ? TournamentTree.None : (ulong)random.Next(5);
-            tree.Update(place, keys[place]);
+            var position = random.Next(count);
+            keys[position] = random.Next(4) == 0 ? TournamentTree.None : (ulong)random.Next(5);
+            tree.Update(position, keys[position]);
 
             var start = random.Next(count);
             var least = keys.Min();

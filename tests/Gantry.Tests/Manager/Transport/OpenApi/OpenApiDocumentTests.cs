@@ -51,9 +51,9 @@ public sealed class OpenApiDocumentTests
 
         foreach (var operation in (await OperationsAsync(rig)).Where(o => o.Method == "GET"))
         {
-            using var answer = await rig.SendAsync(HttpMethod.Get, await PathAsync(rig, operation), body: null, ("Accept", "text/event-stream"));
+            using var response = await rig.SendAsync(HttpMethod.Get, await PathAsync(rig, operation), body: null, ("Accept", "text/event-stream"));
 
-            var isWatched = answer.Content.Headers.ContentType?.MediaType == "text/event-stream";
+            var isWatched = response.Content.Headers.ContentType?.MediaType == "text/event-stream";
             Assert.True(isWatched == operation.Types.Contains("text/event-stream"), $"{operation} answers with events: {isWatched}, and says [{string.Join(", ", operation.Types)}]");
             Assert.Equal(isWatched, operation.Query.Contains("watch"));
         }
@@ -113,9 +113,9 @@ public sealed class OpenApiDocumentTests
         (await rig.DeployAsync("two", "services: {twice: {image: web:1}}")).Dispose();
         await rig.WhenAsync(state => state.Services.Count() == 2);
 
-        using var answer = await rig.SendAsync(new HttpMethod(method), path);
+        using var response = await rig.SendAsync(new HttpMethod(method), path);
 
-        Assert.Equal(status, (int)answer.StatusCode);
+        Assert.Equal(status, (int)response.StatusCode);
         Assert.Contains(status, (await OperationsAsync(rig)).Single(o => (o.Method, o.Pattern) == (method, pattern)).Statuses);
     }
 
@@ -133,10 +133,10 @@ public sealed class OpenApiDocumentTests
         var flag = operation.Query.FirstOrDefault(q => q is "dryRun" or "watch");
         var path = await PathAsync(rig, operation) + (flag is null ? "" : $"?{flag}=true");
         var body = DryRunTests.Bodies.GetValueOrDefault($"{operation.Method} {operation.Pattern}");
-        using var answer = await rig.SendAsync(new HttpMethod(operation.Method), path, body is { Length: > 0 } ? body : null, (header, value));
-        if ((int)answer.StatusCode != status)
+        using var response = await rig.SendAsync(new HttpMethod(operation.Method), path, body is { Length: > 0 } ? body : null, (header, value));
+        if ((int)response.StatusCode != status)
             return false;
-        var problem = await ApiRig.ReadAsync(answer, ApiJsonContext.Default.ApiProblem);
+        var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         return status != 400 || problem.Detail.Contains(header, StringComparison.Ordinal);
     }
 

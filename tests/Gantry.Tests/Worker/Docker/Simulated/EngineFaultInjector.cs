@@ -6,7 +6,7 @@ namespace Gantry.Tests.Worker.Docker.Simulated;
 /// Every simulated call passes through here first, so that tests can delay it, reject it, let it hang, or simulate that
 /// the engine is down.
 /// </summary>
-internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts deadlines)
+internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts timeouts)
 {
     private static readonly EngineAddress Address = new("/simulated/docker.sock");
 
@@ -15,7 +15,7 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts dead
     private TaskCompletionSource? _hang;
     private bool _isDown;
 
-    public EngineTimeouts Deadlines => deadlines;
+    public EngineTimeouts Deadlines => timeouts;
 
     /// <summary>Delay before a call takes effect.</summary>
     public Func<EngineCallDescription, TimeSpan> Duration { get; set; } = _ => TimeSpan.Zero;
@@ -62,10 +62,10 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts dead
     }
 
     /// <summary>Returns when the call may take effect.</summary>
-    public async Task EnterAsync(EngineCallDescription call, CancellationToken ct, TimeSpan? deadline = null)
+    public async Task EnterAsync(EngineCallDescription call, CancellationToken ct, TimeSpan? timeout = null)
     {
         ct.ThrowIfCancellationRequested();
-        var limit = deadline ?? deadlines.Call;
+        var limit = timeout ?? timeouts.Call;
         var (hang, _) = State(call);
         if (hang is not null)
         {

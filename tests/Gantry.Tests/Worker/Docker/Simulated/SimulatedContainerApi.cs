@@ -56,9 +56,9 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
                     throw SimulatedErrorFactory.BadRequest(call, reason);
                 SimulatedHostResourceAllocator.Occupy(state, call, found);
             }
-            catch (EngineException e)
+            catch (EngineException ex)
             {
-                found.Fail(e.Reason);
+                found.Fail(ex.Reason);
                 throw;
             }
 

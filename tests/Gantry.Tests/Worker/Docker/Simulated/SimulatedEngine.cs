@@ -18,9 +18,9 @@ internal sealed class SimulatedEngine : IEngine
     private readonly SimulatedEventStream _events;
 
     /// <param name="seed">Makes ids differ between engines; for example the node's name.</param>
-    public SimulatedEngine(TimeProvider time, string seed, EngineTimeouts? deadlines = null)
+    public SimulatedEngine(TimeProvider time, string seed, EngineTimeouts? timeouts = null)
     {
-        Gate = new EngineFaultInjector(time, deadlines ?? EngineTimeouts.Default);
+        Gate = new EngineFaultInjector(time, timeouts ?? EngineTimeouts.Default);
         _events = new SimulatedEventStream(time, Gate);
         _state = new SimulatedEngineState(time, Gate, _events, seed);
         Info = new EngineInfo

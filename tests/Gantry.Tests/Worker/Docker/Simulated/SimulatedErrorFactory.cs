@@ -6,21 +6,21 @@ namespace Gantry.Tests.Worker.Docker.Simulated;
 /// <summary>Errors with the wording and codes of engine 20.10, which the contract tests compare.</summary>
 internal static class SimulatedErrorFactory
 {
-    public static EngineException NotFound(EngineCallDescription call, string what) =>
-        EngineException.CreateRefused(HttpStatusCode.NotFound, call, what);
+    public static EngineException NotFound(EngineCallDescription call, string description) =>
+        EngineException.CreateRefused(HttpStatusCode.NotFound, call, description);
 
     public static EngineException NoSuchContainer(EngineCallDescription call, string container) =>
         NotFound(call, $"No such container: {container}");
 
-    public static EngineException Conflict(EngineCallDescription call, string what) =>
-        EngineException.CreateRefused(HttpStatusCode.Conflict, call, what);
+    public static EngineException Conflict(EngineCallDescription call, string description) =>
+        EngineException.CreateRefused(HttpStatusCode.Conflict, call, description);
 
-    public static EngineException Forbidden(EngineCallDescription call, string what) =>
-        EngineException.CreateRefused(HttpStatusCode.Forbidden, call, what);
+    public static EngineException Forbidden(EngineCallDescription call, string description) =>
+        EngineException.CreateRefused(HttpStatusCode.Forbidden, call, description);
 
-    public static EngineException BadRequest(EngineCallDescription call, string what) =>
-        EngineException.CreateRefused(HttpStatusCode.BadRequest, call, what);
+    public static EngineException BadRequest(EngineCallDescription call, string description) =>
+        EngineException.CreateRefused(HttpStatusCode.BadRequest, call, description);
 
-    public static EngineException ServerError(EngineCallDescription call, string what) =>
-        EngineException.CreateRefused(HttpStatusCode.InternalServerError, call, what);
+    public static EngineException ServerError(EngineCallDescription call, string description) =>
+        EngineException.CreateRefused(HttpStatusCode.InternalServerError, call, description);
 }

@@ -22,18 +22,18 @@ internal sealed class SimulatedEventStream(TimeProvider time, EngineFaultInjecto
         {
             // Every event has a unique time, so that "after the last one that I saw" is unambiguous.
             _lastNanos = Math.Max(_lastNanos + 1, EngineTimestamp.From(time.GetUtcNow()).UnixNanos);
-            var happened = new EngineEvent
+            var engineEvent = new EngineEvent
             {
                 Type = type,
                 Action = action,
                 Actor = new EventActor { Id = id, Attributes = attributes },
                 TimeNano = _lastNanos,
             };
-            _ring.Enqueue(happened);
+            _ring.Enqueue(engineEvent);
             if (_ring.Count > Remembered)
                 _ring.Dequeue();
             foreach (var listener in _listeners)
-                listener.Writer.TryWrite(happened);
+                listener.Writer.TryWrite(engineEvent);
         }
     }
 
@@ -64,10 +64,10 @@ internal sealed class SimulatedEventStream(TimeProvider time, EngineFaultInjecto
                 await gate.DuringAsync(call, token => channel.Reader.WaitToReadAsync(token).AsTask(), ct);
                 // A hanging engine sends no events, but does not lose any either.
                 await gate.EnterAsync(call, ct, Timeout.InfiniteTimeSpan);
-                while (channel.Reader.TryRead(out var happened))
+                while (channel.Reader.TryRead(out var engineEvent))
                 {
-                    if (Matches(filter, happened))
-                        yield return happened;
+                    if (Matches(filter, engineEvent))
+                        yield return engineEvent;
                 }
             }
         }
@@ -78,14 +78,14 @@ internal sealed class SimulatedEventStream(TimeProvider time, EngineFaultInjecto
         }
     }
 
-    private static bool Matches(EngineObjectFilter filter, EngineEvent happened) => filter.Terms.All(term => term.Key switch
+    private static bool Matches(EngineObjectFilter filter, EngineEvent engineEvent) => filter.Terms.All(term => term.Key switch
     {
-        "type" => term.Value.Contains(happened.Type),
+        "type" => term.Value.Contains(engineEvent.Type),
         // Health events have their result after a colon; filters match the part before it.
-        "event" => term.Value.Contains(happened.Action.Split(':')[0]),
-        "label" => term.Value.TrueForAll(label => SimulatedEngineState.HasLabel(happened.Actor.Attributes, label)),
-        "container" => happened.Type == "container" && term.Value.Exists(
-            c => c == happened.Actor.Id || c == happened.Actor.Attributes.GetValueOrDefault("name")),
+        "event" => term.Value.Contains(engineEvent.Action.Split(':')[0]),
+        "label" => term.Value.TrueForAll(label => SimulatedEngineState.HasLabel(engineEvent.Actor.Attributes, label)),
+        "container" => engineEvent.Type == "container" && term.Value.Exists(
+            c => c == engineEvent.Actor.Id || c == engineEvent.Actor.Attributes.GetValueOrDefault("name")),
         _ => throw SimulatedErrorFactory.BadRequest(new EngineCallDescription("stream events"), $"Invalid filter '{term.Key}'"),
     });
 }

@@ -41,7 +41,7 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
             _execs[exec] = (container, body, outcome.ExitCode);
             return new ExecProcessConnection(
                 new SimulatedProcessConnection(Frame(Encoding.UTF8.GetBytes(outcome.Output), tty)), tty, closeInput: () => { },
-                broken: _ => EngineFaultInjector.Broken(call));
+                createError: _ => EngineFaultInjector.Broken(call));
         }
     }
 

@@ -21,13 +21,13 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
     public string Gateway => body.Addressing?.Config?[0].Gateway ?? Format(Number(subnet.BaseAddress) + 1);
 
     /// <returns>Null if the wanted address is taken, or none is left.</returns>
-    public string? Take(string? wanted)
+    public string? Take(string? requested)
     {
         var first = Number(subnet.BaseAddress) + 1;
         var last = Number(subnet.BaseAddress) + (uint)(1L << (32 - subnet.PrefixLength)) - 2;
         var gateway = Number(IPAddress.Parse(Gateway));
-        if (wanted is not null)
-            return _taken.Add(Number(IPAddress.Parse(wanted))) ? wanted : null;
+        if (requested is not null)
+            return _taken.Add(Number(IPAddress.Parse(requested))) ? requested : null;
         for (var address = first; address <= last; address++)
         {
             if (address != gateway && _taken.Add(address))

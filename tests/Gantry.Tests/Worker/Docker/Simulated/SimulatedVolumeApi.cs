@@ -64,7 +64,7 @@ internal sealed class SimulatedVolumeApi(SimulatedEngineState state) : IEngineVo
     {
         if (state.Volumes.TryGetValue(body.Name, out var existing))
             return existing;
-        var made = new VolumeDetails
+        var created = new VolumeDetails
         {
             Name = body.Name,
             Driver = body.Driver ?? "local",
@@ -74,9 +74,9 @@ internal sealed class SimulatedVolumeApi(SimulatedEngineState state) : IEngineVo
             Options = body.DriverOpts,
             Labels = body.Labels,
         };
-        state.Volumes.Add(body.Name, made);
-        state.Events.Publish("volume", "create", body.Name, new Dictionary<string, string> { ["driver"] = made.Driver });
-        return made;
+        state.Volumes.Add(body.Name, created);
+        state.Events.Publish("volume", "create", body.Name, new Dictionary<string, string> { ["driver"] = created.Driver });
+        return created;
     }
 
     private static bool Matches(EngineCallDescription call, EngineObjectFilter filter, VolumeDetails volume) =>

@@ -49,12 +49,12 @@ public sealed class MeshConfigTests
     {
         var mesh = new AssignedMesh(IsEncrypted: true, [_self with { Blocks = ["172.29.0.0/28"] }, _other with { Blocks = ["172.29.0.16/28", "172.30.0.0/28"] }]);
 
-        var plan = MeshConfig.Create(mesh, _self.Id, foreign: ["172.30.0.0/16"])!;
+        var config = MeshConfig.Create(mesh, _self.Id, foreign: ["172.30.0.0/16"])!;
 
-        Assert.Contains("AllowedIPs = 10.128.64.0/18, 172.29.0.16/28\n", plan.FormatWireGuardConfig(Key), StringComparison.Ordinal);
-        Assert.True(plan.IsIn("secret\tmine\t51820\toff\nother\t(none)\t198.51.100.9:1\t172.29.0.16/28,10.128.64.0/18\t1\t2\t3\t25\n", Key));
-        Assert.True(plan.IsOwn(IPAddress.Parse("172.29.0.3")));
-        Assert.False(plan.IsOwn(IPAddress.Parse("172.29.0.17")));
+        Assert.Contains("AllowedIPs = 10.128.64.0/18, 172.29.0.16/28\n", config.FormatWireGuardConfig(Key), StringComparison.Ordinal);
+        Assert.True(config.IsIn("secret\tmine\t51820\toff\nother\t(none)\t198.51.100.9:1\t172.29.0.16/28,10.128.64.0/18\t1\t2\t3\t25\n", Key));
+        Assert.True(config.IsOwn(IPAddress.Parse("172.29.0.3")));
+        Assert.False(config.IsOwn(IPAddress.Parse("172.29.0.17")));
     }
 
     // The endpoint is left out: a node that has moved is found by its packets, and must not be put back to where it was.
