@@ -9,8 +9,7 @@ test_all() {
   trap stop_background EXIT
   step "install" ./dev install test || true
   step "workflow check" check_workflows || true
-  # The build checks code style and names; this adds what it does not see, such as line ends.
-  background "format check" dotnet format whitespace . --folder --verify-no-changes
+  background "format check" csharpier check .
   # One optimised build serves the analyzers, the tests and the native compiler.
   export RunAnalyzers=true
   if step "build" dotnet build Gantry.slnx -c Release -v quiet; then
@@ -38,6 +37,16 @@ test_all() {
   fi
   echo "$passed passed, $failed failed, $skipped skipped"
   exit $code
+}
+
+csharpier() { dotnet tool restore >/dev/null && dotnet csharpier "$@"; }
+
+# Formats the files that differ from the last commit, then builds and runs the fast tier.
+check() {
+  local files
+  mapfile -t files < <(git diff --name-only --diff-filter=d HEAD -- '*.cs'; git ls-files --others --exclude-standard -- '*.cs')
+  [ ${#files[@]} = 0 ] || csharpier format "${files[@]}"
+  dotnet test --project tests/Gantry.Tests --no-progress "$@"
 }
 
 check_workflows() {

@@ -11,7 +11,8 @@ public sealed class TestCountingTests : IDisposable
     private const string Dotnet = """
         #!/usr/bin/env bash
         case "$1" in
-          format | build) exit "$(cat "plan/$1" 2>/dev/null || echo 0)" ;;
+          tool) exit 0 ;;
+          csharpier | build) exit "$(cat "plan/$1" 2>/dev/null || echo 0)" ;;
         esac
         while [ $# -gt 0 ]; do
           case "$1" in
@@ -115,7 +116,7 @@ public sealed class TestCountingTests : IDisposable
     }
 
     [Theory]
-    [InlineData("format", "10 passed, 1 failed, 0 skipped")]
+    [InlineData("csharpier", "10 passed, 1 failed, 0 skipped")]
     [InlineData("actionlint", "10 passed, 1 failed, 0 skipped")]
     [InlineData("build", "0 passed, 1 failed, 0 skipped")]
     public async Task A_step_that_breaks_counts_as_one_failed(string step, string last)
