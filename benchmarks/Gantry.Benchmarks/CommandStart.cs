@@ -7,7 +7,11 @@ namespace Gantry.Benchmarks;
 internal static class CommandStart
 {
     public static Benchmark Benchmark { get; } =
-        new("command-start", "from start to exit of a short command, and from start to first answer of a server; medians", RunAsync);
+        new(
+            "command-start",
+            "from start to exit of a short command, and from start to first answer of a server; medians",
+            RunAsync
+        );
 
     private const int Rounds = 20;
     private const int LargeFileServices = 400;
@@ -68,26 +72,35 @@ internal static class CommandStart
         }
     }
 
-    private static string LargeFile() => "volumes: {data: }\nservices:\n" + string.Concat(Enumerable.Range(0, LargeFileServices).Select(i => $$"""
-          s{{i}}:
-            image: registry.example/app:${TAG:-{{i}}}
-            command: ["serve", "--port", "80"]
-            environment:
-              A: "{{i}}"
-              B: $HOME
-            ports:
-              - "{{10_000 + i}}:80"
-            volumes: ["data:/data", "./conf{{i}}:/etc/conf:ro"]
-            healthcheck:
-              test: [CMD, "true"]
-              interval: 5s
-            deploy:
-              resources: {limits: {memory: "64m" } }
-            labels: {number: "{{i}}"}
+    private static string LargeFile() =>
+        "volumes: {data: }\nservices:\n"
+        + string.Concat(
+            Enumerable
+                .Range(0, LargeFileServices)
+                .Select(i =>
+                    $$"""
+                          s{{i}}:
+                            image: registry.example/app:${TAG:-{{i}}}
+                            command: ["serve", "--port", "80"]
+                            environment:
+                              A: "{{i}}"
+                              B: $HOME
+                            ports:
+                              - "{{10_000 + i}}:80"
+                            volumes: ["data:/data", "./conf{{i}}:/etc/conf:ro"]
+                            healthcheck:
+                              test: [CMD, "true"]
+                              interval: 5s
+                            deploy:
+                              resources: {limits: {memory: "64m" } }
+                            labels: {number: "{{i}}"}
 
-        """));
+                        """
+                )
+        );
 
-    public static double GetMedian(IEnumerable<TimeSpan> samples) => Samples.Median(samples.Select(s => s.TotalMilliseconds));
+    public static double GetMedian(IEnumerable<TimeSpan> samples) =>
+        Samples.Median(samples.Select(s => s.TotalMilliseconds));
 
     public static async Task StartAsync(string binary, string[] arguments, CancellationToken ct)
     {
@@ -95,6 +108,8 @@ internal static class CommandStart
         await process.StandardOutput.ReadToEndAsync(ct);
         await process.WaitForExitAsync(ct);
         if (process.ExitCode != 0)
-            throw new InvalidOperationException($"'{binary} {string.Join(' ', arguments)}' ended with exit code {process.ExitCode}.");
+            throw new InvalidOperationException(
+                $"'{binary} {string.Join(' ', arguments)}' ended with exit code {process.ExitCode}."
+            );
     }
 }

@@ -3,7 +3,9 @@ using System.Globalization;
 namespace Gantry.Benchmarks;
 
 /// <summary>A measured value and its target.</summary>
-/// <param name="Unit">As printed after the number: ms, MB, /s, × (a ratio to the floor measured in the same run).</param>
+/// <param name="Unit">
+/// As printed after the number: ms, MB, /s, × (a ratio to the floor measured in the same run).
+/// </param>
 internal sealed record Figure(string Name, double Measured, Bound Bound, double Target, string Unit)
 {
     public bool IsMet => Bound is Bound.AtMost ? Measured <= Target : Measured >= Target;

@@ -11,8 +11,10 @@ internal static class Machine
         var model = Field("/proc/cpuinfo", "model name") ?? RuntimeInformation.OSArchitecture.ToString();
         var system = Field("/etc/os-release", "PRETTY_NAME")?.Trim('"') ?? RuntimeInformation.OSDescription;
         var memoryGb = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1e9;
-        return string.Create(CultureInfo.InvariantCulture,
-            $"{Environment.ProcessorCount} × {model}, {memoryGb:0} GB, {system}, {RuntimeInformation.FrameworkDescription}");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Environment.ProcessorCount} × {model}, {memoryGb:0} GB, {system}, {RuntimeInformation.FrameworkDescription}"
+        );
     }
 
     private static string? Field(string file, string name)

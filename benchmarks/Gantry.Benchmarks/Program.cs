@@ -41,12 +41,17 @@ Benchmark[] all =
 if (args is ["--list"])
 {
     foreach (var benchmark in all)
-        Console.WriteLine($"{benchmark.Name,-20} {benchmark.Summary}");
+        Console.WriteLine($"{benchmark.Name, -20} {benchmark.Summary}");
     return 0;
 }
 
-var chosen = all
-    .Where(b => args.Length == 0 || args.Any(part => b.Name == part || (all.All(o => o.Name != part) && b.Name.Contains(part, StringComparison.OrdinalIgnoreCase))))
+var chosen = all.Where(b =>
+        args.Length == 0
+        || args.Any(part =>
+            b.Name == part
+            || (all.All(o => o.Name != part) && b.Name.Contains(part, StringComparison.OrdinalIgnoreCase))
+        )
+    )
     .ToList();
 if (chosen.Count == 0)
 {
@@ -63,7 +68,9 @@ Console.CancelKeyPress += (_, e) =>
 };
 
 var binary = Environment.GetEnvironmentVariable("GANTRY_BINARY")
-    ?? throw new InvalidOperationException("GANTRY_BINARY names no published gantry. Run ./dev bench, which publishes one.");
+    ?? throw new InvalidOperationException(
+        "GANTRY_BINARY names no published gantry. Run ./dev bench, which publishes one."
+    );
 var run = new BenchmarkRun(binary, TimeProvider.System);
 var results = new ResultsFile(Path.Combine("benchmarks", "RESULTS.md"), TimeProvider.System);
 var missed = 0;

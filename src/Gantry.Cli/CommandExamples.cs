@@ -29,5 +29,9 @@ internal static class CommandExamples
 
     /// <returns>Complete command lines; none for most commands.</returns>
     public static IReadOnlyList<string> Find(Command command) =>
-        [.. Arguments.GetValueOrDefault(command.GetFullName(), []).Select(arguments => $"{command.GetFullName()} {arguments}".TrimEnd())];
+        [
+            .. Arguments
+                .GetValueOrDefault(command.GetFullName(), [])
+                .Select(arguments => $"{command.GetFullName()} {arguments}".TrimEnd()),
+        ];
 }

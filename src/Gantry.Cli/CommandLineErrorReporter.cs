@@ -10,7 +10,9 @@ internal static class CommandLineErrorReporter
 {
     private const int MaxTypoDistance = 2;
 
-    /// <summary>Detects unknown options, which the parser would accept as arguments: a stack called <c>--ys</c>.</summary>
+    /// <summary>
+    /// Detects unknown options, which the parser would accept as arguments: a stack called <c>--ys</c>.
+    /// </summary>
     public static CliException? DetectUnknownOption(ParseResult parseResult)
     {
         // Arguments after -- belong to the command in the container.
@@ -24,7 +26,8 @@ internal static class CommandLineErrorReporter
             $"Unknown option {unknown.Value} for '{path}'.",
             FindNearest(parseResult.CommandResult.Command, unknown.Value) is { } suggestion
                 ? $"Did you mean '{suggestion}'? See {path} --help."
-                : $"See {path} --help.");
+                : $"See {path} --help."
+        );
     }
 
     public static CliException ToException(ParseResult parseResult)
@@ -33,14 +36,26 @@ internal static class CommandLineErrorReporter
         var path = parseResult.CommandResult.Command.GetFullName();
         var invalid = parseResult.UnmatchedTokens.Count > 0 ? parseResult.UnmatchedTokens[0] : null;
         if (invalid is not null && FindNearest(command, invalid) is { } suggestion)
-            return CliException.CreateUsageError($"Unknown command or argument '{invalid}' for '{path}'.", $"Did you mean '{suggestion}'? See {path} --help.");
+            return CliException.CreateUsageError(
+                $"Unknown command or argument '{invalid}' for '{path}'.",
+                $"Did you mean '{suggestion}'? See {path} --help."
+            );
 
-        if (invalid?.Contains('=') == true && command.Options.Any(o => o.Name == "--follow") && command.Options.Any(o => o.Name == "--filter"))
-            return CliException.CreateUsageError($"Unknown argument '{invalid}' for '{path}'.", $"-f means --follow here. To filter, use --filter {invalid}.");
+        if (
+            invalid?.Contains('=') == true
+            && command.Options.Any(o => o.Name == "--follow")
+            && command.Options.Any(o => o.Name == "--filter")
+        )
+            return CliException.CreateUsageError(
+                $"Unknown argument '{invalid}' for '{path}'.",
+                $"-f means --follow here. To filter, use --filter {invalid}."
+            );
 
-        var message = command.Subcommands.Count > 0 && command.Action is null && invalid is null
-            ? $"'{path}' needs a subcommand: {string.Join(", ", command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name))}."
-            : invalid is not null ? $"Unknown argument '{invalid}' for '{path}'." : parseResult.Errors[0].Message;
+        var message =
+            command.Subcommands.Count > 0 && command.Action is null && invalid is null
+                ? $"'{path}' needs a subcommand: {string.Join(", ", command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name))}."
+            : invalid is not null ? $"Unknown argument '{invalid}' for '{path}'."
+            : parseResult.Errors[0].Message;
         return CliException.CreateUsageError(message, $"See {path} --help.");
     }
 
@@ -52,7 +67,10 @@ internal static class CommandLineErrorReporter
             : command.Subcommands.Where(c => !c.Hidden).Select(c => c.Name);
         return candidates
             .Select(name => (Name: name, Distance: GetEditDistance(name, input)))
-            .Where(c => c.Distance <= MaxTypoDistance || (input.Length > 2 && c.Name.StartsWith(input, StringComparison.Ordinal)))
+            .Where(c =>
+                c.Distance <= MaxTypoDistance
+                || (input.Length > 2 && c.Name.StartsWith(input, StringComparison.Ordinal))
+            )
             .OrderBy(c => c.Distance)
             .Select(c => c.Name)
             .FirstOrDefault();

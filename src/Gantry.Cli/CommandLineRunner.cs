@@ -5,13 +5,24 @@ using Gantry.Cli.Output;
 
 namespace Gantry.Cli;
 
-/// <summary>Runs one command line: parses it, executes it, and converts every outcome to text and an exit code.</summary>
+/// <summary>
+/// Runs one command line: parses it, executes it, and converts every outcome to text and an exit code.
+/// </summary>
 internal static class CommandLineRunner
 {
     public static async Task<int> RunAsync(
-        IReadOnlyList<string> args, CliEnvironment environment, CommandTreeExtension extension, CancellationToken ct)
+        IReadOnlyList<string> args,
+        CliEnvironment environment,
+        CommandTreeExtension extension,
+        CancellationToken ct
+    )
     {
-        var code = await RunAndReportErrorsAsync(() => ParseAndRunAsync(args, environment, extension, ct), args, environment, ct);
+        var code = await RunAndReportErrorsAsync(
+            () => ParseAndRunAsync(args, environment, extension, ct),
+            args,
+            environment,
+            ct
+        );
 
         // Flushing the output can fail too. If the reader closed it early, the exit code stays the same.
         var flushed = await RunAndReportErrorsAsync(() => FlushAsync(environment), args, environment, ct);
@@ -19,7 +30,11 @@ internal static class CommandLineRunner
     }
 
     private static async Task<int> RunAndReportErrorsAsync(
-        Func<Task<int>> action, IReadOnlyList<string> args, CliEnvironment environment, CancellationToken ct)
+        Func<Task<int>> action,
+        IReadOnlyList<string> args,
+        CliEnvironment environment,
+        CancellationToken ct
+    )
     {
         var printer = new Printer(environment);
         var isDebug = args.Contains("--debug");
@@ -46,7 +61,13 @@ internal static class CommandLineRunner
         catch (Exception ex)
         {
             // The last boundary: a bug must end in an error message, not in a crash dump.
-            printer.WriteError(new CliException(ExitCode.Error, $"Unexpected error: {ex.Message}", "Run the command again with --debug and report the stack trace."));
+            printer.WriteError(
+                new CliException(
+                    ExitCode.Error,
+                    $"Unexpected error: {ex.Message}",
+                    "Run the command again with --debug and report the stack trace."
+                )
+            );
             if (isDebug)
                 printer.WriteNote(ex.ToString());
             return ExitCode.Error;
@@ -54,13 +75,20 @@ internal static class CommandLineRunner
     }
 
     private static async Task<int> ParseAndRunAsync(
-        IReadOnlyList<string> args, CliEnvironment environment, CommandTreeExtension extension, CancellationToken ct)
+        IReadOnlyList<string> args,
+        CliEnvironment environment,
+        CommandTreeExtension extension,
+        CancellationToken ct
+    )
     {
         // Scripts and installers expect every program to support this flag.
         if (args is ["--version"])
             args = ["version", "--client"];
         var root = CommandTree.Create(environment, extension, new CompletionNameProvider());
-        var parseResult = root.Parse(ExecArgumentSplitter.InsertSeparator(args), new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parseResult = root.Parse(
+            ExecArgumentSplitter.InsertSeparator(args),
+            new ParserConfiguration { ResponseFileTokenReplacer = null }
+        );
         if (CommandLineErrorReporter.DetectUnknownOption(parseResult) is { } unknown)
             throw unknown;
         if (parseResult.Errors.Count > 0)

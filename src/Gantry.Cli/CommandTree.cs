@@ -25,12 +25,24 @@ namespace Gantry.Cli;
 /// <summary>All commands, in the groups in which the help lists them.</summary>
 internal static class CommandTree
 {
-    public static RootCommand Create(CliEnvironment environment, CommandTreeExtension extension, CompletionNameProvider names)
+    public static RootCommand Create(
+        CliEnvironment environment,
+        CommandTreeExtension extension,
+        CompletionNameProvider names
+    )
     {
         var shared = new SharedArguments(environment, names);
-        var root = new RootCommand("Run Docker Compose stacks on one or more machines") { shared.Common.Host, shared.Common.Context, shared.Common.Debug };
+        var root = new RootCommand("Run Docker Compose stacks on one or more machines")
+        {
+            shared.Common.Host,
+            shared.Common.Context,
+            shared.Common.Debug,
+        };
         var groups = CreateGroups(shared);
-        root.With([.. groups.SelectMany(group => group.Commands), CompletionCandidatesCommand.Create(shared, extension)]);
+        root.With([
+            .. groups.SelectMany(group => group.Commands),
+            CompletionCandidatesCommand.Create(shared, extension),
+        ]);
         var builtInCount = root.Subcommands.Count;
         extension(root, shared, environment);
         groups.Add(new CommandGroup("This machine", [.. root.Subcommands.Skip(builtInCount)]));
@@ -44,15 +56,85 @@ internal static class CommandTree
     }
 
     private static List<CommandGroup> CreateGroups(SharedArguments shared) =>
-    [
-        new("Common commands", [DeployCommand.Create(shared), PlanCommand.Create(shared), ValidateCommand.Create(shared), TaskListCommands.CreatePs(shared), LogsCommand.Create(shared, isOfTask: false), ExecCommand.Create(shared, isOfTask: false), RunCommand.Create(shared), ExplainCommand.Create(shared), LoginCommands.CreateUi(shared)]),
-        new("Applications", [StackCommands.Create(shared), ServiceCommands.Create(shared), TaskCommands.Create(shared), JobCommands.Create(shared), CronCommands.Create(shared), DeploymentCommands.Create(shared)]),
-        new("Resources", [VolumeCommands.Create(shared), NetworkCommands.Create(shared), IngressCommands.Create(shared), CertificateCommands.Create(shared), SecretCommands.Create(shared), SecretCommands.CreateConfig(shared), ImageCommands.Create(shared), RegistryCommands.Create(shared)]),
-        new("Cluster", [NodeCommands.Create(shared), ClusterCommands.Create(shared), CaCommands.Create(shared), RebalanceCommand.Create(shared), UnlockCommand.Create(shared)]),
-        new("Monitoring", [EventsCommand.Create(shared), TopCommand.Create(shared), StatsCommand.Create(shared), HealthCommand.Create(shared)]),
-        new("Access", [LoginCommands.CreateLogin(shared), LoginCommands.CreateLogout(shared), UserCommands.CreateUser(shared), UserCommands.CreateGroup(shared), RoleCommands.Create(shared), CredentialCommands.Create(shared), CredentialCommands.CreateKey(shared)]),
-        new("Command line", [CliContextCommands.Create(shared), CompletionScriptCommand.Create(shared), VersionCommand.Create(shared)]),
-    ];
+        [
+            new(
+                "Common commands",
+                [
+                    DeployCommand.Create(shared),
+                    PlanCommand.Create(shared),
+                    ValidateCommand.Create(shared),
+                    TaskListCommands.CreatePs(shared),
+                    LogsCommand.Create(shared, isOfTask: false),
+                    ExecCommand.Create(shared, isOfTask: false),
+                    RunCommand.Create(shared),
+                    ExplainCommand.Create(shared),
+                    LoginCommands.CreateUi(shared),
+                ]
+            ),
+            new(
+                "Applications",
+                [
+                    StackCommands.Create(shared),
+                    ServiceCommands.Create(shared),
+                    TaskCommands.Create(shared),
+                    JobCommands.Create(shared),
+                    CronCommands.Create(shared),
+                    DeploymentCommands.Create(shared),
+                ]
+            ),
+            new(
+                "Resources",
+                [
+                    VolumeCommands.Create(shared),
+                    NetworkCommands.Create(shared),
+                    IngressCommands.Create(shared),
+                    CertificateCommands.Create(shared),
+                    SecretCommands.Create(shared),
+                    SecretCommands.CreateConfig(shared),
+                    ImageCommands.Create(shared),
+                    RegistryCommands.Create(shared),
+                ]
+            ),
+            new(
+                "Cluster",
+                [
+                    NodeCommands.Create(shared),
+                    ClusterCommands.Create(shared),
+                    CaCommands.Create(shared),
+                    RebalanceCommand.Create(shared),
+                    UnlockCommand.Create(shared),
+                ]
+            ),
+            new(
+                "Monitoring",
+                [
+                    EventsCommand.Create(shared),
+                    TopCommand.Create(shared),
+                    StatsCommand.Create(shared),
+                    HealthCommand.Create(shared),
+                ]
+            ),
+            new(
+                "Access",
+                [
+                    LoginCommands.CreateLogin(shared),
+                    LoginCommands.CreateLogout(shared),
+                    UserCommands.CreateUser(shared),
+                    UserCommands.CreateGroup(shared),
+                    RoleCommands.Create(shared),
+                    CredentialCommands.Create(shared),
+                    CredentialCommands.CreateKey(shared),
+                ]
+            ),
+            new(
+                "Command line",
+                [
+                    CliContextCommands.Create(shared),
+                    CompletionScriptCommand.Create(shared),
+                    VersionCommand.Create(shared),
+                ]
+            ),
+        ];
 }
 
 /// <summary>Adds the commands that are not clients of the API, such as <c>gantry server</c>.</summary>

@@ -11,7 +11,11 @@ internal static class CompletionScriptCommand
     {
         var shell = new Argument<string>("SHELL") { Description = "Shell: bash, zsh, fish or pwsh" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish", "pwsh");
-        return new Command("completion", "Print the completion script for a shell, for example: source <(gantry completion bash)").With(shell)
+        return new Command(
+            "completion",
+            "Print the completion script for a shell, for example: source <(gantry completion bash)"
+        )
+            .With(shell)
             .WithAction(shared, (context, _) =>
             {
                 context.Printer.WriteRaw(CompletionScripts.Read(context.Get(shell)));

@@ -9,7 +9,9 @@ internal static class CompletionScripts
     /// <param name="shell">The extension of a file in packaging/completions.</param>
     public static string Read(string shell)
     {
-        using var reader = new StreamReader(typeof(CompletionScripts).Assembly.GetManifestResourceStream($"completions/gantry.{shell}")!);
+        using var reader = new StreamReader(
+            typeof(CompletionScripts).Assembly.GetManifestResourceStream($"completions/gantry.{shell}")!
+        );
         return reader.ReadToEnd();
     }
 }

@@ -4,7 +4,9 @@ using System.CommandLine.Invocation;
 
 namespace Gantry.Cli;
 
-/// <summary>Prints <c>--help</c>: the top-level commands in groups, or the help of one command with its examples.</summary>
+/// <summary>
+/// Prints <c>--help</c>: the top-level commands in groups, or the help of one command with its examples.
+/// </summary>
 internal sealed class GroupedHelpAction(IReadOnlyList<CommandGroup> groups) : SynchronousCommandLineAction
 {
     public override bool ClearsParseErrors => true;
@@ -29,7 +31,7 @@ internal sealed class GroupedHelpAction(IReadOnlyList<CommandGroup> groups) : Sy
         output.WriteLine("Run 'gantry COMMAND --help' for the options of a command.\n");
     }
 
-    private static string Summarize(Symbol symbol) => $"{symbol.Name,-13}{symbol.Description?.Split(". ")[0]}";
+    private static string Summarize(Symbol symbol) => $"{symbol.Name, -13}{symbol.Description?.Split(". ")[0]}";
 
     private static void WriteSection(TextWriter output, string title, IReadOnlyList<string> lines)
     {

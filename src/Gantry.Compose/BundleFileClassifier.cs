@@ -16,18 +16,37 @@ public static class BundleFileClassifier
         if (bundle.EnvFile is not { } path)
             return new DotenvParseResult(bundle.Variables, []);
         if (bundle.Find(path) is not { } file)
-            return new DotenvParseResult(bundle.Variables, [new ComposeProblem(ProblemSeverity.Error, "file_missing", "The env file is missing from the request.", path, 0, 0)]);
+            return new DotenvParseResult(
+                bundle.Variables,
+                [
+                    new ComposeProblem(
+                        ProblemSeverity.Error,
+                        "file_missing",
+                        "The env file is missing from the request.",
+                        path,
+                        0,
+                        0
+                    ),
+                ]
+            );
         var parsed = DotenvParser.Parse(file.Path, file.Content, bundle.Variables.GetValueOrDefault);
         return parsed with { Values = parsed.Values.Merge(bundle.Variables) };
     }
 
-    /// <summary>Returns the paths of the files that compose files name, other than for secrets, and of the env file.</summary>
+    /// <summary>
+    /// Returns the paths of the files that compose files name, other than for secrets, and of the env file.
+    /// </summary>
     /// <param name="stack">As read from the bundle.</param>
     /// <param name="yamlCache">Cache of parsed files.</param>
-    public static IReadOnlyCollection<string> GetReferencedFiles(StackSpec stack, Bundle bundle, ParsedYamlCache yamlCache)
+    public static IReadOnlyCollection<string> GetReferencedFiles(
+        StackSpec stack,
+        Bundle bundle,
+        ParsedYamlCache yamlCache
+    )
     {
         var references = ComposeFileReferences.Collect(bundle.ComposeFiles, bundle.Variables, yamlCache);
-        var named = references.Files.Select(f => f.Path)
+        var named = references
+            .Files.Select(f => f.Path)
             .Concat(references.Includes.SelectMany(i => i.Paths))
             .Concat(stack.Configs.Select(c => c.File))
             .Append(bundle.EnvFile);
@@ -36,5 +55,6 @@ public static class BundleFileClassifier
         return [.. bundle.Files.Select(f => f.Path).Where(p => shown.Contains(PathNormalizer.Clean(p)))];
     }
 
-    private static IEnumerable<string> NormalizePaths(IEnumerable<string?> paths) => paths.OfType<string>().Select(PathNormalizer.Clean);
+    private static IEnumerable<string> NormalizePaths(IEnumerable<string?> paths) =>
+        paths.OfType<string>().Select(PathNormalizer.Clean);
 }

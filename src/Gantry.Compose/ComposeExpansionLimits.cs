@@ -15,7 +15,8 @@ internal sealed class ComposeExpansionLimits
     // A file is read again each time that it is included, with other variables.
     public const int MaxIncludedNodes = 200_000;
 
-    // Files that include each other in layers double with every layer; the largest real project that we know has about thirty.
+    // Files that include each other in layers double with every layer; the largest real project that we know has about
+    // thirty.
     public const int MaxIncludes = 200;
 
     private long _characters;

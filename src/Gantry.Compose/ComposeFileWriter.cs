@@ -17,15 +17,24 @@ public static class ComposeFileWriter
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    public static string Write(StackSpec stack, ComposeOutputFormat format) => Write(ComposeDocumentBuilder.Build(stack), format);
+    public static string Write(StackSpec stack, ComposeOutputFormat format) =>
+        Write(ComposeDocumentBuilder.Build(stack), format);
 
     /// <summary>The networks that services use, by their keys in the written file. Sorted.</summary>
     public static IReadOnlyList<string> GetNetworkKeys(StackSpec stack) =>
-        [.. stack.Networks.Select(n => ComposeDocumentBuilder.GetNetworkKey(n.Name, stack)).Order(StringComparer.Ordinal)];
+        [
+            .. stack
+                .Networks.Select(n => ComposeDocumentBuilder.GetNetworkKey(n.Name, stack))
+                .Order(StringComparer.Ordinal),
+        ];
 
     /// <summary>The volumes that services use, by their keys in the written file. Sorted.</summary>
     public static IReadOnlyList<string> GetVolumeKeys(StackSpec stack) =>
-        [.. stack.Volumes.Select(v => ComposeDocumentBuilder.GetVolumeKey(v.Name, stack)).Order(StringComparer.Ordinal)];
+        [
+            .. stack
+                .Volumes.Select(v => ComposeDocumentBuilder.GetVolumeKey(v.Name, stack))
+                .Order(StringComparer.Ordinal),
+        ];
 
     internal static string Write(JsonObject tree, ComposeOutputFormat format)
     {
@@ -41,14 +50,14 @@ public static class ComposeFileWriter
         return System.Text.Encoding.UTF8.GetString(buffer.ToArray()) + "\n";
     }
 
-    private static JsonObject SortKeys(JsonObject map) => new(map
-        .OrderBy(m => m.Key, StringComparer.Ordinal)
-        .Select(m => KeyValuePair.Create(m.Key, SortKeys(m.Value))));
+    private static JsonObject SortKeys(JsonObject map) =>
+        new(map.OrderBy(m => m.Key, StringComparer.Ordinal).Select(m => KeyValuePair.Create(m.Key, SortKeys(m.Value))));
 
-    private static JsonNode? SortKeys(JsonNode? node) => node switch
-    {
-        JsonObject map => SortKeys(map),
-        JsonArray list => new JsonArray([.. list.Select(SortKeys)]),
-        _ => node?.DeepClone(),
-    };
+    private static JsonNode? SortKeys(JsonNode? node) =>
+        node switch
+        {
+            JsonObject map => SortKeys(map),
+            JsonArray list => new JsonArray([.. list.Select(SortKeys)]),
+            _ => node?.DeepClone(),
+        };
 }

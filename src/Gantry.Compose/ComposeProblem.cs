@@ -12,16 +12,18 @@ public sealed record ComposeProblem(
     string File,
     int Line,
     int Column,
-    string? Hint = null)
+    string? Hint = null
+)
 {
     /// <summary>The severity's name in messages.</summary>
-    public string SeverityName => Severity switch
-    {
-        ProblemSeverity.Notice => "note",
-        ProblemSeverity.Warning => "warning",
-        ProblemSeverity.Error => "error",
-        _ => throw new InvalidOperationException($"No such severity: {Severity}."),
-    };
+    public string SeverityName =>
+        Severity switch
+        {
+            ProblemSeverity.Notice => "note",
+            ProblemSeverity.Warning => "warning",
+            ProblemSeverity.Error => "error",
+            _ => throw new InvalidOperationException($"No such severity: {Severity}."),
+        };
 
     public override string ToString() =>
         $"{File}:{Line}:{Column}: {SeverityName}: {Message}{(Hint is null ? "" : " " + Hint)}";

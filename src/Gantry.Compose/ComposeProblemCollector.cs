@@ -20,14 +20,14 @@ internal sealed class ComposeProblemCollector
 
     /// <summary>Sorted by file and line.</summary>
     public IReadOnlyList<ComposeProblem> ToSortedList(IReadOnlyList<string> fileOrder) =>
-    [
-        .. _problems
-            .OrderBy(p => GetFileIndex(fileOrder, p.File))
-            .ThenBy(p => p.File, StringComparer.Ordinal)
-            .ThenBy(p => p.Line)
-            .ThenBy(p => p.Column)
-            .ThenBy(p => p.Message, StringComparer.Ordinal),
-    ];
+        [
+            .. _problems
+                .OrderBy(p => GetFileIndex(fileOrder, p.File))
+                .ThenBy(p => p.File, StringComparer.Ordinal)
+                .ThenBy(p => p.Line)
+                .ThenBy(p => p.Column)
+                .ThenBy(p => p.Message, StringComparer.Ordinal),
+        ];
 
     public void AddError(SourcePosition position, string code, string message, string? hint = null) =>
         Add(ProblemSeverity.Error, position, code, message, hint);
@@ -36,7 +36,12 @@ internal sealed class ComposeProblemCollector
     public void AddErrors(IEnumerable<ComposeProblem> found)
     {
         foreach (var problem in found)
-            AddError(new SourcePosition(problem.File, problem.Line, problem.Column), problem.Code, problem.Message, problem.Hint);
+            AddError(
+                new SourcePosition(problem.File, problem.Line, problem.Column),
+                problem.Code,
+                problem.Message,
+                problem.Hint
+            );
     }
 
     public void Warn(SourcePosition position, string code, string message, string? hint = null) =>
@@ -45,7 +50,9 @@ internal sealed class ComposeProblemCollector
     public void AddNotice(SourcePosition position, string code, string message, string? hint = null) =>
         Add(ProblemSeverity.Notice, position, code, message, hint);
 
-    /// <summary>Reports an error after which this place is no longer checked, because further errors would only be consequences.</summary>
+    /// <summary>
+    /// Reports an error after which this place is no longer checked, because further errors would only be consequences.
+    /// </summary>
     public void AddFatalError(SourcePosition position, string code, string message, string? hint = null)
     {
         AddError(position, code, message, hint);
@@ -68,7 +75,9 @@ internal sealed class ComposeProblemCollector
 
         // An error in an anchor that is used ten times is reported once.
         if (!IsFull && _seen.Add((position, message)))
-            _problems.Add(new ComposeProblem(severity, code, message, position.File, position.Line, position.Column, hint));
+            _problems.Add(
+                new ComposeProblem(severity, code, message, position.File, position.Line, position.Column, hint)
+            );
     }
 
     private static int GetFileIndex(IReadOnlyList<string> files, string file)

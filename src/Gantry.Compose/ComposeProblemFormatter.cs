@@ -15,7 +15,10 @@ public static class ComposeProblemFormatter
     /// <param name="bundle">Has the files from which lines are quoted.</param>
     public static string Write(IEnumerable<ComposeProblem> problems, Bundle bundle)
     {
-        var files = bundle.ComposeFiles.Concat(bundle.Files).GroupBy(f => f.Path).ToDictionary(g => g.Key, g => g.First().Content.Split('\n'));
+        var files = bundle
+            .ComposeFiles.Concat(bundle.Files)
+            .GroupBy(f => f.Path)
+            .ToDictionary(g => g.Key, g => g.First().Content.Split('\n'));
         var text = new StringBuilder();
         foreach (var problem in problems)
         {
@@ -25,7 +28,10 @@ public static class ComposeProblemFormatter
                 continue;
             }
 
-            text.Append(CultureInfo.InvariantCulture, $"{problem.File}:{problem.Line}:{problem.Column}: {problem.SeverityName}: {problem.Message} [{problem.Code}]\n");
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"{problem.File}:{problem.Line}:{problem.Column}: {problem.SeverityName}: {problem.Message} [{problem.Code}]\n"
+            );
             if (files.TryGetValue(problem.File, out var lines) && problem.Line >= 1 && problem.Line <= lines.Length)
                 AppendQuote(text, problem, lines[problem.Line - 1].TrimEnd('\r'));
             if (problem.Hint is not null)
@@ -39,9 +45,16 @@ public static class ComposeProblemFormatter
     public static string FormatSingleLine(ComposeProblem problem) =>
         $"{problem.File}:{problem.Line}:{problem.Column}: {problem.Message}{(problem.Hint is null ? "" : " " + problem.Hint)}";
 
-    /// <summary>Returns the line of a problem without control characters; null if the bundle does not have it.</summary>
+    /// <summary>
+    /// Returns the line of a problem without control characters; null if the bundle does not have it.
+    /// </summary>
     public static string? GetSourceLine(ComposeProblem problem, Bundle bundle) =>
-        bundle.ComposeFiles.Concat(bundle.Files).FirstOrDefault(f => f.Path == problem.File)?.Content.Split('\n').ElementAtOrDefault(problem.Line - 1) is { } line
+        bundle
+            .ComposeFiles.Concat(bundle.Files)
+            .FirstOrDefault(f => f.Path == problem.File)
+            ?.Content.Split('\n')
+            .ElementAtOrDefault(problem.Line - 1)
+            is { } line
             ? ReplaceControlCharacters(line.TrimEnd('\r'))
             : null;
 
@@ -52,11 +65,13 @@ public static class ComposeProblemFormatter
         var displayText = line.Substring(from, Math.Min(ShownWidth, line.Length - from));
         var number = problem.Line.ToString(CultureInfo.InvariantCulture);
 
-        // Keep tabs before the caret, so that both lines have the same width; other control characters could move the cursor.
+        // Keep tabs before the caret, so that both lines have the same width; other control characters could move the
+        // cursor.
         var gap = string.Concat(line.AsSpan(from, column - from).ToArray().Select(c => c is '\t' ? '\t' : ' '));
         text.Append("  ").Append(number).Append(" | ").Append(ReplaceControlCharacters(displayText)).Append('\n');
         text.Append("  ").Append(' ', number.Length).Append(" | ").Append(gap).Append("^\n");
     }
 
-    private static string ReplaceControlCharacters(string line) => string.Concat(line.Select(c => char.IsControl(c) && c is not '\t' ? '?' : c));
+    private static string ReplaceControlCharacters(string line) =>
+        string.Concat(line.Select(c => char.IsControl(c) && c is not '\t' ? '?' : c));
 }

@@ -11,16 +11,23 @@ namespace Gantry.Compose;
 /// Runs the stages in the specification's order: parse, interpolate each file, long forms, include, extends, merge the
 /// files, map, check. A stage that finds an error reports it and continues, so that one run shows all problems.
 /// </summary>
-internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector problems, ParsedYamlCache? yamlCache = null)
+internal sealed class ComposeReadPipeline(
+    Bundle bundle,
+    ComposeProblemCollector problems,
+    ParsedYamlCache? yamlCache = null
+)
 {
     private const string ProjectNameVariable = "COMPOSE_PROJECT_NAME";
 
     public StackSpec? Run(string? stackName) =>
-        Merge(stackName, interpolates: true, out var name) is { } merged ? new StackSpecMapper(name, bundle, problems).Map(merged) : null;
+        Merge(stackName, interpolates: true, out var name) is { } merged
+            ? new StackSpecMapper(name, bundle, problems).Map(merged)
+            : null;
 
     /// <summary>Runs the stages up to the merged document, which includes the stack's name.</summary>
     public YamlNode.Mapping? RunToModel(string? stackName, bool interpolates) =>
-        Merge(stackName, interpolates, out var name)?.With("name", new SourcePosition("", 1, 1), YamlNode.CreateText(new SourcePosition("", 1, 1), name));
+        Merge(stackName, interpolates, out var name)
+            ?.With("name", new SourcePosition("", 1, 1), YamlNode.CreateText(new SourcePosition("", 1, 1), name));
 
     private YamlNode.Mapping? Merge(string? stackName, bool interpolates, out string name)
     {
@@ -29,8 +36,14 @@ internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector
             return null;
 
         name = ResolveStackName(stackName, documents);
-        var variables = new Dictionary<string, string>(bundle.Variables, StringComparer.Ordinal) { [ProjectNameVariable] = name };
-        return new ComposeProjectMerger(bundle, interpolates, problems).Read(documents, new ComposeReadSettings(".", variables, new Dictionary<string, string>(), [], IsIncluded: false));
+        var variables = new Dictionary<string, string>(bundle.Variables, StringComparer.Ordinal)
+        {
+            [ProjectNameVariable] = name,
+        };
+        return new ComposeProjectMerger(bundle, interpolates, problems).Read(
+            documents,
+            new ComposeReadSettings(".", variables, new Dictionary<string, string>(), [], IsIncluded: false)
+        );
     }
 
     /// <summary>
@@ -51,13 +64,20 @@ internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector
         if (documents.Count > 0 || !isWhole)
             return isWhole ? documents : null;
         var position = new SourcePosition(bundle.ComposeFiles.Count > 0 ? bundle.ComposeFiles[0].Path : "", 1, 1);
-        problems.AddError(position, "empty_file", "The compose file is empty.", "Add `services:` with at least one service.");
+        problems.AddError(
+            position,
+            "empty_file",
+            "The compose file is empty.",
+            "Add `services:` with at least one service."
+        );
         return null;
     }
 
     private string ResolveStackName(string? specified, List<YamlNode.Mapping> documents)
     {
-        var declared = documents.Select(d => d.Find("name")).LastOrDefault(e => e is { Value: YamlNode.Scalar { Kind: not ScalarKind.Null } });
+        var declared = documents
+            .Select(d => d.Find("name"))
+            .LastOrDefault(e => e is { Value: YamlNode.Scalar { Kind: not ScalarKind.Null } });
         if (declared is { Value: not YamlNode.Scalar { Kind: ScalarKind.Text } })
             new YamlValue(declared.Value, "name", problems).ReportTypeMismatch("text");
 
@@ -71,9 +91,18 @@ internal sealed class ComposeReadPipeline(Bundle bundle, ComposeProblemCollector
 
         name ??= ResourceNameValidator.FromFolder(bundle.ProjectDirectory?.TrimEnd('/').Split('/')[^1] ?? "");
         if (name.Length == 0)
-            problems.AddError(position, "no_stack_name", "The stack has no name.", "Pass a name on the command line, or set `name:` in the file.");
+            problems.AddError(
+                position,
+                "no_stack_name",
+                "The stack has no name.",
+                "Pass a name on the command line, or set `name:` in the file."
+            );
         else if (!ResourceNameValidator.IsStackName(name))
-            problems.AddError(position, "bad_name", $"{ComposeProblemCollector.Quote(name)} is not a valid stack name: use up to 63 lower-case letters, digits, _ and -, starting with a letter or digit.");
+            problems.AddError(
+                position,
+                "bad_name",
+                $"{ComposeProblemCollector.Quote(name)} is not a valid stack name: use up to 63 lower-case letters, digits, _ and -, starting with a letter or digit."
+            );
         return name;
     }
 }

@@ -5,9 +5,7 @@ namespace Gantry.Compose;
 /// <summary>The result of reading a bundle: a stack, or all problems that prevent one.</summary>
 public abstract record ComposeReadResult
 {
-    private ComposeReadResult()
-    {
-    }
+    private ComposeReadResult() { }
 
     public sealed record ValidStack(StackSpec Stack, IReadOnlyList<ComposeProblem> Warnings) : ComposeReadResult;
 

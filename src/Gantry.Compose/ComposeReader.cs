@@ -12,6 +12,8 @@ public static class ComposeReader
         var collector = new ComposeProblemCollector();
         var stack = new ComposeReadPipeline(bundle, collector, yamlCache).Run(stackName);
         var problems = collector.ToSortedList([.. bundle.ComposeFiles.Select(f => f.Path)]);
-        return stack is null || collector.HasErrors ? new ComposeReadResult.ValidationFailure(problems) : new ComposeReadResult.ValidStack(stack, problems);
+        return stack is null || collector.HasErrors
+            ? new ComposeReadResult.ValidationFailure(problems)
+            : new ComposeReadResult.ValidStack(stack, problems);
     }
 }

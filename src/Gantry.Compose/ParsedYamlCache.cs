@@ -9,9 +9,13 @@ namespace Gantry.Compose;
 /// </summary>
 public sealed class ParsedYamlCache
 {
-    private readonly Dictionary<BundleFile, IReadOnlyList<YamlNode>> _documents = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<BundleFile, IReadOnlyList<YamlNode>> _documents = new(
+        ReferenceEqualityComparer.Instance
+    );
 
-    /// <summary>Returns the documents of the file; null if it is not valid YAML, and the reason is then logged on each call.</summary>
+    /// <summary>
+    /// Returns the documents of the file; null if it is not valid YAML, and the reason is then logged on each call.
+    /// </summary>
     internal IReadOnlyList<YamlNode>? Read(BundleFile file, ComposeProblemCollector problems)
     {
         if (_documents.TryGetValue(file, out var known))

@@ -11,7 +11,11 @@ var builder = WebAssemblyHostBuilder.CreateDefault(args);
 builder.RootComponents.Add<App>("#app");
 
 // Not HeadOutlet, which asks the browser for the old title: that first call takes a twentieth of a second.
-builder.RootComponents.Add(typeof(SectionOutlet), "head > title", ParameterView.FromDictionary(new Dictionary<string, object?> { [nameof(SectionOutlet.SectionName)] = "title" }));
+builder.RootComponents.Add(
+    typeof(SectionOutlet),
+    "head > title",
+    ParameterView.FromDictionary(new Dictionary<string, object?> { [nameof(SectionOutlet.SectionName)] = "title" })
+);
 
 builder.Services.AddMudServices(options =>
 {
@@ -19,9 +23,15 @@ builder.Services.AddMudServices(options =>
     options.SnackbarConfiguration.PositionClass = Defaults.Classes.Position.BottomCenter;
 
     // By default a message fades in for one second and out for two, in which it is too pale to read.
-    (options.SnackbarConfiguration.ShowTransitionDuration, options.SnackbarConfiguration.HideTransitionDuration, options.SnackbarConfiguration.MaximumOpacity) = (0, 0, 100);
+    (
+        options.SnackbarConfiguration.ShowTransitionDuration,
+        options.SnackbarConfiguration.HideTransitionDuration,
+        options.SnackbarConfiguration.MaximumOpacity
+    ) = (0, 0, 100);
 });
-builder.Services.AddSingleton(new HttpClient { BaseAddress = new Uri(builder.HostEnvironment.BaseAddress), Timeout = Timeout.InfiniteTimeSpan });
+builder.Services.AddSingleton(
+    new HttpClient { BaseAddress = new Uri(builder.HostEnvironment.BaseAddress), Timeout = Timeout.InfiniteTimeSpan }
+);
 builder.Services.AddSingleton<BrowserTimeProvider>();
 builder.Services.AddSingleton<TimeProvider>(services => services.GetRequiredService<BrowserTimeProvider>());
 builder.Services.AddSingleton<GantryApiClient>();

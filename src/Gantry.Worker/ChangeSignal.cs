@@ -7,7 +7,9 @@ internal sealed class ChangeSignal
 {
     private TaskCompletionSource _next = CreateSource();
 
-    /// <summary>Completes at the next change. Read it before looking at the state, so that no change is missed.</summary>
+    /// <summary>
+    /// Completes at the next change. Read it before looking at the state, so that no change is missed.
+    /// </summary>
     public Task Next => Volatile.Read(ref _next).Task;
 
     public void Raise() => Interlocked.Exchange(ref _next, CreateSource()).TrySetResult();

@@ -13,7 +13,12 @@ internal static class MachineCommands
     /// <inheritdoc cref="CommandTreeExtension"/>
     public static void AddTo(RootCommand root, SharedArguments shared, CliEnvironment environment)
     {
-        root.With(RunServerCommand.Create(environment), RunWorkerCommand.Create(environment), DoctorCommand.Create(shared));
-        root.Subcommands.Single(command => command.Name == "ingress").With(IngressProcessCommands.CreateKeep(), IngressProcessCommands.CreateServe());
+        root.With(
+            RunServerCommand.Create(environment),
+            RunWorkerCommand.Create(environment),
+            DoctorCommand.Create(shared)
+        );
+        root.Subcommands.Single(command => command.Name == "ingress")
+            .With(IngressProcessCommands.CreateKeep(), IngressProcessCommands.CreateServe());
     }
 }

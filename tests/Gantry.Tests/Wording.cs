@@ -4,8 +4,9 @@ using Xunit.v3;
 namespace Gantry.Tests;
 
 /// <summary>
-/// Holds the exact English of a message against its line <c>KEY => TEXT</c> in Fixtures/wording.txt, so that the test itself asserts only
-/// values. <c>UPDATE=1</c> writes the line. To lose the lines of tests that are gone, empty the file and run all tests with it.
+/// Holds the exact English of a message against its line <c>KEY => TEXT</c> in Fixtures/wording.txt, so that the test
+/// itself asserts only values. <c>UPDATE=1</c> writes the line. To lose the lines of tests that are gone, empty the
+/// file and run all tests with it.
 /// </summary>
 internal static class Wording
 {
@@ -22,7 +23,10 @@ internal static class Wording
         lock (Turn)
         {
             if (Environment.GetEnvironmentVariable("UPDATE") == "1")
-                File.WriteAllLines(file, File.ReadAllLines(file).Where(other => !IsOfKey(other)).Append(line).Order(StringComparer.Ordinal));
+                File.WriteAllLines(
+                    file,
+                    File.ReadAllLines(file).Where(other => !IsOfKey(other)).Append(line).Order(StringComparer.Ordinal)
+                );
 
             var expected = Array.Find(File.ReadAllLines(file), IsOfKey);
             Assert.True(expected is not null, $"{file} lacks this line, UPDATE=1 adds it: {line}");
@@ -32,19 +36,26 @@ internal static class Wording
         bool IsOfKey(string other) => other.StartsWith(start, StringComparison.Ordinal);
     }
 
-    // Not the display name: xunit cuts off the ends of long arguments, where cases differ. Only plain arguments are short and stable.
+    // Not the display name: xunit cuts off the ends of long arguments, where cases differ. Only plain arguments are
+    // short and stable.
     private static string GetKey(string part)
     {
         var test = Assert.IsType<IXunitTest>(TestContext.Current.Test, exactMatch: false);
-        var arguments = string.Join(", ", test.TestMethodArguments.Where(a => a is null or IConvertible).Select(a => GetEnd(a?.ToString() ?? "null")));
+        var arguments = string.Join(
+            ", ",
+            test.TestMethodArguments.Where(a => a is null or IConvertible).Select(a => GetEnd(a?.ToString() ?? "null"))
+        );
         var name = $"{test.TestCase.TestClassSimpleName}.{test.TestCase.TestMethodName}";
         return name + (arguments.Length == 0 ? "" : $"({arguments})") + (part.Length == 0 ? "" : $" {part}");
     }
 
-    private static string GetEnd(string argument) => argument.Length > MaxArgumentLength ? $"…{argument[^MaxArgumentLength..]}" : argument;
+    private static string GetEnd(string argument) =>
+        argument.Length > MaxArgumentLength ? $"…{argument[^MaxArgumentLength..]}" : argument;
 
     private static string OneLine(string text) =>
-        text.Replace("\\", @"\\", StringComparison.Ordinal).Replace("\r", @"\r", StringComparison.Ordinal).Replace("\n", @"\n", StringComparison.Ordinal);
+        text.Replace("\\", @"\\", StringComparison.Ordinal)
+            .Replace("\r", @"\r", StringComparison.Ordinal)
+            .Replace("\n", @"\n", StringComparison.Ordinal);
 
     private static string GoldenFile([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "Fixtures", "wording.txt"));

@@ -9,7 +9,10 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private readonly List<EngineFloor> _floors = [.. cluster.Lab.Machines.Select(m => new EngineFloor(m.Engine.Engine, time, MachineRegistries.Image))];
+    private readonly List<EngineFloor> _floors =
+    [
+        .. cluster.Lab.Machines.Select(m => new EngineFloor(m.Engine.Engine, time, MachineRegistries.Image)),
+    ];
 
     /// <param name="turn">Who is first: whoever comes next finds engines that are still tidying up.</param>
     public async Task<ClusterDeployTimes> RunAsync(int turn, int replicas, CancellationToken ct)
@@ -32,8 +35,11 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
     private async Task<TimeSpan> OursAsync(string name, int replicas, CancellationToken ct)
     {
         var elapsed = await TimeAsync(
-            $"{GantryObjectLabels.Cluster}={(await cluster.Server.Api.SystemAsync(ct)).ClusterId}", replicas,
-            () => cluster.Server.Api.DeployAsync(name, Sleeper.Compose(replicas, MachineRegistries.Image), ct), ct);
+            $"{GantryObjectLabels.Cluster}={(await cluster.Server.Api.SystemAsync(ct)).ClusterId}",
+            replicas,
+            () => cluster.Server.Api.DeployAsync(name, Sleeper.Compose(replicas, MachineRegistries.Image), ct),
+            ct
+        );
         await cluster.Server.Api.TryRemoveAsync(name, ct);
         while ((await cluster.Server.Api.StacksAsync(ct)).Items.Any(s => s.Name == name))
             await Task.Delay(Pause, time, ct);
@@ -42,7 +48,12 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
 
     private async Task<TimeSpan> SwarmAsync(string name, int replicas, CancellationToken ct)
     {
-        var elapsed = await TimeAsync(Swarm.GetLabel(name), replicas, () => swarm.CreateAsync(name, MachineRegistries.Image, replicas, ct), ct);
+        var elapsed = await TimeAsync(
+            Swarm.GetLabel(name),
+            replicas,
+            () => swarm.CreateAsync(name, MachineRegistries.Image, replicas, ct),
+            ct
+        );
         await swarm.RemoveAsync(name, ct);
         return elapsed;
     }
@@ -51,7 +62,11 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
     private async Task<TimeSpan> TimeAsync(string label, int replicas, Func<Task> ask, CancellationToken ct)
     {
         // Both spread evenly, and so does the floor.
-        var events = cluster.Lab.Machines.Select(m => StartEvents.Listen(m.Engine.Engine, label, replicas / cluster.Lab.Machines.Count, time)).ToList();
+        var events = cluster
+            .Lab.Machines.Select(m =>
+                StartEvents.Listen(m.Engine.Engine, label, replicas / cluster.Lab.Machines.Count, time)
+            )
+            .ToList();
         try
         {
             var begin = time.GetTimestamp();

@@ -7,15 +7,17 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// The time from a restarted PostgreSQL accepting connections until a client reaches it by name, with a health interval of
-/// 30 s: Gantry and Docker Swarm, with the same file on the same engine.
+/// The time from a restarted PostgreSQL accepting connections until a client reaches it by name, with a health interval
+/// of 30 s: Gantry and Docker Swarm, with the same file on the same engine.
 /// </summary>
 internal static class DatabaseRestartSpeed
 {
     private const int Restarts = 3;
     private const int Port = 5432;
 
-    /// <summary>Swarm tries to pull every image. A registry on localhost refuses at once, and the local image is used.</summary>
+    /// <summary>
+    /// Swarm tries to pull every image. A registry on localhost refuses at once, and the local image is used.
+    /// </summary>
     private const string Image = "localhost/postgres:15";
 
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
@@ -37,12 +39,18 @@ internal static class DatabaseRestartSpeed
         await engine.DockerAsync(ct, "stack", "deploy", "--resolve-image", "never", "-c", file, "theirs");
         var theirs = await MeasureRestartsAsync(engine, "theirs", run.Time, ct);
 
-        var name = $"from a restarted database listening until clients reach it ({ours:0.00} s), over Docker Swarm ({theirs:0.0} s)";
+        var name =
+            $"from a restarted database listening until clients reach it ({ours:0.00} s), over Docker Swarm ({theirs:0.0} s)";
         return new Figure(name, ours / theirs, Bound.AtMost, 0.05, "×");
     }
 
     /// <returns>The median, in seconds.</returns>
-    private static async Task<double> MeasureRestartsAsync(OwnEngine engine, string stack, TimeProvider time, CancellationToken ct)
+    private static async Task<double> MeasureRestartsAsync(
+        OwnEngine engine,
+        string stack,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         var client = await engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", await FindAsync("client"));
         using var watch = new EndpointWatch($"/proc/{client.Trim()}/ns/net", CanConnect, time);
@@ -60,17 +68,34 @@ internal static class DatabaseRestartSpeed
 
         return Samples.Median(samples);
 
-        Task WaitUntilReachedAsync() => Eventually.HoldsAsync(
-            _ => Task.FromResult(watch.First != 0), Deadline, () => Task.FromResult($"the client of {stack} reaches its database"), ct);
+        Task WaitUntilReachedAsync() =>
+            Eventually.HoldsAsync(
+                _ => Task.FromResult(watch.First != 0),
+                Deadline,
+                () => Task.FromResult($"the client of {stack} reaches its database"),
+                ct
+            );
 
-        async Task<string> FindAsync(string part) => (await Eventually.FindAsync(
-            async token => await engine.DockerAsync(token, "ps", "-q", "--filter", $"label=part={stack}-{part}") is { Length: > 0 } id ? id : null,
-            Deadline,
-            () => Task.FromResult($"the {part} of {stack} runs"),
-            ct)).Found;
+        async Task<string> FindAsync(string part) =>
+            (
+                await Eventually.FindAsync(
+                    async token =>
+                        await engine.DockerAsync(token, "ps", "-q", "--filter", $"label=part={stack}-{part}")
+                            is { Length: > 0 } id
+                            ? id
+                            : null,
+                    Deadline,
+                    () => Task.FromResult($"the {part} of {stack} runs"),
+                    ct
+                )
+            ).Found;
     }
 
-    private static async Task<DateTimeOffset> ReadListeningTimeAsync(OwnEngine engine, string container, CancellationToken ct)
+    private static async Task<DateTimeOffset> ReadListeningTimeAsync(
+        OwnEngine engine,
+        string container,
+        CancellationToken ct
+    )
     {
         var log = await engine.DockerAsync(ct, "logs", "--timestamps", container);
         var line = log.Split('\n').Last(l => l.Contains("ready to accept connections", StringComparison.Ordinal));
@@ -83,27 +108,31 @@ internal static class DatabaseRestartSpeed
             return false;
 
         // The address of a stopped container does not answer, and the next attempt must not wait for that.
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { SendTimeout = 100 };
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+        {
+            SendTimeout = 100,
+        };
         socket.Connect(address, Port);
         return true;
     }
 
-    private static string CreateCompose(string stack, string endpointMode) => $$"""
-        services:
-          db:
-            image: {{Image}}
-            entrypoint: [sh, -c, "exec postgres-entrypoint postgres 2>&1"]
-            environment: {POSTGRES_PASSWORD: bench}
-            volumes: ["data:/var/lib/postgresql/data"]
-            labels: {part: {{stack}}-db}
-            healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -U, postgres], interval: 30s}
-            deploy: {endpoint_mode: {{endpointMode}}, restart_policy: {condition: any} }
-          client:
-            image: {{Image}}
-            command: sleep infinity
-            stop_signal: SIGKILL
-            labels: {part: {{stack}}-client}
-            deploy: {endpoint_mode: dnsrr}
-        volumes: {data: {} }
-        """;
+    private static string CreateCompose(string stack, string endpointMode) =>
+        $$"""
+            services:
+              db:
+                image: {{Image}}
+                entrypoint: [sh, -c, "exec postgres-entrypoint postgres 2>&1"]
+                environment: {POSTGRES_PASSWORD: bench}
+                volumes: ["data:/var/lib/postgresql/data"]
+                labels: {part: {{stack}}-db}
+                healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -U, postgres], interval: 30s}
+                deploy: {endpoint_mode: {{endpointMode}}, restart_policy: {condition: any} }
+              client:
+                image: {{Image}}
+                command: sleep infinity
+                stop_signal: SIGKILL
+                labels: {part: {{stack}}-client}
+                deploy: {endpoint_mode: dnsrr}
+            volumes: {data: {} }
+            """;
 }

@@ -6,7 +6,10 @@ using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Benchmarks.Clusters;
 
-/// <summary>A second replica comes and goes on three nodes: how soon names, the virtual address and the ingress follow on each of them.</summary>
+/// <summary>
+/// A second replica comes and goes on three nodes: how soon names, the virtual address and the ingress follow on each
+/// of them.
+/// </summary>
 internal static class EndpointSpeed
 {
     private const int Workers = 2;
@@ -37,7 +40,12 @@ internal static class EndpointSpeed
             deploy: {mode: global}
         """;
 
-    public static Benchmark Benchmark { get; } = new("endpoints", "a replica comes or goes: how soon names, virtual address and ingress follow on three nodes", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new(
+            "endpoints",
+            "a replica comes or goes: how soon names, virtual address and ingress follow on three nodes",
+            RunAsync
+        );
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -49,7 +57,8 @@ internal static class EndpointSpeed
             // The first of each warms up all: code that was never run, and files that were never read.
             await AddAsync(cluster, watches, run.Time, ct);
             await RemoveAsync(cluster, watches, run.Time, ct);
-            List<double> added = [], removed = [];
+            List<double> added = [],
+                removed = [];
             for (var change = 0; change < Changes; change++)
             {
                 added.AddRange(await AddAsync(cluster, watches, run.Time, ct));
@@ -60,8 +69,20 @@ internal static class EndpointSpeed
             Console.WriteLine($"   after a request to remove: {Medians(removed)}");
             return
             [
-                new Figure("from a replica's start until it gets traffic, p99", Percentile99(added), Bound.AtMost, 300, "ms"),
-                new Figure("from a request to remove a replica until it gets none, p99", Percentile99(removed), Bound.AtMost, 300, "ms"),
+                new Figure(
+                    "from a replica's start until it gets traffic, p99",
+                    Percentile99(added),
+                    Bound.AtMost,
+                    300,
+                    "ms"
+                ),
+                new Figure(
+                    "from a request to remove a replica until it gets none, p99",
+                    Percentile99(removed),
+                    Bound.AtMost,
+                    300,
+                    "ms"
+                ),
             ];
         }
         finally
@@ -70,12 +91,21 @@ internal static class EndpointSpeed
         }
     }
 
-    private static double Percentile99(List<double> values) => values.Order().ElementAt((int)Math.Ceiling(values.Count * 0.99) - 1);
+    private static double Percentile99(List<double> values) =>
+        values.Order().ElementAt((int)Math.Ceiling(values.Count * 0.99) - 1);
 
-    private static string Medians(List<double> values) => string.Join(", ", Ways.Select((way, i) => $"{way} {Samples.Median(values.Where((_, j) => j % Ways.Length == i)):0} ms"));
+    private static string Medians(List<double> values) =>
+        string.Join(
+            ", ",
+            Ways.Select((way, i) => $"{way} {Samples.Median(values.Where((_, j) => j % Ways.Length == i)):0} ms")
+        );
 
     /// <returns>One for each of <see cref="Ways"/> on each node.</returns>
-    private static async Task<List<EndpointWatch>> WatchAsync(LabCluster cluster, TimeProvider time, CancellationToken ct)
+    private static async Task<List<EndpointWatch>> WatchAsync(
+        LabCluster cluster,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         var web = cluster.Running().Single(c => c.Slot.StartsWith($"{Stack}_web", StringComparison.Ordinal));
         var first = web.Id[..12];
@@ -83,12 +113,26 @@ internal static class EndpointSpeed
         List<EndpointWatch> watches = [];
         foreach (var machine in cluster.Lab.Machines)
         {
-            var client = machine.Engine.Running().Single(c => c.Slot.StartsWith($"{Stack}_client", StringComparison.Ordinal));
-            var inContainer = $"/proc/{await machine.Engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", client.Name)}/ns/net";
-            var ingress = machine == cluster.ServerMachine ? new IPEndPoint(IPAddress.Loopback, cluster.Server.Ingress.Port) : new IPEndPoint(IPAddress.Parse(machine.Address), 80);
+            var client = machine
+                .Engine.Running()
+                .Single(c => c.Slot.StartsWith($"{Stack}_client", StringComparison.Ordinal));
+            var inContainer =
+                $"/proc/{await machine.Engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", client.Name)}/ns/net";
+            var ingress =
+                machine == cluster.ServerMachine
+                    ? new IPEndPoint(IPAddress.Loopback, cluster.Server.Ingress.Port)
+                    : new IPEndPoint(IPAddress.Parse(machine.Address), 80);
             watches.Add(new EndpointWatch(inContainer, () => EndpointWatch.GetAddresses("tasks.web").Count > 1, time));
-            watches.Add(new EndpointWatch(inContainer, () => IsSecond(EndpointWatch.AskHostname(virtualAddress, Host)), time));
-            watches.Add(new EndpointWatch($"/run/netns/{machine.Network.Name}", () => IsSecond(EndpointWatch.AskHostname(ingress, Host)), time));
+            watches.Add(
+                new EndpointWatch(inContainer, () => IsSecond(EndpointWatch.AskHostname(virtualAddress, Host)), time)
+            );
+            watches.Add(
+                new EndpointWatch(
+                    $"/run/netns/{machine.Network.Name}",
+                    () => IsSecond(EndpointWatch.AskHostname(ingress, Host)),
+                    time
+                )
+            );
         }
 
         return watches;
@@ -98,16 +142,34 @@ internal static class EndpointSpeed
 
     private static async Task<string> VirtualAddressAsync(LabCluster cluster, CancellationToken ct)
     {
-        var client = cluster.ServerMachine.Engine.Running().Single(c => c.Slot.StartsWith($"{Stack}_client", StringComparison.Ordinal));
-        var answer = await cluster.ServerMachine.Engine.DockerAsync(ct, "exec", client.Name, "nslookup", "-type=a", "web");
+        var client = cluster
+            .ServerMachine.Engine.Running()
+            .Single(c => c.Slot.StartsWith($"{Stack}_client", StringComparison.Ordinal));
+        var answer = await cluster.ServerMachine.Engine.DockerAsync(
+            ct,
+            "exec",
+            client.Name,
+            "nslookup",
+            "-type=a",
+            "web"
+        );
         return answer.Trim().Split('\n')[^1].Split(' ')[^1];
     }
 
     /// <returns>Milliseconds from the start of the container, for each watch.</returns>
-    private static async Task<List<double>> AddAsync(LabCluster cluster, List<EndpointWatch> watches, TimeProvider time, CancellationToken ct)
+    private static async Task<List<double>> AddAsync(
+        LabCluster cluster,
+        List<EndpointWatch> watches,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         watches.ForEach(w => w.Begin());
-        var events = cluster.Lab.Machines.Select(m => StartEvents.Listen(m.Engine.Engine, $"{GantryObjectLabels.Stack}={Stack}", 1, time)).ToList();
+        var events = cluster
+            .Lab.Machines.Select(m =>
+                StartEvents.Listen(m.Engine.Engine, $"{GantryObjectLabels.Stack}={Stack}", 1, time)
+            )
+            .ToList();
         try
         {
             await cluster.Server.Api.ScaleAsync($"{Stack}_web", 2, ct);
@@ -123,7 +185,12 @@ internal static class EndpointSpeed
     }
 
     /// <returns>Milliseconds from the request, for each watch.</returns>
-    private static async Task<List<double>> RemoveAsync(LabCluster cluster, List<EndpointWatch> watches, TimeProvider time, CancellationToken ct)
+    private static async Task<List<double>> RemoveAsync(
+        LabCluster cluster,
+        List<EndpointWatch> watches,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         watches.ForEach(w => w.Begin());
         await UntilAsync(watches, w => w.First > 0, time, ct);
@@ -133,12 +200,19 @@ internal static class EndpointSpeed
         return [.. watches.Select(w => Math.Max(0, time.GetElapsedTime(begin, w.Last).TotalMilliseconds))];
     }
 
-    private static async Task UntilAsync(List<EndpointWatch> watches, Predicate<EndpointWatch> isSo, TimeProvider time, CancellationToken ct)
+    private static async Task UntilAsync(
+        List<EndpointWatch> watches,
+        Predicate<EndpointWatch> isSo,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         for (var begin = time.GetTimestamp(); !watches.TrueForAll(isSo); await Task.Delay(Pause, time, ct))
         {
             if (time.GetElapsedTime(begin) > WaitTimeout)
-                throw new TimeoutException($"These did not follow: {string.Join(", ", watches.Index().Where(w => !isSo(w.Item)).Select(w => $"{Ways[w.Index % Ways.Length]} on node {w.Index / Ways.Length + 1}"))}.");
+                throw new TimeoutException(
+                    $"These did not follow: {string.Join(", ", watches.Index().Where(w => !isSo(w.Item)).Select(w => $"{Ways[w.Index % Ways.Length]} on node {w.Index / Ways.Length + 1}"))}."
+                );
         }
     }
 }

@@ -6,8 +6,8 @@ using System.Text;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// Asks a service again and again, for example whether one way to it leads to its second replica, in the network of a container or
-/// machine: a thread can enter that alone.
+/// Asks a service again and again, for example whether one way to it leads to its second replica, in the network of a
+/// container or machine: a thread can enter that alone.
 /// </summary>
 internal sealed class EndpointWatch : IDisposable
 {
@@ -30,13 +30,17 @@ internal sealed class EndpointWatch : IDisposable
         _thread.Start();
     }
 
-    /// <summary>Timestamp of the first answer since <see cref="Begin"/> that led to the second replica; 0: none yet.</summary>
+    /// <summary>
+    /// Timestamp of the first answer since <see cref="Begin"/> that led to the second replica; 0: none yet.
+    /// </summary>
     public long First => Volatile.Read(ref _first);
 
     /// <summary>Timestamp of the last one; 0: none yet.</summary>
     public long Last => Volatile.Read(ref _last);
 
-    /// <summary>Answers in a row that did not lead there. New connections take turns, so that a few of them are proof.</summary>
+    /// <summary>
+    /// Answers in a row that did not lead there. New connections take turns, so that a few of them are proof.
+    /// </summary>
     public int Without => Volatile.Read(ref _without);
 
     public void Begin()
@@ -56,11 +60,34 @@ internal sealed class EndpointWatch : IDisposable
     /// <returns>The addresses of a name, in the order of the answer. Asked as a container asks.</returns>
     public static IReadOnlyList<IPAddress> GetAddresses(string name)
     {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { ReceiveTimeout = 1000 };
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp)
+        {
+            ReceiveTimeout = 1000,
+        };
         socket.Connect(new IPEndPoint(IPAddress.Parse("127.0.0.11"), 53));
 
         // Recursion desired, one question: type A, class IN.
-        byte[] question = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, .. name.Split('.').SelectMany(label => Encoding.ASCII.GetBytes(label).Prepend((byte)label.Length)), 0, 0, 1, 0, 1];
+        byte[] question =
+        [
+            0,
+            7,
+            1,
+            0,
+            0,
+            1,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            .. name.Split('.').SelectMany(label => Encoding.ASCII.GetBytes(label).Prepend((byte)label.Length)),
+            0,
+            0,
+            1,
+            0,
+            1,
+        ];
         socket.Send(question);
         var answer = new byte[512];
         var length = socket.Receive(answer);
@@ -79,12 +106,17 @@ internal sealed class EndpointWatch : IDisposable
     /// <returns>The body of <c>/hostname</c>, over a connection of its own.</returns>
     public static string AskHostname(IPEndPoint endpoint, string host)
     {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = 1000 };
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+        {
+            ReceiveTimeout = 1000,
+        };
         socket.Connect(endpoint);
         socket.Send(Encoding.ASCII.GetBytes($"GET /hostname HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n"));
         using var reader = new StreamReader(new NetworkStream(socket), Encoding.ASCII);
         var answer = reader.ReadToEnd();
-        return answer.StartsWith("HTTP/1.1 200", StringComparison.Ordinal) ? answer[(answer.IndexOf("\r\n\r\n", StringComparison.Ordinal) + 4)..].Trim() : "";
+        return answer.StartsWith("HTTP/1.1 200", StringComparison.Ordinal)
+            ? answer[(answer.IndexOf("\r\n\r\n", StringComparison.Ordinal) + 4)..].Trim()
+            : "";
     }
 
     private void Watch()
@@ -108,8 +140,7 @@ internal sealed class EndpointWatch : IDisposable
             {
                 // Neither proves anything.
             }
-        }
-        while (!_endedCts.Token.WaitHandle.WaitOne(Pause));
+        } while (!_endedCts.Token.WaitHandle.WaitOne(Pause));
     }
 
     private void See(long now)

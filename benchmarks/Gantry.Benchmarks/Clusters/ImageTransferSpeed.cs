@@ -12,7 +12,12 @@ internal static class ImageTransferSpeed
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    public static Benchmark Benchmark { get; } = new("image-transfer", "a local image of 200 MB onto three nodes, over docker save | docker load to one", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new(
+            "image-transfer",
+            "a local image of 200 MB onto three nodes, over docker save | docker load to one",
+            RunAsync
+        );
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -32,15 +37,29 @@ internal static class ImageTransferSpeed
 
             start = run.Time.GetTimestamp();
             await cluster.Server.Api.DeployAsync($"bench-{round}", OnWorkers(image), ct);
-            while (cluster.Running().Count(c => c.Name.StartsWith($"bench-{round}", StringComparison.Ordinal)) < cluster.Workers.Count)
+            while (
+                cluster.Running().Count(c => c.Name.StartsWith($"bench-{round}", StringComparison.Ordinal))
+                < cluster.Workers.Count
+            )
                 await Task.Delay(Pause, run.Time, ct);
             var deployed = run.Time.GetElapsedTime(start);
-            Console.WriteLine($"   {piped.TotalSeconds:0.0} s piped to one engine, {floor.TotalSeconds:0.0} s to three at once, {deployed.TotalSeconds:0.0} s deployed to three nodes");
+            Console.WriteLine(
+                $"   {piped.TotalSeconds:0.0} s piped to one engine, {floor.TotalSeconds:0.0} s to three at once, {deployed.TotalSeconds:0.0} s deployed to three nodes"
+            );
             ratios.Add(deployed / piped);
             await cluster.Server.Api.TryRemoveAsync($"bench-{round}", ct);
         }
 
-        return [new Figure("200 MB onto three nodes, until their containers run", Samples.Median(ratios), Bound.AtMost, 1.2, "×")];
+        return
+        [
+            new Figure(
+                "200 MB onto three nodes, until their containers run",
+                Samples.Median(ratios),
+                Bound.AtMost,
+                1.2,
+                "×"
+            ),
+        ];
     }
 
     private static async Task<string> MakeAsync(LabMachine machine, string name, CancellationToken ct)
@@ -60,19 +79,25 @@ internal static class ImageTransferSpeed
         }
     }
 
-    private static async Task PipeAsync(LabMachine from, LabMachine to, string image, CancellationToken ct) => await HostTool.RunAsync(
-        ct, "sh", "-c", $"docker -H unix://{from.Engine.SocketPath} save {image} | docker -H unix://{to.Engine.SocketPath} load -q");
+    private static async Task PipeAsync(LabMachine from, LabMachine to, string image, CancellationToken ct) =>
+        await HostTool.RunAsync(
+            ct,
+            "sh",
+            "-c",
+            $"docker -H unix://{from.Engine.SocketPath} save {image} | docker -H unix://{to.Engine.SocketPath} load -q"
+        );
 
-    private static string OnWorkers(string image) => $"""
-        services:
-          web:
-            image: {image}
-            command: sleep infinity
-            stop_signal: SIGKILL
-            deploy:
-              replicas: 3
-              placement:
-                max_replicas_per_node: 1
-                constraints: [node.role != manager]
-        """;
+    private static string OnWorkers(string image) =>
+        $"""
+            services:
+              web:
+                image: {image}
+                command: sleep infinity
+                stop_signal: SIGKILL
+                deploy:
+                  replicas: 3
+                  placement:
+                    max_replicas_per_node: 1
+                    constraints: [node.role != manager]
+            """;
 }

@@ -5,8 +5,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// The same registry on the loopback of every machine, where an engine needs neither TLS nor login. Whoever asks what an image's tag
-/// means gets its answer at once, and every machine has the image.
+/// The same registry on the loopback of every machine, where an engine needs neither TLS nor login. Whoever asks what
+/// an image's tag means gets its answer at once, and every machine has the image.
 /// </summary>
 internal sealed class MachineRegistries : IAsyncDisposable
 {
@@ -22,18 +22,26 @@ internal sealed class MachineRegistries : IAsyncDisposable
 
     private string ConfigPath => Path.Combine(_folder.FullName, "config.yml");
 
-    public static async Task<MachineRegistries> StartAsync(IReadOnlyList<LabMachine> machines, TimeProvider time, CancellationToken ct)
+    public static async Task<MachineRegistries> StartAsync(
+        IReadOnlyList<LabMachine> machines,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         var registries = new MachineRegistries();
         try
         {
-            await File.WriteAllTextAsync(registries.ConfigPath, $$"""
+            await File.WriteAllTextAsync(
+                registries.ConfigPath,
+                $$"""
                 version: 0.1
                 log: {level: error}
                 storage:
                   filesystem: {rootdirectory: "{{registries._folder.FullName}}/data"}
                 http: {addr: "{{Host}}"}
-                """, ct);
+                """,
+                ct
+            );
             foreach (var machine in machines)
                 registries.Start(machine);
             await machines[0].Engine.DockerAsync(ct, "tag", LocalEngine.Busybox, Image);
@@ -64,8 +72,13 @@ internal sealed class MachineRegistries : IAsyncDisposable
     private void Start(LabMachine machine)
     {
         IReadOnlyList<string> command = [.. machine.Network.Enter, "docker-registry", "serve", ConfigPath];
-        var process = Process.Start(new ProcessStartInfo(command[0], command.Skip(1)) { RedirectStandardError = true, RedirectStandardOutput = true })
-            ?? throw new InvalidOperationException("docker-registry did not start.");
+        var process = Process.Start(
+            new ProcessStartInfo(command[0], command.Skip(1))
+            {
+                RedirectStandardError = true,
+                RedirectStandardOutput = true,
+            }
+        ) ?? throw new InvalidOperationException("docker-registry did not start.");
 
         // Unread pipes fill up and stop it.
         process.ErrorDataReceived += (_, _) => { };

@@ -5,8 +5,8 @@ using Gantry.Model.Nodes;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// One of four machines loses its power, ten times: how soon others run what it ran, and how soon after the suspicion another
-/// node's worker gives its addresses out no more.
+/// One of four machines loses its power, ten times: how soon others run what it ran, and how soon after the suspicion
+/// another node's worker gives its addresses out no more.
 /// </summary>
 internal static class NodeLossSpeed
 {
@@ -21,7 +21,12 @@ internal static class NodeLossSpeed
     /// <summary>A node that was lost before takes new tasks only after a while.</summary>
     private static readonly TimeSpan Again = TimeSpan.FromSeconds(2);
 
-    public static Benchmark Benchmark { get; } = new("node-loss", "a machine loses its power: how soon its tasks run on others, and its addresses are given out no more", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new(
+            "node-loss",
+            "a machine loses its power: how soon its tasks run on others, and its addresses are given out no more",
+            RunAsync
+        );
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -36,17 +41,46 @@ internal static class NodeLossSpeed
 
         List<(TimeSpan Replaced, TimeSpan Forgotten)> measured = [];
         for (var i = 0; i < Times; i++)
-            measured.Add(await OnceAsync(cluster, victim: cluster.Workers[i % Workers], witness: cluster.Workers[(i + 1) % Workers], $"bench-{i}", run.Time, ct));
-        Console.WriteLine($"   replaced after {Samples.Median(measured.Select(m => m.Replaced.TotalSeconds)):0.0} s (median)");
+            measured.Add(
+                await OnceAsync(
+                    cluster,
+                    victim: cluster.Workers[i % Workers],
+                    witness: cluster.Workers[(i + 1) % Workers],
+                    $"bench-{i}",
+                    run.Time,
+                    ct
+                )
+            );
+        Console.WriteLine(
+            $"   replaced after {Samples.Median(measured.Select(m => m.Replaced.TotalSeconds)):0.0} s (median)"
+        );
         return
         [
-            new Figure("from the loss to the last replacement, slowest of ten", measured.Max(m => m.Replaced.TotalSeconds), Bound.AtMost, 10, "s"),
-            new Figure("from the suspicion until a worker gives its addresses out no more, slowest of ten", measured.Max(m => m.Forgotten.TotalSeconds), Bound.AtMost, 1, "s"),
+            new Figure(
+                "from the loss to the last replacement, slowest of ten",
+                measured.Max(m => m.Replaced.TotalSeconds),
+                Bound.AtMost,
+                10,
+                "s"
+            ),
+            new Figure(
+                "from the suspicion until a worker gives its addresses out no more, slowest of ten",
+                measured.Max(m => m.Forgotten.TotalSeconds),
+                Bound.AtMost,
+                1,
+                "s"
+            ),
         ];
     }
 
     private static async Task<(TimeSpan Replaced, TimeSpan Forgotten)> OnceAsync(
-        LabCluster cluster, WorkerProcess victim, WorkerProcess witness, string stack, TimeProvider time, CancellationToken ct)
+        LabCluster cluster,
+        WorkerProcess victim,
+        WorkerProcess witness,
+        string stack,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         while (true)
         {
@@ -58,10 +92,14 @@ internal static class NodeLossSpeed
         }
 
         var lost = victim.Machine.Engine.Running().Select(c => c.Slot).ToList();
-        var addresses = (await cluster.Server.Api.TasksAsync(stack, all: false, ct)).Where(t => t.Node == victim.Machine.Name)
-            .SelectMany(t => t.Observed.Addresses.Select(a => $"={a.Address}")).ToList();
+        var addresses = (await cluster.Server.Api.TasksAsync(stack, all: false, ct))
+            .Where(t => t.Node == victim.Machine.Name)
+            .SelectMany(t => t.Observed.Addresses.Select(a => $"={a.Address}"))
+            .ToList();
         if (addresses.Count != lost.Count)
-            throw new InvalidOperationException($"{victim.Machine.Name} has {lost.Count} tasks of {stack} with {addresses.Count} addresses.");
+            throw new InvalidOperationException(
+                $"{victim.Machine.Name} has {lost.Count} tasks of {stack} with {addresses.Count} addresses."
+            );
         await UntilAsync(() => Knows(witness, addresses, all: true));
 
         var begin = time.GetTimestamp();
@@ -90,7 +128,11 @@ internal static class NodeLossSpeed
         {
             await UntilAsync(() =>
             {
-                var elsewhere = cluster.Lab.Machines.Where(m => m != victim.Machine).SelectMany(m => m.Engine.Running()).Select(c => c.Slot).ToHashSet();
+                var elsewhere = cluster
+                    .Lab.Machines.Where(m => m != victim.Machine)
+                    .SelectMany(m => m.Engine.Running())
+                    .Select(c => c.Slot)
+                    .ToHashSet();
                 return lost.TrueForAll(elsewhere.Contains);
             });
             return time.GetElapsedTime(begin);
@@ -102,7 +144,9 @@ internal static class NodeLossSpeed
             while (!condition())
             {
                 if (time.GetElapsedTime(start) > WaitTimeout)
-                    throw new TimeoutException(await cluster.StoryAsync($"After {WaitTimeout.TotalSeconds} s it was still not so."));
+                    throw new TimeoutException(
+                        await cluster.StoryAsync($"After {WaitTimeout.TotalSeconds} s it was still not so.")
+                    );
                 await Task.Delay(PollInterval, time, ct);
             }
         }
@@ -117,6 +161,8 @@ internal static class NodeLossSpeed
         var rawText = File.ReadAllText(file);
         return all ? addresses.TrueForAll(Has) : addresses.Exists(Has);
 
-        bool Has(string address) => rawText.Contains($"{address} ", StringComparison.Ordinal) || rawText.Contains($"{address}\"", StringComparison.Ordinal);
+        bool Has(string address) =>
+            rawText.Contains($"{address} ", StringComparison.Ordinal)
+            || rawText.Contains($"{address}\"", StringComparison.Ordinal);
     }
 }

@@ -18,7 +18,9 @@ internal static class PageSpeed
     private const int Scrolls = 20;
     private const int ScrolledPixels = 3_000;
 
-    /// <summary>Notes when the browser has painted the overview. Asking it again and again would keep it from that.</summary>
+    /// <summary>
+    /// Notes when the browser has painted the overview. Asking it again and again would keep it from that.
+    /// </summary>
     private const string NoteShown = """
         new MutationObserver((_, observer) => {
             if (![...document.querySelectorAll('h2')].some(heading => heading.textContent === 'Latest')) return;
@@ -28,7 +30,8 @@ internal static class PageSpeed
         """;
 
     /// <summary>Browsers report what keeps a page busy for more than 50 ms.</summary>
-    private const string NoteLongest = "() => { window.longest = 0; new PerformanceObserver(list => list.getEntries().forEach(e => window.longest = Math.max(window.longest, e.duration))).observe({ entryTypes: ['longtask'] }); }";
+    private const string NoteLongest =
+        "() => { window.longest = 0; new PerformanceObserver(list => list.getEntries().forEach(e => window.longest = Math.max(window.longest, e.duration))).observe({ entryTypes: ['longtask'] }); }";
 
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(1);
 
@@ -43,7 +46,9 @@ internal static class PageSpeed
         await browser.VisitAsync(cluster.Server, ct);
         await browser.CreateUserAsync();
         await cluster.Server.Api.DeployAsync(Stack, Compose, ct);
-        List<double> first = [], later = [], changes = [];
+        List<double> first = [],
+            later = [],
+            changes = [];
 
         // The machine must be quiet: a new engine and a new server are busy at first.
         await browser.Page.GetByText("1 stack, 1 task").WaitForAsync();
@@ -74,8 +79,20 @@ internal static class PageSpeed
         [
             new Figure("first visit, until the overview is there", Samples.Median(first), Bound.AtMost, 2_000, "ms"),
             new Figure("later visits", Samples.Median(later), Bound.AtMost, 700, "ms"),
-            new Figure("from the end of a container until the page shows it", Samples.Median(changes), Bound.AtMost, 500, "ms"),
-            new Figure("5,000 tasks: longest frame while scrolling, sorting and filtering", longest, Bound.AtMost, 100, "ms"),
+            new Figure(
+                "from the end of a container until the page shows it",
+                Samples.Median(changes),
+                Bound.AtMost,
+                500,
+                "ms"
+            ),
+            new Figure(
+                "5,000 tasks: longest frame while scrolling, sorting and filtering",
+                longest,
+                Bound.AtMost,
+                100,
+                "ms"
+            ),
         ];
     }
 
@@ -90,9 +107,18 @@ internal static class PageSpeed
     }
 
     /// <returns>Milliseconds for which the page was busy without a break, at most.</returns>
-    private static async Task<double> LongestFrameAsync(LabCluster cluster, PageBrowser browser, TimeProvider time, CancellationToken ct)
+    private static async Task<double> LongestFrameAsync(
+        LabCluster cluster,
+        PageBrowser browser,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
-        await cluster.Server.Api.DeployAsync("many", $"services: {{one: {{image: 'busybox:1.36', deploy: {{replicas: {Tasks}, placement: {{constraints: [node.labels.nowhere == yes]}}}}}}}}", ct);
+        await cluster.Server.Api.DeployAsync(
+            "many",
+            $"services: {{one: {{image: 'busybox:1.36', deploy: {{replicas: {Tasks}, placement: {{constraints: [node.labels.nowhere == yes]}}}}}}}}",
+            ct
+        );
         var page = browser.Page;
         await browser.OpenAsync("services/many_one");
         await page.GetByRole(AriaRole.Status).Filter(new() { HasText = $"{Tasks}" }).WaitForAsync();

@@ -4,7 +4,10 @@ using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Benchmarks.Clusters;
 
-/// <summary>Thirty replicas on three engines replaced five at a time, by Gantry and by Docker Swarm with the same rules, in turns.</summary>
+/// <summary>
+/// Thirty replicas on three engines replaced five at a time, by Gantry and by Docker Swarm with the same rules, in
+/// turns.
+/// </summary>
 internal static class RollingUpdateSpeed
 {
     private const int Engines = 3;
@@ -14,7 +17,8 @@ internal static class RollingUpdateSpeed
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    public static Benchmark Benchmark { get; } = new("rolling", "30 replicas on three engines replaced five at a time, beside Docker Swarm", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new("rolling", "30 replicas on three engines replaced five at a time, beside Docker Swarm", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -22,27 +26,56 @@ internal static class RollingUpdateSpeed
         await using var registries = await MachineRegistries.StartAsync(cluster.Lab.Machines, run.Time, ct);
         using var swarm = await Swarm.FormAsync(cluster.Lab.Machines, run.Time, ct);
         var own = $"{GantryObjectLabels.Cluster}={(await cluster.Server.Api.SystemAsync(ct)).ClusterId}";
-        var floors = cluster.Lab.Machines.Select(m => new EngineFloor(m.Engine.Engine, run.Time, MachineRegistries.Image)).ToList();
+        var floors = cluster
+            .Lab.Machines.Select(m => new EngineFloor(m.Engine.Engine, run.Time, MachineRegistries.Image))
+            .ToList();
         List<(double Engine, double Swarm)> ratios = [];
         for (var round = 0; round < Rounds; round++)
         {
             var ours = await OursAsync();
             var theirs = await SwarmAsync($"rolling-{round}");
-            var straight = (await Task.WhenAll(floors.Select(f => f.ReplaceAsync($"straight-{round}", Replicas / Engines, (Parallelism + Engines - 1) / Engines, ct)))).Max();
-            Console.WriteLine($"   Gantry {ours.TotalSeconds:0.0} s, Swarm {theirs.TotalSeconds:0.0} s, the engine calls alone {straight.TotalSeconds:0.0} s");
+            var straight = (
+                await Task.WhenAll(
+                    floors.Select(f =>
+                        f.ReplaceAsync(
+                            $"straight-{round}",
+                            Replicas / Engines,
+                            (Parallelism + Engines - 1) / Engines,
+                            ct
+                        )
+                    )
+                )
+            ).Max();
+            Console.WriteLine(
+                $"   Gantry {ours.TotalSeconds:0.0} s, Swarm {theirs.TotalSeconds:0.0} s, the engine calls alone {straight.TotalSeconds:0.0} s"
+            );
             ratios.Add((ours / straight, ours / theirs));
         }
 
         return
         [
-            new Figure("30 replicas, 5 at a time: Gantry over Docker Swarm", Samples.Median(ratios.Select(r => r.Swarm)), Bound.AtMost, 0.6, "×"),
-            new Figure("30 replicas, 5 at a time: Gantry over the engine calls alone", Samples.Median(ratios.Select(r => r.Engine)), Bound.AtMost, 1.25, "×"),
+            new Figure(
+                "30 replicas, 5 at a time: Gantry over Docker Swarm",
+                Samples.Median(ratios.Select(r => r.Swarm)),
+                Bound.AtMost,
+                0.6,
+                "×"
+            ),
+            new Figure(
+                "30 replicas, 5 at a time: Gantry over the engine calls alone",
+                Samples.Median(ratios.Select(r => r.Engine)),
+                Bound.AtMost,
+                1.25,
+                "×"
+            ),
         ];
 
         async Task<TimeSpan> OursAsync()
         {
             await TimeAsync(own, () => cluster.Server.Api.DeployAsync("rolling", Compose(version: 1), ct));
-            var elapsed = await TimeAsync(own, () => cluster.Server.Api.DeployAsync("rolling", Compose(version: 2), ct));
+            var elapsed = await TimeAsync(own, () =>
+                cluster.Server.Api.DeployAsync("rolling", Compose(version: 2), ct)
+            );
             await cluster.Server.Api.TryRemoveAsync("rolling", ct);
             while ((await cluster.Server.Api.StacksAsync(ct)).Items.Any(s => s.Name == "rolling"))
                 await Task.Delay(Pause, run.Time, ct);
@@ -51,7 +84,9 @@ internal static class RollingUpdateSpeed
 
         async Task<TimeSpan> SwarmAsync(string service)
         {
-            await TimeAsync(Swarm.GetLabel(service), () => swarm.CreateAsync(service, MachineRegistries.Image, Replicas, ct, Parallelism));
+            await TimeAsync(Swarm.GetLabel(service), () =>
+                swarm.CreateAsync(service, MachineRegistries.Image, Replicas, ct, Parallelism)
+            );
             var elapsed = await TimeAsync(Swarm.GetLabel(service), () => swarm.ReplaceAsync(service, ct));
             await swarm.RemoveAsync(service, ct);
             return elapsed;
@@ -60,7 +95,9 @@ internal static class RollingUpdateSpeed
         // Both spread evenly, and keep to it.
         async Task<TimeSpan> TimeAsync(string label, Func<Task> ask)
         {
-            var events = cluster.Lab.Machines.Select(m => StartEvents.Listen(m.Engine.Engine, label, Replicas / Engines, run.Time)).ToList();
+            var events = cluster
+                .Lab.Machines.Select(m => StartEvents.Listen(m.Engine.Engine, label, Replicas / Engines, run.Time))
+                .ToList();
             try
             {
                 var begin = run.Time.GetTimestamp();
@@ -75,9 +112,10 @@ internal static class RollingUpdateSpeed
         }
     }
 
-    private static string Compose(int version) => $$"""
-        {{Sleeper.Compose(Replicas, MachineRegistries.Image)}}
-              update_config: {parallelism: {{Parallelism}}, order: stop-first}
-            environment: {VERSION: "{{version}}"}
-        """;
+    private static string Compose(int version) =>
+        $$"""
+            {{Sleeper.Compose(Replicas, MachineRegistries.Image)}}
+                  update_config: {parallelism: {{Parallelism}}, order: stop-first}
+                environment: {VERSION: "{{version}}"}
+            """;
 }

@@ -6,8 +6,5 @@ internal static class StatefulSpeed
     public static Benchmark Benchmark { get; } = new("stateful", "outages of PostgreSQL", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct) =>
-    [
-        await VolumeMoveSpeed.MeasureAsync(ct),
-        await DatabaseRestartSpeed.MeasureAsync(run, ct),
-    ];
+        [await VolumeMoveSpeed.MeasureAsync(ct), await DatabaseRestartSpeed.MeasureAsync(run, ct)];
 }

@@ -7,8 +7,9 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// Docker's own orchestrator on the same engines, asked by its API: its command line would take part of the time. Its services have
-/// a network of their own as a stack has, a bridge on each machine: on docker0 a container starts in less, without a name server.
+/// Docker's own orchestrator on the same engines, asked by its API: its command line would take part of the time. Its
+/// services have a network of their own as a stack has, a bridge on each machine: on docker0 a container starts in
+/// less, without a name server.
 /// </summary>
 internal sealed class Swarm : IDisposable
 {
@@ -24,18 +25,42 @@ internal sealed class Swarm : IDisposable
     {
         _machines = machines;
         _time = time;
-        _http = new HttpClient(UnixSocketHttp.HandlerFor(machines[0].Engine.SocketPath)) { BaseAddress = new Uri("http://docker/v1.41/") };
+        _http = new HttpClient(UnixSocketHttp.HandlerFor(machines[0].Engine.SocketPath))
+        {
+            BaseAddress = new Uri("http://docker/v1.41/"),
+        };
     }
 
-    public static async Task<Swarm> FormAsync(IReadOnlyList<LabMachine> machines, TimeProvider time, CancellationToken ct)
+    public static async Task<Swarm> FormAsync(
+        IReadOnlyList<LabMachine> machines,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         var manager = machines[0];
         await manager.Engine.DockerAsync(ct, "swarm", "init", "--advertise-addr", manager.Address);
         var token = await manager.Engine.DockerAsync(ct, "swarm", "join-token", "-q", "worker");
         foreach (var machine in machines.Skip(1))
-            await machine.Engine.DockerAsync(ct, "swarm", "join", "--advertise-addr", machine.Address, "--token", token, $"{manager.Address}:2377");
+            await machine.Engine.DockerAsync(
+                ct,
+                "swarm",
+                "join",
+                "--advertise-addr",
+                machine.Address,
+                "--token",
+                token,
+                $"{manager.Address}:2377"
+            );
         foreach (var machine in machines)
-            await machine.Engine.DockerAsync(ct, "network", "create", "--config-only", "--subnet", $"10.197.{10 + machine.Number}.0/24", Ranges);
+            await machine.Engine.DockerAsync(
+                ct,
+                "network",
+                "create",
+                "--config-only",
+                "--subnet",
+                $"10.197.{10 + machine.Number}.0/24",
+                Ranges
+            );
         return new Swarm(machines, time);
     }
 
@@ -46,22 +71,31 @@ internal sealed class Swarm : IDisposable
     /// <param name="parallelism">How many an update replaces at a time.</param>
     public async Task CreateAsync(string service, string image, int replicas, CancellationToken ct, int parallelism = 1)
     {
-        await PostAsync("networks/create", $$$"""
+        await PostAsync(
+            "networks/create",
+            $$$"""
             {"Name":"{{{service}}}","Driver":"bridge","Scope":"swarm","ConfigFrom":{"Network":"{{{Ranges}}}"}}
-            """, ct);
-        await PostAsync("services/create", $$$"""
+            """,
+            ct
+        );
+        await PostAsync(
+            "services/create",
+            $$$"""
             {"Name":"{{{service}}}",
              "TaskTemplate":{"ContainerSpec":{"Image":"{{{image}}}","Args":["sleep","3600"],"StopSignal":"SIGKILL"},"Networks":[{"Target":"{{{service}}}"}]},
              "EndpointSpec":{"Mode":"dnsrr"},
              "UpdateConfig":{"Parallelism":{{{parallelism}}}},
              "Mode":{"Replicated":{"Replicas":{{{replicas}}} } } }
-            """, ct);
+            """,
+            ct
+        );
     }
 
     /// <summary>Replaces all tasks by the service's update rules. Returns when the update has begun.</summary>
     public async Task ReplaceAsync(string service, CancellationToken ct)
     {
-        var known = await _http.GetFromJsonAsync<JsonNode>(new Uri($"services/{service}", UriKind.Relative), ct) ?? throw new InvalidOperationException($"Swarm does not know {service}.");
+        var known = await _http.GetFromJsonAsync<JsonNode>(new Uri($"services/{service}", UriKind.Relative), ct)
+            ?? throw new InvalidOperationException($"Swarm does not know {service}.");
         var spec = known["Spec"]!;
         spec["TaskTemplate"]!["ForceUpdate"] = 1;
         await PostAsync($"services/{service}/update?version={known["Version"]!["Index"]}", spec.ToJsonString(), ct);
@@ -92,6 +126,8 @@ internal sealed class Swarm : IDisposable
         using var content = new StringContent(body, Encoding.UTF8, "application/json");
         using var response = await _http.PostAsync(new Uri(path, UriKind.Relative), content, ct);
         if (!response.IsSuccessStatusCode)
-            throw new InvalidOperationException($"Swarm refused {path}: {await response.Content.ReadAsStringAsync(ct)}");
+            throw new InvalidOperationException(
+                $"Swarm refused {path}: {await response.Content.ReadAsStringAsync(ct)}"
+            );
     }
 }

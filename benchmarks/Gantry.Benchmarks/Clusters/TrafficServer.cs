@@ -32,17 +32,45 @@ internal sealed partial class TrafficServer : IDisposable
     /// <returns>Megabits a second in one stream.</returns>
     public static async Task<double> StreamAsync(TrafficPath path, CancellationToken ct)
     {
-        using var report = JsonDocument.Parse(await HostTool.RunAsync(ct, "nsenter", path.From, "iperf3", "--client", path.To, "--time", Seconds, "--json"));
+        using var report = JsonDocument.Parse(
+            await HostTool.RunAsync(
+                ct,
+                "nsenter",
+                path.From,
+                "iperf3",
+                "--client",
+                path.To,
+                "--time",
+                Seconds,
+                "--json"
+            )
+        );
         if (report.RootElement.TryGetProperty("error", out var error))
             throw new InvalidOperationException($"iperf3 failed at {path.To}: {error}");
-        return report.RootElement.GetProperty("end").GetProperty("sum_received").GetProperty("bits_per_second").GetDouble() / 1e6;
+        return report
+                .RootElement.GetProperty("end")
+                .GetProperty("sum_received")
+                .GetProperty("bits_per_second")
+                .GetDouble() / 1e6;
     }
 
     /// <returns>Requests a second over 32 connections.</returns>
     public static async Task<double> RequestsAsync(TrafficPath path, CancellationToken ct)
     {
-        var output = await HostTool.RunAsync(ct, "nsenter", path.From, "wrk", "-t1", "-c32", $"-d{Seconds}s", $"http://{path.To}:{HttpPort}/");
-        if (output.Contains("Non-2xx", StringComparison.Ordinal) || output.Contains("Socket errors", StringComparison.Ordinal))
+        var output = await HostTool.RunAsync(
+            ct,
+            "nsenter",
+            path.From,
+            "wrk",
+            "-t1",
+            "-c32",
+            $"-d{Seconds}s",
+            $"http://{path.To}:{HttpPort}/"
+        );
+        if (
+            output.Contains("Non-2xx", StringComparison.Ordinal)
+            || output.Contains("Socket errors", StringComparison.Ordinal)
+        )
             throw new InvalidOperationException($"Some answers of {path.To} were wrong: {output}");
         return double.Parse(RateLine().Match(output).Groups[1].Value, CultureInfo.InvariantCulture);
     }
@@ -59,8 +87,9 @@ internal sealed partial class TrafficServer : IDisposable
 
     private void Start(IReadOnlyList<string> command)
     {
-        var process = Process.Start(new ProcessStartInfo("nsenter", command) { RedirectStandardOutput = true, RedirectStandardError = true })
-            ?? throw new InvalidOperationException($"{command[1]} did not start.");
+        var process = Process.Start(
+            new ProcessStartInfo("nsenter", command) { RedirectStandardOutput = true, RedirectStandardError = true }
+        ) ?? throw new InvalidOperationException($"{command[1]} did not start.");
         process.OutputDataReceived += (_, _) => { };
         process.ErrorDataReceived += (_, _) => { };
         process.BeginOutputReadLine();

@@ -3,7 +3,9 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 
-/// <summary>What Gantry's packet rules and mesh cost the traffic between containers, beside the same way without them, in turns.</summary>
+/// <summary>
+/// What Gantry's packet rules and mesh cost the traffic between containers, beside the same way without them, in turns.
+/// </summary>
 internal static class TrafficSpeed
 {
     /// <summary>Many short ones: whatever else the machine does meanwhile lasts longer than one.</summary>
@@ -28,9 +30,19 @@ internal static class TrafficSpeed
             deploy: {mode: global}
         """;
 
-    public static Benchmark Vip { get; } = new("vip", "container to container on one host by the service's virtual address, over its own address", RunVipAsync);
+    public static Benchmark Vip { get; } =
+        new(
+            "vip",
+            "container to container on one host by the service's virtual address, over its own address",
+            RunVipAsync
+        );
 
-    public static Benchmark Mesh { get; } = new("mesh", "container to container between two hosts over the mesh, over WireGuard without Gantry", RunMeshAsync);
+    public static Benchmark Mesh { get; } =
+        new(
+            "mesh",
+            "container to container between two hosts over the mesh, over WireGuard without Gantry",
+            RunMeshAsync
+        );
 
     private static async Task<IReadOnlyList<Figure>> RunVipAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -39,9 +51,18 @@ internal static class TrafficSpeed
         var machine = cluster.ServerMachine;
         var client = GetContainer(machine, "client");
         using var server = await TrafficServer.StartAsync(machine, GetContainer(machine, "server"), ct);
-        var (ours, direct) = (await ResolveAsync(machine, client, "server", ct), await ResolveAsync(machine, client, "tasks.server", ct));
+        var (ours, direct) = (
+            await ResolveAsync(machine, client, "server", ct),
+            await ResolveAsync(machine, client, "tasks.server", ct)
+        );
         var network = await TrafficServer.GetNetworkAsync(machine, client, ct);
-        return await CompareAsync("direct", new TrafficPath(network, ours), new TrafficPath(network, direct), run.Time, ct);
+        return await CompareAsync(
+            "direct",
+            new TrafficPath(network, ours),
+            new TrafficPath(network, direct),
+            run.Time,
+            ct
+        );
     }
 
     private static async Task<IReadOnlyList<Figure>> RunMeshAsync(BenchmarkRun run, CancellationToken ct)
@@ -57,13 +78,23 @@ internal static class TrafficSpeed
         var (plainHere, plainThere) = (cluster.Lab.Machines[2], cluster.Lab.Machines[3]);
         await PlainWireGuard.JoinAsync(plainHere, plainThere, ct);
         using var plainServer = await TrafficServer.StartAsync(plainHere, PlainWireGuard.Container, ct);
-        var plain = new TrafficPath(await TrafficServer.GetNetworkAsync(plainThere, PlainWireGuard.Container, ct), PlainWireGuard.AddressOn(plainHere));
+        var plain = new TrafficPath(
+            await TrafficServer.GetNetworkAsync(plainThere, PlainWireGuard.Container, ct),
+            PlainWireGuard.AddressOn(plainHere)
+        );
         return await CompareAsync("WireGuard alone", new TrafficPath(network, address), plain, run.Time, ct);
     }
 
-    private static async Task<IReadOnlyList<Figure>> CompareAsync(string other, TrafficPath ours, TrafficPath theirs, TimeProvider time, CancellationToken ct)
+    private static async Task<IReadOnlyList<Figure>> CompareAsync(
+        string other,
+        TrafficPath ours,
+        TrafficPath theirs,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
-        List<(double Ours, double Theirs)> streams = [], requests = [];
+        List<(double Ours, double Theirs)> streams = [],
+            requests = [];
         for (var round = 0; round < Rounds; round++)
         {
             streams.Add(await PairAsync(TrafficServer.StreamAsync, isOursFirst: round % 2 == 0));
@@ -72,7 +103,10 @@ internal static class TrafficSpeed
 
         return [CreateFigure("one stream", "Mbit/s", streams), CreateFigure("requests", "/s", requests)];
 
-        async Task<(double Ours, double Theirs)> PairAsync(Func<TrafficPath, CancellationToken, Task<double>> measure, bool isOursFirst)
+        async Task<(double Ours, double Theirs)> PairAsync(
+            Func<TrafficPath, CancellationToken, Task<double>> measure,
+            bool isOursFirst
+        )
         {
             if (isOursFirst)
             {
@@ -89,14 +123,26 @@ internal static class TrafficSpeed
         {
             var (one, two) = (Samples.Median(pairs.Select(p => p.Ours)), Samples.Median(pairs.Select(p => p.Theirs)));
             Console.WriteLine($"   {description}: {one:#,0} {unit}, {other} {two:#,0} {unit}");
-            return new Figure($"{description} over {other} ({two:#,0} {unit})", Samples.Median(pairs.Select(p => p.Ours / p.Theirs)), Bound.AtLeast, 0.95, "×");
+            return new Figure(
+                $"{description} over {other} ({two:#,0} {unit})",
+                Samples.Median(pairs.Select(p => p.Ours / p.Theirs)),
+                Bound.AtLeast,
+                0.95,
+                "×"
+            );
         }
     }
 
-    // Again if it fails: at first the servers are only starting, and iperf3 refuses a client while it ends with the last one.
-    private static async Task<double> MeasureAsync(Func<TrafficPath, CancellationToken, Task<double>> measure, TrafficPath path, TimeProvider time, CancellationToken ct)
+    // Again if it fails: at first the servers are only starting, and iperf3 refuses a client while it ends with the
+    // last one.
+    private static async Task<double> MeasureAsync(
+        Func<TrafficPath, CancellationToken, Task<double>> measure,
+        TrafficPath path,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
-        for (var begin = time.GetTimestamp(); ;)
+        for (var begin = time.GetTimestamp(); ; )
         {
             try
             {
@@ -112,6 +158,14 @@ internal static class TrafficSpeed
     private static string GetContainer(LabMachine machine, string service) =>
         machine.Engine.Running().Single(c => c.Slot.StartsWith($"{Stack}_{service}.", StringComparison.Ordinal)).Name;
 
-    private static async Task<string> ResolveAsync(LabMachine machine, string client, string name, CancellationToken ct) =>
-        (await machine.Engine.DockerAsync(ct, "exec", client, "nslookup", "-type=a", name)).Trim().Split('\n')[^1].Split(' ')[^1];
+    private static async Task<string> ResolveAsync(
+        LabMachine machine,
+        string client,
+        string name,
+        CancellationToken ct
+    ) =>
+        (await machine.Engine.DockerAsync(ct, "exec", client, "nslookup", "-type=a", name))
+            .Trim()
+            .Split('\n')[^1]
+            .Split(' ')[^1];
 }

@@ -4,8 +4,9 @@ using Gantry.ClusterTests.Hosts;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// What clients lose while the service that they call by its name is updated ten times: by Gantry and by Docker Swarm, with the same
-/// file on the same engine. By name and not by a published port, because Swarm's ports need IPVS in the kernel.
+/// What clients lose while the service that they call by its name is updated ten times: by Gantry and by Docker Swarm,
+/// with the same file on the same engine. By name and not by a published port, because Swarm's ports need IPVS in the
+/// kernel.
 /// </summary>
 internal static class UpdateLossBesideSwarm
 {
@@ -17,7 +18,8 @@ internal static class UpdateLossBesideSwarm
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    public static Benchmark Benchmark { get; } = new("update-loss", "requests by name that are lost during ten updates, beside Docker Swarm", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new("update-loss", "requests by name that are lost during ten updates, beside Docker Swarm", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -38,8 +40,19 @@ internal static class UpdateLossBesideSwarm
                 await File.WriteAllTextAsync(file, $"version: '3.8'\n{Compose(version)}", ct);
                 await engine.DockerAsync(ct, "stack", "deploy", "-c", file, "loss");
             });
-            Console.WriteLine($"   Gantry lost {ours.Lost} of {ours.Asked:#,0} requests, Docker Swarm {theirs.Lost} of {theirs.Asked:#,0}");
-            return [new Figure($"lost of {ours.Asked:#,0} requests by name; Docker Swarm lost {theirs.Lost:#,0} of {theirs.Asked:#,0}", ours.Lost, Bound.AtMost, 0, "")];
+            Console.WriteLine(
+                $"   Gantry lost {ours.Lost} of {ours.Asked:#,0} requests, Docker Swarm {theirs.Lost} of {theirs.Asked:#,0}"
+            );
+            return
+            [
+                new Figure(
+                    $"lost of {ours.Asked:#,0} requests by name; Docker Swarm lost {theirs.Lost:#,0} of {theirs.Asked:#,0}",
+                    ours.Lost,
+                    Bound.AtMost,
+                    0,
+                    ""
+                ),
+            ];
         }
         finally
         {
@@ -49,9 +62,18 @@ internal static class UpdateLossBesideSwarm
         async Task<(int Asked, int Lost)> LostAsync(Func<int, Task> deploy)
         {
             await UpdateAsync(0);
-            var client = await engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", (await ListAsync("label=part=client")).Single());
+            var client = await engine.DockerAsync(
+                ct,
+                "inspect",
+                "-f",
+                "{{.State.Pid}}",
+                (await ListAsync("label=part=client")).Single()
+            );
             var (requested, lost) = (0, 0);
-            var clients = Enumerable.Range(0, Clients).Select(_ => new EndpointWatch($"/proc/{client.Trim()}/ns/net", SendRequest, run.Time)).ToList();
+            var clients = Enumerable
+                .Range(0, Clients)
+                .Select(_ => new EndpointWatch($"/proc/{client.Trim()}/ns/net", SendRequest, run.Time))
+                .ToList();
             for (var version = 1; version <= Updates; version++)
                 await UpdateAsync(version);
             clients.ForEach(c => c.Dispose());
@@ -70,7 +92,9 @@ internal static class UpdateLossBesideSwarm
                 var isAnswered = false;
                 try
                 {
-                    return isAnswered = EndpointWatch.GetAddresses("web") is [var first, ..] && EndpointWatch.AskHostname(new IPEndPoint(first, 8080), "web").Length > 0;
+                    return isAnswered =
+                        EndpointWatch.GetAddresses("web") is [var first, ..]
+                        && EndpointWatch.AskHostname(new IPEndPoint(first, 8080), "web").Length > 0;
                 }
                 finally
                 {
@@ -87,26 +111,30 @@ internal static class UpdateLossBesideSwarm
         }
 
         async Task<string[]> ListAsync(params string[] filters) =>
-            (await engine.DockerAsync(ct, ["ps", "-q", .. filters.SelectMany(f => (string[])["--filter", f])])).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            (await engine.DockerAsync(ct, ["ps", "-q", .. filters.SelectMany(f => (string[])["--filter", f])])).Split(
+                '\n',
+                StringSplitOptions.RemoveEmptyEntries
+            );
     }
 
-    private static string Compose(int version) => $$"""
-        services:
-          web:
-            image: {{MachineRegistries.Image}}
-            init: true
-            command: [sh, -ec, "mkdir /www; hostname > /www/hostname; exec httpd -f -p 8080 -h /www"]
-            labels: {part: web, version: "{{version}}"}
-            healthcheck: {test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:8080/hostname"], interval: 1s, timeout: 10s}
-            deploy:
-              replicas: {{Replicas}}
-              endpoint_mode: dnsrr
-              update_config: {order: start-first}
-          client:
-            image: {{MachineRegistries.Image}}
-            command: sleep infinity
-            stop_signal: SIGKILL
-            labels: {part: client}
-            deploy: {endpoint_mode: dnsrr}
-        """;
+    private static string Compose(int version) =>
+        $$"""
+            services:
+              web:
+                image: {{MachineRegistries.Image}}
+                init: true
+                command: [sh, -ec, "mkdir /www; hostname > /www/hostname; exec httpd -f -p 8080 -h /www"]
+                labels: {part: web, version: "{{version}}"}
+                healthcheck: {test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:8080/hostname"], interval: 1s, timeout: 10s}
+                deploy:
+                  replicas: {{Replicas}}
+                  endpoint_mode: dnsrr
+                  update_config: {order: start-first}
+              client:
+                image: {{MachineRegistries.Image}}
+                command: sleep infinity
+                stop_signal: SIGKILL
+                labels: {part: client}
+                deploy: {endpoint_mode: dnsrr}
+            """;
 }

@@ -64,7 +64,8 @@ internal static class VolumeMoveSpeed
             await RunAsync("service", "scale", "pg_db=1");
         });
 
-        var name = $"outage of PostgreSQL during volume move ({moved:0.0} s), over stop, backup, restore and start ({restored:0.0} s)";
+        var name =
+            $"outage of PostgreSQL during volume move ({moved:0.0} s), over stop, backup, restore and start ({restored:0.0} s)";
         return new Figure(name, moved / restored, Bound.AtMost, 0.25, "×");
 
         async Task<string> RunAsync(params string[] args) => (await cluster.GantryAsync(ct, args)).Expect(0).Output;
@@ -81,14 +82,27 @@ internal static class VolumeMoveSpeed
         async Task<List<double>> WaitForWritesAsync()
         {
             var desired = (await ReadWritesAsync()).Count + 10;
-            return (await Eventually.FindAsync(
-                async _ => await ReadWritesAsync() is var times && times.Count >= desired ? times : null, Deadline, () => cluster.StoryAsync("the client writes"), ct)).Found;
+            return (
+                await Eventually.FindAsync(
+                    async _ => await ReadWritesAsync() is var times && times.Count >= desired ? times : null,
+                    Deadline,
+                    () => cluster.StoryAsync("the client writes"),
+                    ct
+                )
+            ).Found;
         }
 
         async Task<List<double>> ReadWritesAsync()
         {
-            var (engine, client) = cluster.Lab.Machines.SelectMany(m => m.Engine.Running().Select(c => (m.Engine, c))).Single(r => r.c.Slot == "pg_client.1");
-            return [.. (await engine.DockerAsync(ct, "logs", client.Id)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => double.Parse(line, CultureInfo.InvariantCulture))];
+            var (engine, client) = cluster
+                .Lab.Machines.SelectMany(m => m.Engine.Running().Select(c => (m.Engine, c)))
+                .Single(r => r.c.Slot == "pg_client.1");
+            return
+            [
+                .. (await engine.DockerAsync(ct, "logs", client.Id))
+                    .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                    .Select(line => double.Parse(line, CultureInfo.InvariantCulture)),
+            ];
         }
     }
 }

@@ -5,7 +5,9 @@ using Gantry.Tests.Compose;
 
 namespace Gantry.Benchmarks.Compose;
 
-/// <summary>What reading compose files costs: a large one, and those that are made to do harm (S21 to S23, S27).</summary>
+/// <summary>
+/// What reading compose files costs: a large one, and those that are made to do harm (S21 to S23, S27).
+/// </summary>
 internal static class ComposeReading
 {
     private const string Service = """
@@ -33,23 +35,38 @@ internal static class ComposeReading
         var large = CreateLargeBundle();
         var warm = Enumerable.Range(0, 30).Select(_ => Measure(large, run.Time).Milliseconds).ToList()[10..];
         var texts = ComposeBombs.Texts.Select(b => Measure(ComposeBombs.CreateText(b.Name), run.Time)).ToList();
-        var files = ComposeBombs.NamedFiles.Select(b => Measure(ComposeBombs.CreateWithFile(b.Text, b.File), run.Time)).ToList();
-        return Task.FromResult<IReadOnlyList<Figure>>(
-        [
+        var files = ComposeBombs
+            .NamedFiles.Select(b => Measure(ComposeBombs.CreateWithFile(b.Text, b.File), run.Time))
+            .ToList();
+        return Task.FromResult<IReadOnlyList<Figure>>([
             new Figure("400 services, warm", Samples.Median(warm), Bound.AtMost, 150, "ms"),
             new Figure("slowest hostile text", texts.Max(c => c.Milliseconds), Bound.AtMost, 500, "ms"),
             new Figure("most allocated for a hostile text", texts.Max(c => c.Mebibytes), Bound.AtMost, 50, "MiB"),
             new Figure("slowest hostile included file", files.Max(c => c.Milliseconds), Bound.AtMost, 1000, "ms"),
-            new Figure("most allocated for a hostile included file", files.Max(c => c.Mebibytes), Bound.AtMost, 100, "MiB"),
+            new Figure(
+                "most allocated for a hostile included file",
+                files.Max(c => c.Mebibytes),
+                Bound.AtMost,
+                100,
+                "MiB"
+            ),
         ]);
     }
 
     private static Bundle CreateLargeBundle()
     {
-        var services = Enumerable.Range(0, 400)
-            .Select(i => Service.Replace("%", i.ToString("D3", CultureInfo.InvariantCulture), StringComparison.Ordinal));
+        var services = Enumerable
+            .Range(0, 400)
+            .Select(i =>
+                Service.Replace("%", i.ToString("D3", CultureInfo.InvariantCulture), StringComparison.Ordinal)
+            );
         var text = "volumes: {data: }\nservices:\n  base: {image: a}\n" + string.Concat(services);
-        return new Bundle([new BundleFile("compose.yaml", text)], [], new Dictionary<string, string> { ["HOME"] = "/root" }, [])
+        return new Bundle(
+            [new BundleFile("compose.yaml", text)],
+            [],
+            new Dictionary<string, string> { ["HOME"] = "/root" },
+            []
+        )
         {
             ProjectDirectory = "/project",
         };
@@ -61,7 +78,10 @@ internal static class ComposeReading
         Read(bundle);
         var (start, allocated) = (time.GetTimestamp(), GC.GetAllocatedBytesForCurrentThread());
         Read(bundle);
-        return (time.GetElapsedTime(start).TotalMilliseconds, (GC.GetAllocatedBytesForCurrentThread() - allocated) / 1_048_576.0);
+        return (
+            time.GetElapsedTime(start).TotalMilliseconds,
+            (GC.GetAllocatedBytesForCurrentThread() - allocated) / 1_048_576.0
+        );
     }
 
     private static void Read(Bundle bundle)

@@ -10,7 +10,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Benchmarks.Schedule;
 
-/// <summary>What the leader spends on 10,000 schedules: the rounds of half an hour, with the runs that fall due in it.</summary>
+/// <summary>
+/// What the leader spends on 10,000 schedules: the rounds of half an hour, with the runs that fall due in it.
+/// </summary>
 internal static class CronBench
 {
     private const int Nodes = 50;
@@ -21,12 +23,19 @@ internal static class CronBench
     private static readonly TimeSpan Simulated = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan FullPass = TimeSpan.FromSeconds(30);
 
-    public static Benchmark Benchmark { get; } = new("cron", "deciding for 10,000 schedules that run once a day, of one core", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new("cron", "deciding for 10,000 schedules that run once a day, of one core", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         var ids = IdGenerator.CreateSeeded(1);
-        await using var store = await StateStore.OpenAsync(new MemoryBackend(), ids, run.Time, NullLogger<StateStore>.Instance, ct);
+        await using var store = await StateStore.OpenAsync(
+            new MemoryBackend(),
+            ids,
+            run.Time,
+            NullLogger<StateStore>.Instance,
+            ct
+        );
         await store.UpdateAsync(tx => Fill(tx, ids), ct);
         var leader = new SimulatedLeader(store, ids);
         await leader.RunUntilAsync(Start, ct);
@@ -45,7 +54,10 @@ internal static class CronBench
         for (var stack = 0; stack < Stacks; stack++)
         {
             var name = $"s{stack}";
-            var services = Enumerable.Range(0, ServicesPerStack).Select(i => Daily($"job{i}", (stack * ServicesPerStack) + i)).ToList();
+            var services = Enumerable
+                .Range(0, ServicesPerStack)
+                .Select(i => Daily($"job{i}", (stack * ServicesPerStack) + i))
+                .ToList();
             tx.Put(new StackRevision(name, 1, [], services, [], [], Start, "bench"));
             tx.Put(new Stack(name, 1, 0, Start, Start, "bench"));
         }
@@ -53,11 +65,12 @@ internal static class CronBench
         return Stacks;
     }
 
-    private static ServiceSpec Daily(string name, int index) => new(name, new ContainerSpec("job:1"), ServiceMode.ReplicatedJob)
-    {
-        Restart = new RestartPolicy(RestartCondition.OnFailure),
-        Cron = new CronPolicy($"{index % 60} {index / 60 % 24} * * *", "Europe/Berlin"),
-    };
+    private static ServiceSpec Daily(string name, int index) =>
+        new(name, new ContainerSpec("job:1"), ServiceMode.ReplicatedJob)
+        {
+            Restart = new RestartPolicy(RestartCondition.OnFailure),
+            Cron = new CronPolicy($"{index % 60} {index / 60 % 24} * * *", "Europe/Berlin"),
+        };
 
     /// <summary>Decides as <see cref="ReconcileLoop"/> does, with workers that do at once what they are told.</summary>
     private sealed class SimulatedLeader(StateStore store, IdGenerator ids)
@@ -76,24 +89,36 @@ internal static class CronBench
             {
                 var seenRevision = store.Current.Revision;
                 var isFull = false;
-                _schedule.Add(await store.UpdateAsync(
-                    tx =>
-                    {
-                        var schedule = ReconcileRound.Advance(tx, _scope, _now, ids, Start, _placer);
-                        isFull = tx.IsFull;
-                        return schedule;
-                    },
-                    ct));
-                var changed = store.GetChangesAfter(seenRevision).SelectMany(s => s.Changes).OfType<ObjectChange.Of<Model.Tasks.ServiceTask>>().Select(c => c.New).OfType<Model.Tasks.ServiceTask>().ToList();
+                _schedule.Add(
+                    await store.UpdateAsync(
+                        tx =>
+                        {
+                            var schedule = ReconcileRound.Advance(tx, _scope, _now, ids, Start, _placer);
+                            isFull = tx.IsFull;
+                            return schedule;
+                        },
+                        ct
+                    )
+                );
+                var changed = store
+                    .GetChangesAfter(seenRevision)
+                    .SelectMany(s => s.Changes)
+                    .OfType<ObjectChange.Of<Model.Tasks.ServiceTask>>()
+                    .Select(c => c.New)
+                    .OfType<Model.Tasks.ServiceTask>()
+                    .ToList();
                 await store.UpdateAsync(
                     tx =>
                     {
                         WorkerSimulator.Apply(tx, changed, _now);
                         return changed.Count;
                     },
-                    ct);
+                    ct
+                );
                 Rounds++;
-                var changedScope = ReconcileScope.FromChanges(store.GetChangesAfter(seenRevision).SelectMany(s => s.Changes));
+                var changedScope = ReconcileScope.FromChanges(
+                    store.GetChangesAfter(seenRevision).SelectMany(s => s.Changes)
+                );
                 _scope = isFull ? changedScope.With(_scope) : changedScope;
                 if (store.Current.Revision != seenRevision)
                     continue;

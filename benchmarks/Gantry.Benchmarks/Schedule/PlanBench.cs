@@ -17,7 +17,8 @@ internal static class PlanBench
 
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    public static Benchmark Benchmark { get; } = new("plan", "time of a plan for one service on 50 nodes, 20,000 replicas over 10,000", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new("plan", "time of a plan for one service on 50 nodes, 20,000 replicas over 10,000", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -31,7 +32,11 @@ internal static class PlanBench
         ];
     }
 
-    private static async Task<(double Create, double Replace)> MedianAsync(TimeProvider time, int replicas, CancellationToken ct)
+    private static async Task<(double Create, double Replace)> MedianAsync(
+        TimeProvider time,
+        int replicas,
+        CancellationToken ct
+    )
     {
         List<(double Create, double Replace)> measured = [];
         for (var round = 0; round < Rounds; round++)
@@ -39,9 +44,20 @@ internal static class PlanBench
         return (Samples.Median(measured.Select(m => m.Create)), Samples.Median(measured.Select(m => m.Replace)));
     }
 
-    private static async Task<(double Create, double Replace)> MeasureAsync(TimeProvider time, IdGenerator ids, int replicas, CancellationToken ct)
+    private static async Task<(double Create, double Replace)> MeasureAsync(
+        TimeProvider time,
+        IdGenerator ids,
+        int replicas,
+        CancellationToken ct
+    )
     {
-        await using var store = await StateStore.OpenAsync(new MemoryBackend(), ids, time, NullLogger<StateStore>.Instance, ct);
+        await using var store = await StateStore.OpenAsync(
+            new MemoryBackend(),
+            ids,
+            time,
+            NullLogger<StateStore>.Instance,
+            ct
+        );
         await store.UpdateAsync(
             tx =>
             {
@@ -49,13 +65,21 @@ internal static class PlanBench
                     tx.Put(BenchCluster.Node(ids, i));
                 return Nodes;
             },
-            ct);
-        var create = Timed(time, () => StackChangePlanner.Plan(store.Current, store.Limits, tx => Deploy(tx, "web:1", replicas), Start, ids));
+            ct
+        );
+        var create = Timed(time, () =>
+            StackChangePlanner.Plan(store.Current, store.Limits, tx => Deploy(tx, "web:1", replicas), Start, ids)
+        );
 
         var first = new Transaction(store.Current, store.Limits, static () => { });
         Deploy(first, "web:1", replicas);
         var running = ClusterConvergenceSimulator.Simulate(first, store.Limits, Start, ids);
-        return (create, Timed(time, () => StackChangePlanner.Plan(running, store.Limits, tx => Deploy(tx, "web:2", replicas), Start, ids)));
+        return (
+            create,
+            Timed(time, () =>
+                StackChangePlanner.Plan(running, store.Limits, tx => Deploy(tx, "web:2", replicas), Start, ids)
+            )
+        );
     }
 
     private static double Timed<T>(TimeProvider time, Func<T> plan)
@@ -70,7 +94,18 @@ internal static class PlanBench
     {
         var stack = tx.State.FindStack("shop") ?? new Stack("shop", 0, 0, Start, Start, "bench");
         var to = stack.Revision + 1;
-        tx.Put(new StackRevision("shop", to, [], [new ServiceSpec("web", new ContainerSpec(image), Replicas: replicas)], [], [], Start, "bench"));
+        tx.Put(
+            new StackRevision(
+                "shop",
+                to,
+                [],
+                [new ServiceSpec("web", new ContainerSpec(image), Replicas: replicas)],
+                [],
+                [],
+                Start,
+                "bench"
+            )
+        );
         tx.Put(stack with { Revision = to });
         return "shop";
     }

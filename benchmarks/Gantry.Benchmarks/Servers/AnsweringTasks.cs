@@ -5,13 +5,17 @@ using System.Text;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>Web servers that cost next to nothing: each connection has a thread that answers every request with the same kilobyte.</summary>
+/// <summary>
+/// Web servers that cost next to nothing: each connection has a thread that answers every request with the same
+/// kilobyte.
+/// </summary>
 internal sealed class AnsweringTasks : IDisposable
 {
     private const int FirstAddress = 2;
 
     private static readonly byte[] Answer = Encoding.ASCII.GetBytes(
-        $"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nServer: bench\r\nContent-Length: 1024\r\n\r\n{new string('x', 1024)}");
+        $"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nServer: bench\r\nContent-Length: 1024\r\n\r\n{new string('x', 1024)}"
+    );
 
     private readonly List<TcpListener> _listeners = [];
 
@@ -34,7 +38,8 @@ internal sealed class AnsweringTasks : IDisposable
 
     public void Dispose() => _listeners.ForEach(l => l.Dispose());
 
-    private static string GetAddress(int host, int count) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.{FirstAddress + (host % count)}");
+    private static string GetAddress(int host, int count) =>
+        string.Create(CultureInfo.InvariantCulture, $"127.0.0.{FirstAddress + (host % count)}");
 
     private static void Accept(TcpListener listener)
     {
@@ -61,7 +66,7 @@ internal sealed class AnsweringTasks : IDisposable
             try
             {
                 // Requests have no body and come one at a time, so that each ends with what was read.
-                for (var length = 0; client.Receive(buffer.AsSpan(length)) is > 0 and var read;)
+                for (var length = 0; client.Receive(buffer.AsSpan(length)) is > 0 and var read; )
                 {
                     length += read;
                     if (!buffer.AsSpan(0, length).EndsWith("\r\n\r\n"u8))
@@ -77,5 +82,6 @@ internal sealed class AnsweringTasks : IDisposable
         }
     }
 
-    private static void Begin(Action work) => new Thread(() => work(), maxStackSize: 256 << 10) { IsBackground = true }.Start();
+    private static void Begin(Action work) =>
+        new Thread(() => work(), maxStackSize: 256 << 10) { IsBackground = true }.Start();
 }

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Gantry.Benchmarks.Servers;
 
 /// <summary>
-/// The published binary beside the last one that was not native code, commit 033fa92, in turns. Each is used through its own command
-/// line, so that nothing here depends on what their APIs have in common.
+/// The published binary beside the last one that was not native code, commit 033fa92, in turns. Each is used through
+/// its own command line, so that nothing here depends on what their APIs have in common.
 /// </summary>
 internal static class BaselineComparison
 {
@@ -13,14 +13,17 @@ internal static class BaselineComparison
     private const int Replicas = 10;
     private const int Commands = 20;
 
-    public static Benchmark Benchmark { get; } = new("baseline", "CPU, memory, size and start over the build of 033fa92", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new("baseline", "CPU, memory, size and start over the build of 033fa92", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         var baseline = run with
         {
             Binary = Environment.GetEnvironmentVariable("GANTRY_BASELINE")
-                ?? throw new InvalidOperationException("GANTRY_BASELINE names no build of 033fa92. Run ./dev bench baseline, which makes one."),
+                ?? throw new InvalidOperationException(
+                    "GANTRY_BASELINE names no build of 033fa92. Run ./dev bench baseline, which makes one."
+                ),
         };
         var pairs = new List<(Cost Now, Cost Before)>();
         for (var i = 0; i < Rounds; i++)
@@ -28,17 +31,36 @@ internal static class BaselineComparison
 
         return
         [
-            Ratio("CPU of the server and the tools that it starts, through ten deploys of 10 replicas", c => c.CpuSeconds, "s", 0.3),
+            Ratio(
+                "CPU of the server and the tools that it starts, through ten deploys of 10 replicas",
+                c => c.CpuSeconds,
+                "s",
+                0.3
+            ),
             Ratio("memory after them", c => c.ResidentMegabytes, "MB", 0.6),
-            new Figure("idle server with its worker", Samples.Median(pairs.Select(p => p.Now.IdleMegabytes)), Bound.AtMost, 60, "MB"),
+            new Figure(
+                "idle server with its worker",
+                Samples.Median(pairs.Select(p => p.Now.IdleMegabytes)),
+                Bound.AtMost,
+                60,
+                "MB"
+            ),
             Ratio("size of the binary", c => c.BinaryMegabytes, "MB", 0.5),
             Ratio("gantry version", c => c.VersionMilliseconds, "ms", 0.4),
             Ratio("gantry stack ls -o json", c => c.ListMilliseconds, "ms", 0.4),
         ];
 
-        Figure Ratio(string name, Func<Cost, double> of, string unit, double target) => new(
-            string.Create(CultureInfo.InvariantCulture, $"{name} ({Samples.Median(pairs.Select(p => of(p.Before))):0.0} {unit})"),
-            Samples.Median(pairs.Select(p => of(p.Now) / of(p.Before))), Bound.AtMost, target, "×");
+        Figure Ratio(string name, Func<Cost, double> of, string unit, double target) =>
+            new(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{name} ({Samples.Median(pairs.Select(p => of(p.Before))):0.0} {unit})"
+                ),
+                Samples.Median(pairs.Select(p => of(p.Now) / of(p.Before))),
+                Bound.AtMost,
+                target,
+                "×"
+            );
     }
 
     private static async Task<Cost> MeasureAsync(BenchmarkRun run, CancellationToken ct)
@@ -52,14 +74,23 @@ internal static class BaselineComparison
             await RunAsync("deploy", stack, "-f", file, "--yes");
 
         var (cpu, resident) = (await CpuSecondsAsync(server.ProcessId, ct), server.ResidentMegabytes);
-        var cost = new Cost(cpu, resident, idle, new FileInfo(run.Binary).Length / 1e6, await MedianAsync("version"), await MedianAsync("stack", "ls", "-o", "json"));
+        var cost = new Cost(
+            cpu,
+            resident,
+            idle,
+            new FileInfo(run.Binary).Length / 1e6,
+            await MedianAsync("version"),
+            await MedianAsync("stack", "ls", "-o", "json")
+        );
         foreach (var stack in stacks)
             await RunAsync("stack", "rm", stack, "--yes");
         return cost;
 
-        Task RunAsync(params string[] arguments) => CommandStart.StartAsync(run.Binary, ["--host", $"unix://{server.SocketPath}", .. arguments], ct);
+        Task RunAsync(params string[] arguments) =>
+            CommandStart.StartAsync(run.Binary, ["--host", $"unix://{server.SocketPath}", .. arguments], ct);
 
-        async Task<double> MedianAsync(params string[] arguments) => CommandStart.GetMedian(await Samples.TimeAsync(Commands, run.Time, () => RunAsync(arguments)));
+        async Task<double> MedianAsync(params string[] arguments) =>
+            CommandStart.GetMedian(await Samples.TimeAsync(Commands, run.Time, () => RunAsync(arguments)));
     }
 
     // With its children: the baseline starts nft for what the server now does by a library.
@@ -69,8 +100,17 @@ internal static class BaselineComparison
         var stat = await File.ReadAllTextAsync($"/proc/{process}/stat", ct);
 
         // Fields 14 to 17 of proc_pid_stat(5); the third one follows the name.
-        return stat[(stat.LastIndexOf(')') + 2)..].Split(' ')[11..15].Sum(ticks => long.Parse(ticks, CultureInfo.InvariantCulture)) / TicksPerSecond;
+        return stat[(stat.LastIndexOf(')') + 2)..]
+                .Split(' ')[11..15]
+                .Sum(ticks => long.Parse(ticks, CultureInfo.InvariantCulture)) / TicksPerSecond;
     }
 
-    private sealed record Cost(double CpuSeconds, double ResidentMegabytes, double IdleMegabytes, double BinaryMegabytes, double VersionMilliseconds, double ListMilliseconds);
+    private sealed record Cost(
+        double CpuSeconds,
+        double ResidentMegabytes,
+        double IdleMegabytes,
+        double BinaryMegabytes,
+        double VersionMilliseconds,
+        double ListMilliseconds
+    );
 }

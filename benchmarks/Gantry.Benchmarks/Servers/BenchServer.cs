@@ -33,12 +33,26 @@ internal sealed class BenchServer : IAsyncDisposable
             BaseAddress = new Uri("http://gantry"),
             Timeout = WaitTimeout,
         };
-        var start = new ProcessStartInfo(run.Binary,
-        [
-            "server", "--data-dir", Path.Combine(_folder.FullName, "data"), "--socket", SocketPath,
-            "--api-listen", $"127.0.0.1:{ports[0]}", "--telemetry-listen", $"127.0.0.1:{ports[1]}", "--dns-listen", "off",
-            "--advertise", "127.0.0.1", "--name", "bench",
-        ])
+        var start = new ProcessStartInfo(
+            run.Binary,
+            [
+                "server",
+                "--data-dir",
+                Path.Combine(_folder.FullName, "data"),
+                "--socket",
+                SocketPath,
+                "--api-listen",
+                $"127.0.0.1:{ports[0]}",
+                "--telemetry-listen",
+                $"127.0.0.1:{ports[1]}",
+                "--dns-listen",
+                "off",
+                "--advertise",
+                "127.0.0.1",
+                "--name",
+                "bench",
+            ]
+        )
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -99,8 +113,16 @@ internal sealed class BenchServer : IAsyncDisposable
 
     public async Task DeployAsync(string stack, string compose, CancellationToken ct)
     {
-        var bundle = new Bundle([new BundleFile("compose.yaml", compose)], [], new Dictionary<string, string>(), []) { ProjectDirectory = "/project" };
-        using var response = await Http.PutAsJsonAsync($"/v1/stacks/{stack}", new DeployRequest(bundle), ApiJsonContext.Default.DeployRequest, ct);
+        var bundle = new Bundle([new BundleFile("compose.yaml", compose)], [], new Dictionary<string, string>(), [])
+        {
+            ProjectDirectory = "/project",
+        };
+        using var response = await Http.PutAsJsonAsync(
+            $"/v1/stacks/{stack}",
+            new DeployRequest(bundle),
+            ApiJsonContext.Default.DeployRequest,
+            ct
+        );
         response.EnsureSuccessStatusCode();
     }
 
@@ -109,7 +131,13 @@ internal sealed class BenchServer : IAsyncDisposable
     {
         using (var response = await Http.DeleteAsync($"/v1/stacks/{stack}", ct))
             response.EnsureSuccessStatusCode();
-        await UntilAsync(async token => (await GetAsync("/v1/stacks", ApiJsonContext.Default.ListResponseStackItem, token)).Items.All(s => s.Name != stack), ct);
+        await UntilAsync(
+            async token =>
+                (await GetAsync("/v1/stacks", ApiJsonContext.Default.ListResponseStackItem, token)).Items.All(s =>
+                    s.Name != stack
+                ),
+            ct
+        );
     }
 
     public async Task UntilAsync(Func<CancellationToken, Task<bool>> condition, CancellationToken ct)
@@ -138,7 +166,10 @@ internal sealed class BenchServer : IAsyncDisposable
 
         // Port rules outlive their server; this one does not come back.
         if (ClusterId.Length > 0)
-            await new PortRouteReconciler(ClusterId[..Model.Ids.RandomId.ShownLength], NullLogger<PortRouteReconciler>.Instance).RemoveAllAsync(CancellationToken.None);
+            await new PortRouteReconciler(
+                ClusterId[..Model.Ids.RandomId.ShownLength],
+                NullLogger<PortRouteReconciler>.Instance
+            ).RemoveAllAsync(CancellationToken.None);
     }
 
     public static List<int> FreePorts(int count)
@@ -160,12 +191,15 @@ internal sealed class BenchServer : IAsyncDisposable
                 AnsweredAfter = _time.GetElapsedTime(_begin);
             }
 
-            return (await GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem, ct)).Items is [{ State: Model.Nodes.NodeState.Ready }];
+            return (await GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem, ct)).Items
+                is [{ State: Model.Nodes.NodeState.Ready }];
         }
         catch (HttpRequestException)
         {
             // It does not listen yet.
-            return _process.HasExited ? throw new InvalidOperationException($"The server ended with exit code {_process.ExitCode}.") : false;
+            return _process.HasExited
+                ? throw new InvalidOperationException($"The server ended with exit code {_process.ExitCode}.")
+                : false;
         }
     }
 }

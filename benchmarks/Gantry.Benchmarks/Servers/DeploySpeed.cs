@@ -3,10 +3,13 @@ using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>From the request to the engine's last start event, beside the same calls without an orchestrator, in turns.</summary>
+/// <summary>
+/// From the request to the engine's last start event, beside the same calls without an orchestrator, in turns.
+/// </summary>
 internal static class DeploySpeed
 {
-    public static Benchmark Benchmark { get; } = new("deploy", "replicas started by a deploy, over the same calls sent straight to the engine", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new("deploy", "replicas started by a deploy, over the same calls sent straight to the engine", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -23,7 +26,13 @@ internal static class DeploySpeed
         [
             new Figure("20 replicas", Ratio(twenty), Bound.AtMost, 1.08, "×"),
             new Figure("60 replicas", Ratio(sixty), Bound.AtMost, 1.05, "×"),
-            new Figure("one container, more than create and start", Samples.Median(one.Select(p => (p.Ours - p.Floor).TotalMilliseconds)), Bound.AtMost, 30, "ms"),
+            new Figure(
+                "one container, more than create and start",
+                Samples.Median(one.Select(p => (p.Ours - p.Floor).TotalMilliseconds)),
+                Bound.AtMost,
+                30,
+                "ms"
+            ),
         ];
 
         async Task<IReadOnlyList<(TimeSpan Ours, TimeSpan Floor)>> PairsAsync(int rounds, int replicas)
@@ -36,11 +45,19 @@ internal static class DeploySpeed
     }
 
     // Pair by pair: a machine whose speed drifts drifts for both.
-    private static double Ratio(IReadOnlyList<(TimeSpan Ours, TimeSpan Floor)> pairs) => Samples.Median(pairs.Select(p => p.Ours / p.Floor));
+    private static double Ratio(IReadOnlyList<(TimeSpan Ours, TimeSpan Floor)> pairs) =>
+        Samples.Median(pairs.Select(p => p.Ours / p.Floor));
 
     // In turns: whoever comes second finds an engine that is still tidying up after the first.
     private static async Task<(TimeSpan Ours, TimeSpan Floor)> OnceAsync(
-        BenchServer server, DockerEngine engine, EngineFloor floor, int replicas, bool isFloorFirst, TimeProvider time, CancellationToken ct)
+        BenchServer server,
+        DockerEngine engine,
+        EngineFloor floor,
+        int replicas,
+        bool isFloorFirst,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         var stack = $"bench-{Path.GetRandomFileName()[..6]}";
         if (isFloorFirst)
@@ -54,9 +71,20 @@ internal static class DeploySpeed
     }
 
     private static async Task<TimeSpan> DeployAsync(
-        BenchServer server, DockerEngine engine, string stack, int replicas, TimeProvider time, CancellationToken ct)
+        BenchServer server,
+        DockerEngine engine,
+        string stack,
+        int replicas,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
-        await using var events = StartEvents.Listen(engine, $"{GantryObjectLabels.Cluster}={server.ClusterId}", replicas, time);
+        await using var events = StartEvents.Listen(
+            engine,
+            $"{GantryObjectLabels.Cluster}={server.ClusterId}",
+            replicas,
+            time
+        );
         var begin = time.GetTimestamp();
         await server.DeployAsync(stack, Sleeper.Compose(replicas), ct);
         var last = await events.LastAsync(ct);

@@ -8,29 +8,53 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>The same 5,000 names from our DNS server and from dnsmasq with a hosts file, one after the other, asked by dnsperf.</summary>
+/// <summary>
+/// The same 5,000 names from our DNS server and from dnsmasq with a hosts file, one after the other, asked by dnsperf.
+/// </summary>
 internal static partial class DnsSpeed
 {
     private const int Names = 5_000;
     private const int Rounds = 9;
 
-    // What both can do with ease, even while the machine does something else: the latency of a queue would measure the queue.
+    // What both can do with ease, even while the machine does something else: the latency of a queue would measure the
+    // queue.
     private const int SteadyPerSecond = 5_000;
 
-    public static Benchmark Benchmark { get; } = new("dns", "5,000 names, asked by dnsperf: answers per second and 99th percentile of the latency, over those of dnsmasq", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new(
+            "dns",
+            "5,000 names, asked by dnsperf: answers per second and 99th percentile of the latency, over those of dnsmasq",
+            RunAsync
+        );
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         var folder = Directory.CreateTempSubdirectory("gantry-bench-");
         try
         {
-            var (hosts, questions) = (Path.Combine(folder.FullName, "hosts"), Path.Combine(folder.FullName, "questions"));
-            var services = Enumerable.Range(0, Names).Select(i => new DnsServiceEntry("bench", $"service-{i}", [], [new DnsReplicaAddress("1", new IPAddress([10, 128, (byte)(i >> 8), (byte)i]))])).ToList();
+            var (hosts, questions) = (
+                Path.Combine(folder.FullName, "hosts"),
+                Path.Combine(folder.FullName, "questions")
+            );
+            var services = Enumerable
+                .Range(0, Names)
+                .Select(i => new DnsServiceEntry(
+                    "bench",
+                    $"service-{i}",
+                    [],
+                    [new DnsReplicaAddress("1", new IPAddress([10, 128, (byte)(i >> 8), (byte)i]))]
+                ))
+                .ToList();
             await File.WriteAllLinesAsync(hosts, services.Select(s => $"{s.Replicas[0].Address} {GetName(s)}"), ct);
             await File.WriteAllLinesAsync(questions, services.Select(s => $"{GetName(s)} A"), ct);
 
             using var dnsmasq = await Dnsmasq.StartAsync(hosts, ct);
-            using var server = new DnsServer(new DnsSettings(new IPEndPoint(IPAddress.Loopback, 0), "/dev/null"), run.Time, new Random(1), NullLogger<DnsServer>.Instance)
+            using var server = new DnsServer(
+                new DnsSettings(new IPEndPoint(IPAddress.Loopback, 0), "/dev/null"),
+                run.Time,
+                new Random(1),
+                NullLogger<DnsServer>.Instance
+            )
             {
                 Names = new NameTable([new DnsNetwork("bench", IPNetwork.Parse("10.128.0.0/16"), services)], []),
             };
@@ -47,14 +71,27 @@ internal static partial class DnsSpeed
         }
     }
 
-    private static async Task<IReadOnlyList<Figure>> CompareAsync(int ours, int theirs, string questions, CancellationToken ct)
+    private static async Task<IReadOnlyList<Figure>> CompareAsync(
+        int ours,
+        int theirs,
+        string questions,
+        CancellationToken ct
+    )
     {
         var (rates, latencies) = (new List<double>(), new List<double>());
         for (var round = 0; round < Rounds; round++)
         {
             var (rate, otherRate) = (await RateAsync(ours, questions, ct), await RateAsync(theirs, questions, ct));
-            var (latency, otherLatency) = (await LatencyAsync(ours, questions, ct), await LatencyAsync(theirs, questions, ct));
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"   {rate:#,0} /s, dnsmasq {otherRate:#,0} /s; p99 {latency * 1000:0.000} ms, dnsmasq {otherLatency * 1000:0.000} ms"));
+            var (latency, otherLatency) = (
+                await LatencyAsync(ours, questions, ct),
+                await LatencyAsync(theirs, questions, ct)
+            );
+            Console.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"   {rate:#,0} /s, dnsmasq {otherRate:#,0} /s; p99 {latency * 1000:0.000} ms, dnsmasq {otherLatency * 1000:0.000} ms"
+                )
+            );
             rates.Add(rate / otherRate);
             latencies.Add(latency / otherLatency);
         }
@@ -62,7 +99,13 @@ internal static partial class DnsSpeed
         return
         [
             new Figure("answers per second, 5,000 names, over dnsmasq", Samples.Median(rates), Bound.AtLeast, 1.0, "×"),
-            new Figure("99th percentile of the latency at 5,000 questions per second, over dnsmasq", Samples.Median(latencies), Bound.AtMost, 2.0, "×"),
+            new Figure(
+                "99th percentile of the latency at 5,000 questions per second, over dnsmasq",
+                Samples.Median(latencies),
+                Bound.AtMost,
+                2.0,
+                "×"
+            ),
         ];
     }
 
@@ -74,24 +117,54 @@ internal static partial class DnsSpeed
 
     private static async Task<double> LatencyAsync(int port, string questions, CancellationToken ct)
     {
-        var output = await QueryAsync(port, questions, ct, "-l", "2", "-v", "-Q", SteadyPerSecond.ToString(CultureInfo.InvariantCulture));
-        var latencies = AnswerLine().Matches(output).Select(m => double.Parse(m.Groups[1].Value, CultureInfo.InvariantCulture)).Order().ToList();
+        var output = await QueryAsync(
+            port,
+            questions,
+            ct,
+            "-l",
+            "2",
+            "-v",
+            "-Q",
+            SteadyPerSecond.ToString(CultureInfo.InvariantCulture)
+        );
+        var latencies = AnswerLine()
+            .Matches(output)
+            .Select(m => double.Parse(m.Groups[1].Value, CultureInfo.InvariantCulture))
+            .Order()
+            .ToList();
         return latencies[latencies.Count * 99 / 100];
     }
 
     // Every question must get its address: a fast refusal is no answer.
-    private static async Task<string> QueryAsync(int port, string questions, CancellationToken ct, params string[] arguments)
+    private static async Task<string> QueryAsync(
+        int port,
+        string questions,
+        CancellationToken ct,
+        params string[] arguments
+    )
     {
-        using var running = Process.Start(new ProcessStartInfo("dnsperf", ["-s", "127.0.0.1", "-p", port.ToString(CultureInfo.InvariantCulture), "-d", questions, .. arguments]) { RedirectStandardOutput = true })
-            ?? throw new InvalidOperationException("dnsperf did not start.");
+        using var running = Process.Start(
+            new ProcessStartInfo(
+                "dnsperf",
+                ["-s", "127.0.0.1", "-p", port.ToString(CultureInfo.InvariantCulture), "-d", questions, .. arguments]
+            )
+            {
+                RedirectStandardOutput = true,
+            }
+        ) ?? throw new InvalidOperationException("dnsperf did not start.");
         var output = await running.StandardOutput.ReadToEndAsync(ct);
         await running.WaitForExitAsync(ct);
-        return output.Contains("NOERROR ", StringComparison.Ordinal) && output.Contains("(100.00%)\n  Queries lost:         0 ", StringComparison.Ordinal)
+        return
+            output.Contains("NOERROR ", StringComparison.Ordinal)
+            && output.Contains("(100.00%)\n  Queries lost:         0 ", StringComparison.Ordinal)
             ? output
-            : throw new InvalidOperationException($"Some answers are missing or wrong: {output[Math.Max(0, output.Length - 1000)..]}");
+            : throw new InvalidOperationException(
+                $"Some answers are missing or wrong: {output[Math.Max(0, output.Length - 1000)..]}"
+            );
     }
 
-    private static string GetName(DnsServiceEntry service) => $"{service.Name}.{service.Stack}.{NetworkNameIndex.Domain}";
+    private static string GetName(DnsServiceEntry service) =>
+        $"{service.Name}.{service.Stack}.{NetworkNameIndex.Domain}";
 
     [GeneratedRegex(@"Queries per second:\s+([0-9.]+)")]
     private static partial Regex RateLine();

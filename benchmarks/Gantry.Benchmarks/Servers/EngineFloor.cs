@@ -10,8 +10,8 @@ using Gantry.Worker.Docker.Mapping;
 namespace Gantry.Benchmarks.Servers;
 
 /// <summary>
-/// The same calls that a worker makes, sent straight to the engine: one network, then create and start, four at a time. The
-/// bodies are made by the worker's own code from the file that is deployed.
+/// The same calls that a worker makes, sent straight to the engine: one network, then create and start, four at a time.
+/// The bodies are made by the worker's own code from the file that is deployed.
 /// </summary>
 internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string image = Sleeper.Image)
 {
@@ -31,9 +31,19 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
         using var semaphore = new SemaphoreSlim(AtOnce);
         var spec = Read(stack, replicas);
         var begin = time.GetTimestamp();
-        var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []), _cluster, Subnet, []), ct);
+        var created = await engine.Networks.CreateAsync(
+            NetworkCreateRequestMapper.ToRequest(
+                new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []),
+                _cluster,
+                Subnet,
+                []
+            ),
+            ct
+        );
         var service = spec.Services.Single();
-        var containers = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(CreateTask(stack, slot, service), semaphore, ct)));
+        var containers = await Task.WhenAll(
+            Enumerable.Range(1, replicas).Select(slot => StartAsync(CreateTask(stack, slot, service), semaphore, ct))
+        );
         var last = await events.LastAsync(ct);
 
         await Task.WhenAll(containers.Select(id => RemoveAsync(id, semaphore, ct)));
@@ -47,15 +57,31 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
     {
         using var semaphore = new SemaphoreSlim(AtOnce);
         var spec = Read(stack, replicas);
-        var created = await engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []), _cluster, Subnet, []), ct);
+        var created = await engine.Networks.CreateAsync(
+            NetworkCreateRequestMapper.ToRequest(
+                new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []),
+                _cluster,
+                Subnet,
+                []
+            ),
+            ct
+        );
         var service = spec.Services.Single();
-        var old = await Task.WhenAll(Enumerable.Range(1, replicas).Select(slot => StartAsync(CreateTask(stack, slot, service), semaphore, ct)));
+        var old = await Task.WhenAll(
+            Enumerable.Range(1, replicas).Select(slot => StartAsync(CreateTask(stack, slot, service), semaphore, ct))
+        );
 
         await using var events = StartEvents.Listen(engine, $"{GantryObjectLabels.Cluster}={_cluster}", replicas, time);
         var begin = time.GetTimestamp();
         List<string> all = [.. old];
         foreach (var group in old.Index().Chunk(parallelism))
-            all.AddRange(await Task.WhenAll(group.Select(o => StartAsync(CreateTask(stack, o.Index + 1, service), semaphore, ct, instead: o.Item))));
+            all.AddRange(
+                await Task.WhenAll(
+                    group.Select(o =>
+                        StartAsync(CreateTask(stack, o.Index + 1, service), semaphore, ct, instead: o.Item)
+                    )
+                )
+            );
         var last = await events.LastAsync(ct);
 
         await Task.WhenAll(all.Select(id => RemoveAsync(id, semaphore, ct)));
@@ -63,7 +89,12 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
         return time.GetElapsedTime(begin, last);
     }
 
-    private async Task<string> StartAsync(AssignedTask task, SemaphoreSlim semaphore, CancellationToken ct, string? instead = null)
+    private async Task<string> StartAsync(
+        AssignedTask task,
+        SemaphoreSlim semaphore,
+        CancellationToken ct,
+        string? instead = null
+    )
     {
         await semaphore.WaitAsync(ct);
         try
@@ -94,13 +125,29 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
         }
     }
 
-    private AssignedTask CreateTask(string stack, int slot, ServiceSpec service) => new(
-        _ids.CreateTaskId(), stack, service.Name, _ids.CreateServiceId(), slot, 1, new string('0', 64), service.Container.Image,
-        service.Container, DesiredTaskState.Running, TaskState.Assigned);
+    private AssignedTask CreateTask(string stack, int slot, ServiceSpec service) =>
+        new(
+            _ids.CreateTaskId(),
+            stack,
+            service.Name,
+            _ids.CreateServiceId(),
+            slot,
+            1,
+            new string('0', 64),
+            service.Container.Image,
+            service.Container,
+            DesiredTaskState.Running,
+            TaskState.Assigned
+        );
 
     private StackSpec Read(string stack, int replicas)
     {
-        var bundle = new Bundle([new BundleFile("compose.yaml", Sleeper.Compose(replicas, image))], [], new Dictionary<string, string>(), []);
+        var bundle = new Bundle(
+            [new BundleFile("compose.yaml", Sleeper.Compose(replicas, image))],
+            [],
+            new Dictionary<string, string>(),
+            []
+        );
         return ComposeReader.Read(stack, bundle) is ComposeReadResult.ValidStack accepted
             ? accepted.Stack
             : throw new InvalidOperationException("The benchmark's own compose file is refused.");

@@ -9,13 +9,19 @@ internal static class IdleMemory
 
     private static readonly TimeSpan Settle = TimeSpan.FromMinutes(1);
 
-    public static Benchmark Benchmark { get; } = new("idle-memory", "resident memory of an idle server with 20 tasks", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new("idle-memory", "resident memory of an idle server with 20 tasks", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         await using var server = await BenchServer.StartAsync(run, ct);
         await server.DeployAsync("bench-idle", Sleeper.Compose(Tasks), ct);
-        await server.UntilAsync(async token => (await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, token)).Items is [{ InService: Tasks }], ct);
+        await server.UntilAsync(
+            async token =>
+                (await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, token)).Items
+                    is [{ InService: Tasks }],
+            ct
+        );
 
         await Task.Delay(Settle, run.Time, ct);
         var resident = server.ResidentMegabytes;

@@ -7,7 +7,10 @@ using Gantry.Model.Ingress;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>Requests through Gantry's ingress and through Debian's Caddy: the same 500 hosts, the same tasks, one after the other.</summary>
+/// <summary>
+/// Requests through Gantry's ingress and through Debian's Caddy: the same 500 hosts, the same tasks, one after the
+/// other.
+/// </summary>
 internal static partial class IngressSpeed
 {
     private const int Hosts = 500;
@@ -17,7 +20,12 @@ internal static partial class IngressSpeed
     /// <summary>Stands in the certificate too: wrk asks for the name that it connects to.</summary>
     private const string Target = "localhost";
 
-    public static Benchmark Benchmark { get; } = new("ingress", "requests through the ingress over Caddy, 500 hosts, 32 connections, with and without TLS", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new(
+            "ingress",
+            "requests through the ingress over Caddy, 500 hosts, 32 connections, with and without TLS",
+            RunAsync
+        );
 
     /// <remarks>With <c>GANTRY_EARLIER</c> set to another build, also compares with that.</remarks>
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
@@ -29,18 +37,53 @@ internal static partial class IngressSpeed
             var certificate = SelfSignedCertificate.Create(Target);
             var (script, config) = (Path.Combine(folder.FullName, "hosts.lua"), CreateConfig(tasks, certificate));
             await File.WriteAllTextAsync(script, Script, ct);
-            var (ours, caddys, earliers) = ((Ports.Free(), Ports.Free()), (Ports.Free(), Ports.Free()), (Ports.Free(), Ports.Free()));
-            await using var gantry = await ProxyProcess.StartGantryAsync(run.Binary, folder.CreateSubdirectory("new"), config, ours, ct);
-            await using var caddy = await ProxyProcess.StartCaddyAsync(folder, FormatSites(tasks, caddys), GetHost(0), certificate, caddys, ct);
-            List<Figure> figures = [.. (await CompareAsync(ours, caddys, script, ct)).SelectMany(scheme => Figures(scheme.Key, scheme.Value))];
+            var (ours, caddys, earliers) = (
+                (Ports.Free(), Ports.Free()),
+                (Ports.Free(), Ports.Free()),
+                (Ports.Free(), Ports.Free())
+            );
+            await using var gantry = await ProxyProcess.StartGantryAsync(
+                run.Binary,
+                folder.CreateSubdirectory("new"),
+                config,
+                ours,
+                ct
+            );
+            await using var caddy = await ProxyProcess.StartCaddyAsync(
+                folder,
+                FormatSites(tasks, caddys),
+                GetHost(0),
+                certificate,
+                caddys,
+                ct
+            );
+            List<Figure> figures =
+            [
+                .. (await CompareAsync(ours, caddys, script, ct)).SelectMany(scheme =>
+                    Figures(scheme.Key, scheme.Value)
+                ),
+            ];
             if (Environment.GetEnvironmentVariable("GANTRY_EARLIER") is not { Length: > 0 } binary)
                 return figures;
 
-            await using var earlier = await ProxyProcess.StartGantryAsync(binary, folder.CreateSubdirectory("old"), config, earliers, ct);
+            await using var earlier = await ProxyProcess.StartGantryAsync(
+                binary,
+                folder.CreateSubdirectory("old"),
+                config,
+                earliers,
+                ct
+            );
             figures.AddRange(
                 from scheme in await CompareAsync(ours, earliers, script, ct)
                 let ratio = Samples.Median(scheme.Value.Select(pair => pair.Ours.PerSecond / pair.Other.PerSecond))
-                select new Figure($"{scheme.Key}, requests per second over the earlier build", ratio, Bound.AtLeast, 0.95, "×"));
+                select new Figure(
+                    $"{scheme.Key}, requests per second over the earlier build",
+                    ratio,
+                    Bound.AtLeast,
+                    0.95,
+                    "×"
+                )
+            );
             return figures;
         }
         finally
@@ -50,13 +93,27 @@ internal static partial class IngressSpeed
     }
 
     private static async Task<Dictionary<string, List<Pair>>> CompareAsync(
-        (int Http, int Https) ours, (int Http, int Https) other, string script, CancellationToken ct)
+        (int Http, int Https) ours,
+        (int Http, int Https) other,
+        string script,
+        CancellationToken ct
+    )
     {
         var (plain, secure) = (new List<Pair>(), new List<Pair>());
         for (var round = 0; round < Rounds; round++)
         {
-            plain.Add(new Pair(await LoadAsync($"http://{Target}:{ours.Http}/", script, ct), await LoadAsync($"http://{Target}:{other.Http}/", script, ct)));
-            secure.Add(new Pair(await LoadAsync($"https://{Target}:{ours.Https}/", script, ct), await LoadAsync($"https://{Target}:{other.Https}/", script, ct)));
+            plain.Add(
+                new Pair(
+                    await LoadAsync($"http://{Target}:{ours.Http}/", script, ct),
+                    await LoadAsync($"http://{Target}:{other.Http}/", script, ct)
+                )
+            );
+            secure.Add(
+                new Pair(
+                    await LoadAsync($"https://{Target}:{ours.Https}/", script, ct),
+                    await LoadAsync($"https://{Target}:{other.Https}/", script, ct)
+                )
+            );
         }
 
         return new() { ["HTTP"] = plain, ["HTTPS"] = secure };
@@ -64,51 +121,94 @@ internal static partial class IngressSpeed
 
     // Pair by pair: a machine whose speed drifts drifts for both.
     private static IEnumerable<Figure> Figures(string scheme, List<Pair> pairs) =>
-    [
-        new($"{scheme}, requests per second over Caddy ({Samples.Median(pairs.Select(p => p.Ours.PerSecond)):#,0} /s)", Samples.Median(pairs.Select(p => p.Ours.PerSecond / p.Other.PerSecond)), Bound.AtLeast, 3, "×"),
-        new($"{scheme}, p99 over Caddy ({Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds)):0.0} ms)", Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds / p.Other.P99Milliseconds)), Bound.AtMost, 0.5, "×"),
-    ];
+        [
+            new(
+                $"{scheme}, requests per second over Caddy ({Samples.Median(pairs.Select(p => p.Ours.PerSecond)):#,0} /s)",
+                Samples.Median(pairs.Select(p => p.Ours.PerSecond / p.Other.PerSecond)),
+                Bound.AtLeast,
+                3,
+                "×"
+            ),
+            new(
+                $"{scheme}, p99 over Caddy ({Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds)):0.0} ms)",
+                Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds / p.Other.P99Milliseconds)),
+                Bound.AtMost,
+                0.5,
+                "×"
+            ),
+        ];
 
     private static IngressConfig CreateConfig(AnsweringTasks tasks, SelfSignedCertificate certificate)
     {
         var route = new IngressRoute(tasks.Port) { Tls = "bench", AllowsHttp = true };
-        return new IngressConfig([.. Enumerable.Range(0, Hosts).Select(i => new IngressBackendService("bench", $"web-{i}", [route with { Hosts = [GetHost(i)] }], [tasks.GetAddress(i)]))])
+        return new IngressConfig([
+            .. Enumerable
+                .Range(0, Hosts)
+                .Select(i => new IngressBackendService(
+                    "bench",
+                    $"web-{i}",
+                    [route with { Hosts = [GetHost(i)] }],
+                    [tasks.GetAddress(i)]
+                )),
+        ])
         {
             Certificates = [new IngressCertificate("bench", 1, [Target]) { Pem = certificate.Chain + certificate.Key }],
         };
     }
 
-    private static string FormatSites(AnsweringTasks tasks, (int Http, int Https) ports) => string.Concat(Enumerable.Range(0, Hosts).Select(i =>
-        $"http://{GetHost(i)}:{ports.Http}, https://{GetHost(i)}:{ports.Https} {{\n  reverse_proxy {tasks.GetAddress(i)}:{tasks.Port}\n}}\n"));
+    private static string FormatSites(AnsweringTasks tasks, (int Http, int Https) ports) =>
+        string.Concat(
+            Enumerable
+                .Range(0, Hosts)
+                .Select(i =>
+                    $"http://{GetHost(i)}:{ports.Http}, https://{GetHost(i)}:{ports.Https} {{\n  reverse_proxy {tasks.GetAddress(i)}:{tasks.Port}\n}}\n"
+                )
+        );
 
     private static string GetHost(int i) => $"web-{i}.example.com";
 
     private static async Task<Load> LoadAsync(string url, string script, CancellationToken ct)
     {
-        using var wrk = Process.Start(new ProcessStartInfo("wrk", ["-t1", "-c32", "-d5s", "--latency", "-s", script, url]) { RedirectStandardOutput = true })
-            ?? throw new InvalidOperationException("wrk did not start.");
+        using var wrk = Process.Start(
+            new ProcessStartInfo("wrk", ["-t1", "-c32", "-d5s", "--latency", "-s", script, url])
+            {
+                RedirectStandardOutput = true,
+            }
+        ) ?? throw new InvalidOperationException("wrk did not start.");
         var output = await wrk.StandardOutput.ReadToEndAsync(ct);
         await wrk.WaitForExitAsync(ct);
-        if (output.Contains("Non-2xx", StringComparison.Ordinal) || output.Contains("Socket errors", StringComparison.Ordinal))
+        if (
+            output.Contains("Non-2xx", StringComparison.Ordinal)
+            || output.Contains("Socket errors", StringComparison.Ordinal)
+        )
             throw new InvalidOperationException($"Some answers of {url} were wrong: {output}");
         var slowest = SlowestLine().Match(output);
-        var unit = slowest.Groups[2].Value switch { "us" => 0.001, "ms" => 1, _ => 1_000 };
-        return new Load(double.Parse(RateLine().Match(output).Groups[1].Value, CultureInfo.InvariantCulture), double.Parse(slowest.Groups[1].Value, CultureInfo.InvariantCulture) * unit);
+        var unit = slowest.Groups[2].Value switch
+        {
+            "us" => 0.001,
+            "ms" => 1,
+            _ => 1_000,
+        };
+        return new Load(
+            double.Parse(RateLine().Match(output).Groups[1].Value, CultureInfo.InvariantCulture),
+            double.Parse(slowest.Groups[1].Value, CultureInfo.InvariantCulture) * unit
+        );
     }
 
     /// <summary>Each request to the next host.</summary>
-    private static string Script => $$"""
-        local requests, i = {}, 0
-        function init(args)
-          for host = 1, {{Hosts}} do
-            requests[host] = wrk.format("GET", "/", {["Host"] = "web-" .. (host - 1) .. ".example.com", ["User-Agent"] = "Mozilla/5.0 (X11; Linux x86_64)", ["Accept"] = "text/html"})
-          end
-        end
-        function request()
-          i = i % {{Hosts}} + 1
-          return requests[i]
-        end
-        """;
+    private static string Script =>
+        $$"""
+            local requests, i = {}, 0
+            function init(args)
+              for host = 1, {{Hosts}} do
+                requests[host] = wrk.format("GET", "/", {["Host"] = "web-" .. (host - 1) .. ".example.com", ["User-Agent"] = "Mozilla/5.0 (X11; Linux x86_64)", ["Accept"] = "text/html"})
+              end
+            end
+            function request()
+              i = i % {{Hosts}} + 1
+              return requests[i]
+            end
+            """;
 
     [GeneratedRegex(@"Requests/sec:\s*([0-9.]+)")]
     private static partial Regex RateLine();

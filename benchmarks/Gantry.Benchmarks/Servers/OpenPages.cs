@@ -8,7 +8,10 @@ using Gantry.Model.Users;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>What fifty open pages of the web UI cost the server: each keeps a connection, and on it the lists that every page follows.</summary>
+/// <summary>
+/// What fifty open pages of the web UI cost the server: each keeps a connection, and on it the lists that every page
+/// follows.
+/// </summary>
 internal static class OpenPages
 {
     private const int Pages = 50;
@@ -20,15 +23,30 @@ internal static class OpenPages
     private const double MaxIdle = 84;
 
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(30);
-    private static readonly string[] Lists = ["stacks", "services", "tasks", "deployments", "nodes", "events?limit=200"];
+    private static readonly string[] Lists =
+    [
+        "stacks",
+        "services",
+        "tasks",
+        "deployments",
+        "nodes",
+        "events?limit=200",
+    ];
 
-    public static Benchmark Benchmark { get; } = new("open-pages", "memory of the server for 50 open pages, 50 services", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new("open-pages", "memory of the server for 50 open pages, 50 services", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         await using var server = await BenchServer.StartAsync(run, ct);
         await server.DeployAsync(Stack, Compose(), ct);
-        await server.UntilAsync(async timeout => (await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, timeout)).Items.Sum(s => s.InService) == Services, ct);
+        await server.UntilAsync(
+            async timeout =>
+                (
+                    await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, timeout)
+                ).Items.Sum(s => s.InService) == Services,
+            ct
+        );
         var token = await TokenAsync(server, ct);
         using (await OpenAsync(server, token, ct))
             await Task.Delay(Settle, run.Time, ct);
@@ -41,12 +59,28 @@ internal static class OpenPages
 
             // Changes, too, must not leave anything behind for each page.
             for (var i = 0; i < Scalings; i++)
-                await server.DeployAsync(Stack, $"{Compose()}  more: {{image: \"{Sleeper.Image}\", environment: {{N: \"{i}\"}}, deploy: {{replicas: 0}}}}\n", ct);
+                await server.DeployAsync(
+                    Stack,
+                    $"{Compose()}  more: {{image: \"{Sleeper.Image}\", environment: {{N: \"{i}\"}}, deploy: {{replicas: 0}}}}\n",
+                    ct
+                );
             await Task.Delay(Settle, run.Time, ct);
             return
             [
-                new Figure("VmRSS of the idle server with its web UI, a worker and 50 services", before, Bound.AtMost, MaxIdle, "MB"),
-                new Figure("VmRSS of the server, more than without pages", server.ResidentMegabytes - before, Bound.AtMost, 50, "MB"),
+                new Figure(
+                    "VmRSS of the idle server with its web UI, a worker and 50 services",
+                    before,
+                    Bound.AtMost,
+                    MaxIdle,
+                    "MB"
+                ),
+                new Figure(
+                    "VmRSS of the server, more than without pages",
+                    server.ResidentMegabytes - before,
+                    Bound.AtMost,
+                    50,
+                    "MB"
+                ),
             ];
         }
         finally
@@ -60,15 +94,28 @@ internal static class OpenPages
     {
         var text = new StringBuilder("services:\n");
         for (var i = 0; i < Services; i++)
-            text.Append(CultureInfo.InvariantCulture, $"  service-{i}: {{image: \"{Sleeper.Image}\", command: [sleep, \"3600\"], stop_signal: SIGKILL}}\n");
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"  service-{i}: {{image: \"{Sleeper.Image}\", command: [sleep, \"3600\"], stop_signal: SIGKILL}}\n"
+            );
         return text.ToString();
     }
 
     private static async Task<string> TokenAsync(BenchServer server, CancellationToken ct)
     {
-        using var user = await server.Http.PutAsJsonAsync("/v1/users/reader", new PutUserRequest([new RoleGrant(Role.Viewer)], Password: "correct horse battery"), ApiJsonContext.Default.PutUserRequest, ct);
+        using var user = await server.Http.PutAsJsonAsync(
+            "/v1/users/reader",
+            new PutUserRequest([new RoleGrant(Role.Viewer)], Password: "correct horse battery"),
+            ApiJsonContext.Default.PutUserRequest,
+            ct
+        );
         user.EnsureSuccessStatusCode();
-        using var created = await server.Http.PostAsJsonAsync("/v1/credentials", new CreateCredentialRequest(CredentialKind.Token, "pages", "reader"), ApiJsonContext.Default.CreateCredentialRequest, ct);
+        using var created = await server.Http.PostAsJsonAsync(
+            "/v1/credentials",
+            new CreateCredentialRequest(CredentialKind.Token, "pages", "reader"),
+            ApiJsonContext.Default.CreateCredentialRequest,
+            ct
+        );
         created.EnsureSuccessStatusCode();
         return (await created.Content.ReadFromJsonAsync(ApiJsonContext.Default.NewCredential, ct))!.Text;
     }
@@ -77,7 +124,10 @@ internal static class OpenPages
     {
         var page = new Page(server.Https, token);
         foreach (var list in Lists)
-            await page.FollowAsync($"/v1/{list}{(list.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watch=true", ct);
+            await page.FollowAsync(
+                $"/v1/{list}{(list.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watch=true",
+                ct
+            );
         return page;
     }
 
@@ -89,7 +139,19 @@ internal static class OpenPages
 
         public Page(Uri server, string token)
         {
-            _http = new HttpClient(new HttpClientHandler { ServerCertificateCustomValidationCallback = HttpClientHandler.DangerousAcceptAnyServerCertificateValidator }) { BaseAddress = server, DefaultRequestVersion = HttpVersion.Version20, DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact, Timeout = Timeout.InfiniteTimeSpan };
+            _http = new HttpClient(
+                new HttpClientHandler
+                {
+                    ServerCertificateCustomValidationCallback =
+                        HttpClientHandler.DangerousAcceptAnyServerCertificateValidator,
+                }
+            )
+            {
+                BaseAddress = server,
+                DefaultRequestVersion = HttpVersion.Version20,
+                DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+                Timeout = Timeout.InfiniteTimeSpan,
+            };
             _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
         }
 

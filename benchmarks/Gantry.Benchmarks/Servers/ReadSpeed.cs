@@ -5,20 +5,30 @@ using Gantry.Model.Api;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>GET of one service among 1,000, with 64 connections from the same machine: by wrk, and by h2load where there is a unix socket.</summary>
+/// <summary>
+/// GET of one service among 1,000, with 64 connections from the same machine: by wrk, and by h2load where there is a
+/// unix socket.
+/// </summary>
 internal static partial class ReadSpeed
 {
     private const int Services = 1_000;
     private const int MinBytes = 1_024;
 
-    public static Benchmark Benchmark { get; } = new("reads", "GET /v1/services/{id} per second, 1,000 services, HTTPS with a token, and plain on the unix socket", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new(
+            "reads",
+            "GET /v1/services/{id} per second, 1,000 services, HTTPS with a token, and plain on the unix socket",
+            RunAsync
+        );
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         await using var server = await BenchServer.StartAsync(run, ct);
         for (var stack = 0; stack < 10; stack++)
             await server.DeployAsync($"bench-reads-{stack}", BuildStoppedStack(Services / 10), ct);
-        var services = (await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, ct)).Items;
+        var services = (
+            await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, ct)
+        ).Items;
         if (services.Count != Services)
             throw new InvalidOperationException($"There are {services.Count} services.");
 
@@ -48,10 +58,17 @@ internal static partial class ReadSpeed
         var text = new System.Text.StringBuilder("services:\n");
         for (var i = 0; i < services; i++)
         {
-            text.Append(CultureInfo.InvariantCulture, $"  service-{i}:\n    image: {Sleeper.Image}\n    command: [sleep, \"3600\"]\n")
-                .Append("    environment: {DATABASE_URL: \"postgres://shop@db/shop\", CACHE_URL: \"redis://cache\", LOG_LEVEL: info}\n")
+            text.Append(
+                    CultureInfo.InvariantCulture,
+                    $"  service-{i}:\n    image: {Sleeper.Image}\n    command: [sleep, \"3600\"]\n"
+                )
+                .Append(
+                    "    environment: {DATABASE_URL: \"postgres://shop@db/shop\", CACHE_URL: \"redis://cache\", LOG_LEVEL: info}\n"
+                )
                 .Append("    labels: {team: shop, tier: web, dashboard: \"https://example.com/d/shop\"}\n")
-                .Append("    healthcheck: {test: [CMD, \"true\"], interval: 10s, timeout: 2s, retries: 3}\n    deploy: {replicas: 0}\n");
+                .Append(
+                    "    healthcheck: {test: [CMD, \"true\"], interval: 10s, timeout: 2s, retries: 3}\n    deploy: {replicas: 0}\n"
+                );
         }
 
         return text.ToString();
@@ -61,7 +78,9 @@ internal static partial class ReadSpeed
     private static async Task<double> LoadAsync(Uri url, string token, int bodyBytes, CancellationToken ct)
     {
         var script = Path.GetTempFileName();
-        await File.WriteAllTextAsync(script, $$"""
+        await File.WriteAllTextAsync(
+            script,
+            $$"""
             wrk.headers["Authorization"] = "Bearer {{token}}"
             bad = 0
             function response(status, headers, body)
@@ -74,11 +93,17 @@ internal static partial class ReadSpeed
               for _, thread in ipairs(threads) do wrong = wrong + thread:get("bad") end
               print("wrong " .. wrong)
             end
-            """, ct);
+            """,
+            ct
+        );
         try
         {
             var output = await RunAsync("wrk", ["-t1", "-c64", "-d5s", "-s", script, url.ToString()], ct);
-            if (!output.Contains("wrong 0", StringComparison.Ordinal) || output.Contains("Non-2xx", StringComparison.Ordinal) || output.Contains("Socket errors", StringComparison.Ordinal))
+            if (
+                !output.Contains("wrong 0", StringComparison.Ordinal)
+                || output.Contains("Non-2xx", StringComparison.Ordinal)
+                || output.Contains("Socket errors", StringComparison.Ordinal)
+            )
                 throw new InvalidOperationException($"Some answers were wrong: {output}");
             return double.Parse(RateLine().Match(output).Groups[1].Value, CultureInfo.InvariantCulture);
         }
@@ -88,11 +113,20 @@ internal static partial class ReadSpeed
         }
     }
 
-    /// <summary>wrk knows no unix sockets, and h2load looks at no body: all bodies together must be as long as they should be.</summary>
+    /// <summary>
+    /// wrk knows no unix sockets, and h2load looks at no body: all bodies together must be as long as they should be.
+    /// </summary>
     private static async Task<double> LoadSocketAsync(string socket, string path, int bodyBytes, CancellationToken ct)
     {
-        var output = await RunAsync("h2load", ["--h1", "-t1", "-c64", "-n100000", "-B", $"unix:{socket}", $"http://localhost{path}"], ct);
-        if (!output.Contains(" 100000 succeeded, 0 failed, 0 errored, 0 timeout", StringComparison.Ordinal) || !output.Contains($"({bodyBytes * 100_000L}) data", StringComparison.Ordinal))
+        var output = await RunAsync(
+            "h2load",
+            ["--h1", "-t1", "-c64", "-n100000", "-B", $"unix:{socket}", $"http://localhost{path}"],
+            ct
+        );
+        if (
+            !output.Contains(" 100000 succeeded, 0 failed, 0 errored, 0 timeout", StringComparison.Ordinal)
+            || !output.Contains($"({bodyBytes * 100_000L}) data", StringComparison.Ordinal)
+        )
             throw new InvalidOperationException($"Some answers were wrong: {output}");
         return double.Parse(SocketRateLine().Match(output).Groups[1].Value, CultureInfo.InvariantCulture);
     }

@@ -6,7 +6,10 @@ using Gantry.Model.Deployments;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>Requests that clients lose while their service is updated ten times in a row, and how soon a failed release is undone.</summary>
+/// <summary>
+/// Requests that clients lose while their service is updated ten times in a row, and how soon a failed release is
+/// undone.
+/// </summary>
 internal static class ReleaseSpeed
 {
     private const string Stack = "bench-release";
@@ -18,7 +21,12 @@ internal static class ReleaseSpeed
     /// <summary>Of each client: together they ask 500 times a second.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
-    public static Benchmark Benchmark { get; } = new("release", "requests lost during ten updates under 500 requests a second, and how soon a bad version is undone", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new(
+            "release",
+            "requests lost during ten updates under 500 requests a second, and how soon a bad version is undone",
+            RunAsync
+        );
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
@@ -27,14 +35,21 @@ internal static class ReleaseSpeed
         await DeployAsync(server, port, "1", ct);
 
         using var updated = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var clients = Enumerable.Range(0, Clients).Select(_ => Task.Run(() => SendRequestsAsync(port, run.Time, updated.Token), ct)).ToList();
+        var clients = Enumerable
+            .Range(0, Clients)
+            .Select(_ => Task.Run(() => SendRequestsAsync(port, run.Time, updated.Token), ct))
+            .ToList();
         var begin = run.Time.GetTimestamp();
         for (var update = 0; update < Updates; update++)
             await DeployAsync(server, port, $"{update + 2}", ct);
         var elapsed = run.Time.GetElapsedTime(begin);
         await updated.CancelAsync();
-        var (requested, lost) = (await Task.WhenAll(clients)).Aggregate((Asked: 0, Lost: 0), (sum, one) => (sum.Asked + one.Asked, sum.Lost + one.Lost));
-        Console.WriteLine($"   {requested:#,0} requests, {requested / elapsed.TotalSeconds:0} a second, during {Updates} updates of {elapsed.TotalSeconds / Updates:0.0} s");
+        var (requested, lost) = (await Task.WhenAll(clients)).Aggregate((Asked: 0, Lost: 0), (sum, one) =>
+            (sum.Asked + one.Asked, sum.Lost + one.Lost)
+        );
+        Console.WriteLine(
+            $"   {requested:#,0} requests, {requested / elapsed.TotalSeconds:0} a second, during {Updates} updates of {elapsed.TotalSeconds / Updates:0.0} s"
+        );
 
         var undone = new List<double>();
         for (var failure = 0; failure < Failures; failure++)
@@ -43,7 +58,13 @@ internal static class ReleaseSpeed
         return
         [
             new Figure($"requests lost of {requested:#,0} during ten updates", lost, Bound.AtMost, 0, ""),
-            new Figure("a version that does not start: from the request until the old one serves alone, slowest of five", undone.Max(), Bound.AtMost, 7, "s"),
+            new Figure(
+                "a version that does not start: from the request until the old one serves alone, slowest of five",
+                undone.Max(),
+                Bound.AtMost,
+                7,
+                "s"
+            ),
         ];
     }
 
@@ -51,7 +72,9 @@ internal static class ReleaseSpeed
     private static async Task<TimeSpan> DeployAsync(BenchServer server, int port, string version, CancellationToken ct)
     {
         var begin = TimeProvider.System.GetTimestamp();
-        await server.DeployAsync(Stack, $$"""
+        await server.DeployAsync(
+            Stack,
+            $$"""
             services:
               web:
                 image: busybox:1.36
@@ -60,14 +83,31 @@ internal static class ReleaseSpeed
                 ports: ["127.0.0.1:{{port}}:8080"]
                 healthcheck: {test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:8080/"], interval: 1s, timeout: 10s}
                 deploy: {replicas: {{Replicas}}}
-            """, ct);
+            """,
+            ct
+        );
         await server.UntilAsync(
-            async token => (await server.GetAsync($"/v1/deployments?stack={Stack}", ApiJsonContext.Default.ListResponseDeployment, token)).Items[0].State != DeploymentState.Running, ct);
+            async token =>
+                (
+                    await server.GetAsync(
+                        $"/v1/deployments?stack={Stack}",
+                        ApiJsonContext.Default.ListResponseDeployment,
+                        token
+                    )
+                )
+                    .Items[0]
+                    .State != DeploymentState.Running,
+            ct
+        );
         return TimeProvider.System.GetElapsedTime(begin);
     }
 
     /// <summary>Each request over a connection of its own.</summary>
-    private static async Task<(int Asked, int Lost)> SendRequestsAsync(int port, TimeProvider time, CancellationToken ct)
+    private static async Task<(int Asked, int Lost)> SendRequestsAsync(
+        int port,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         var (requested, lost) = (0, 0);
         using var throttle = new PeriodicTimer(Interval, time);

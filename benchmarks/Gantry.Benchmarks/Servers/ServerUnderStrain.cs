@@ -3,7 +3,9 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.Benchmarks.Servers;
 
-/// <summary>The memory that a server takes for a huge request and keeps after a burst of work, and how fast it stops.</summary>
+/// <summary>
+/// The memory that a server takes for a huge request and keeps after a burst of work, and how fast it stops.
+/// </summary>
 internal static class ServerUnderStrain
 {
     private const string Stack = "bench-burst";
@@ -13,22 +15,34 @@ internal static class ServerUnderStrain
 
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(45);
 
-    public static Benchmark Benchmark { get; } = new("strain", "memory for a huge request and after a burst; time to stop", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new("strain", "memory for a huge request and after a burst; time to stop", RunAsync);
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         await using var server = await BenchServer.StartAsync(run, ct);
         var peak = ReadMegabytes(server, "VmHWM");
-        await HostTool.TryRunAsync(ct, "sh", "-c", $"""
+        await HostTool.TryRunAsync(
+            ct,
+            "sh",
+            "-c",
+            $"""
             head -c 100M /dev/zero | tr '\0' ' ' |
               curl -s -o /dev/null --unix-socket {server.SocketPath} -T - -H 'Content-Type: application/json' http://localhost/v1/stacks/large
-            """);
+            """
+        );
         var forRequest = ReadMegabytes(server, "VmHWM") - peak;
 
         var before = ReadMegabytes(server, "RssAnon");
         await server.DeployAsync(Stack, Burst, ct);
         await server.UntilAsync(
-            async token => (await server.Http.GetStringAsync("/v1/tasks", token)).Contains($"{Stack}_one.5000", StringComparison.Ordinal), ct);
+            async token =>
+                (await server.Http.GetStringAsync("/v1/tasks", token)).Contains(
+                    $"{Stack}_one.5000",
+                    StringComparison.Ordinal
+                ),
+            ct
+        );
         var taken = ReadMegabytes(server, "RssAnon") - before;
         await Task.Delay(IdleInterval, run.Time, ct);
         var keptIdle = ReadMegabytes(server, "RssAnon") - before;
@@ -36,7 +50,11 @@ internal static class ServerUnderStrain
         await Task.Delay(IdleInterval, run.Time, ct);
         var keptEmpty = ReadMegabytes(server, "RssAnon") - before;
 
-        using var watch = await server.Http.GetAsync("/v1/tasks?watch=true", HttpCompletionOption.ResponseHeadersRead, ct);
+        using var watch = await server.Http.GetAsync(
+            "/v1/tasks?watch=true",
+            HttpCompletionOption.ResponseHeadersRead,
+            ct
+        );
         var stop = await Samples.TimeAsync(1, run.Time, server.StopAsync);
         return
         [
@@ -49,7 +67,11 @@ internal static class ServerUnderStrain
 
     private static double ReadMegabytes(BenchServer server, string field)
     {
-        var line = File.ReadLines($"/proc/{server.ProcessId}/status").Single(l => l.StartsWith($"{field}:", StringComparison.Ordinal));
-        return long.Parse(line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) / 1024.0;
+        var line = File.ReadLines($"/proc/{server.ProcessId}/status")
+            .Single(l => l.StartsWith($"{field}:", StringComparison.Ordinal));
+        return long.Parse(
+                line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1],
+                CultureInfo.InvariantCulture
+            ) / 1024.0;
     }
 }

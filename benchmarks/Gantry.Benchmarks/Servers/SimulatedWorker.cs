@@ -11,16 +11,24 @@ using Gantry.Worker.Session.Https;
 namespace Gantry.Benchmarks.Servers;
 
 /// <summary>
-/// A node without an engine: the worker's own connection, with a key, a certificate and a TLS session of its own. What is assigned
-/// to it runs at once, what should stop stops at once, and both are reported as a worker does. Names are received and not read: a
-/// thousand workers on the manager's machine would take it all for that.
+/// A node without an engine: the worker's own connection, with a key, a certificate and a TLS session of its own. What
+/// is assigned to it runs at once, what should stop stops at once, and both are reported as a worker does. Names are
+/// received and not read: a thousand workers on the manager's machine would take it all for that.
 /// </summary>
 internal sealed class SimulatedWorker : IAsyncDisposable
 {
     private const string ImageIdentity = "sha256:6a1b0d7a3a7f0b3c9d1d4b6a6d3c2d6a2bf3b1c1c1f0c7b6f2a1d4c3b2a19078";
     private const long Gigabyte = 1L << 30;
 
-    private static readonly ReportedNodeProperties Facts = new("linux", "amd64", "28.0.0", "1.48", Cpus: 64, MemoryBytes: 256 * Gigabyte, DiskBytes: 1_000 * Gigabyte);
+    private static readonly ReportedNodeProperties Facts = new(
+        "linux",
+        "amd64",
+        "28.0.0",
+        "1.48",
+        Cpus: 64,
+        MemoryBytes: 256 * Gigabyte,
+        DiskBytes: 1_000 * Gigabyte
+    );
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
     private const int BeatsPerUsage = 10;
@@ -47,7 +55,14 @@ internal sealed class SimulatedWorker : IAsyncDisposable
 
     /// <param name="assigned">Told how many tasks came that it did not have before.</param>
     public static async Task<SimulatedWorker> JoinAsync(
-        Uri manager, EncodedJoinToken token, string name, string folder, Action<int> assigned, TimeProvider time, CancellationToken ct)
+        Uri manager,
+        EncodedJoinToken token,
+        string name,
+        string folder,
+        Action<int> assigned,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         var own = new NodeCredentialsStore(Directory.CreateDirectory($"{folder}/{name}").FullName);
         var credentials = await new ClusterJoinClient(own, time).JoinAsync(manager, token, name, "127.0.0.1", ct);
@@ -59,7 +74,9 @@ internal sealed class SimulatedWorker : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _endedCts.CancelAsync();
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await _running.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
         _endedCts.Dispose();
     }
 
@@ -71,7 +88,11 @@ internal sealed class SimulatedWorker : IAsyncDisposable
             using var session = CancellationTokenSource.CreateLinkedTokenSource(_endedCts.Token);
             try
             {
-                using var manager = new ManagerConnection(new Uri(_credentials.Managers[0]), ManagerCertificateValidator.CreateOptions(_credentials.Authorities, _credentials.Certificate), _time);
+                using var manager = new ManagerConnection(
+                    new Uri(_credentials.Managers[0]),
+                    ManagerCertificateValidator.CreateOptions(_credentials.Authorities, _credentials.Certificate),
+                    _time
+                );
                 await TalkAsync(manager, session);
             }
             catch (WorkerConnectionException ex)
@@ -84,12 +105,25 @@ internal sealed class SimulatedWorker : IAsyncDisposable
 
     private async Task TalkAsync(ManagerConnection manager, CancellationTokenSource session)
     {
-        var hello = new WorkerHello(_credentials.Id, _name, "127.0.0.1", WorkerProtocolVersion.Oldest, WorkerProtocolVersion.Newest, Facts);
+        var hello = new WorkerHello(
+            _credentials.Id,
+            _name,
+            "127.0.0.1",
+            WorkerProtocolVersion.Oldest,
+            WorkerProtocolVersion.Newest,
+            Facts
+        );
         await manager.CallAsync<WorkerHello, WorkerHelloResponse>(HttpMethod.Post, Path("hello"), hello, session.Token);
-        List<Task> parts = [ReceiveAsync(manager, session.Token), ReportAsync(manager, session.Token), BeatAsync(manager, session.Token)];
+        List<Task> parts =
+        [
+            ReceiveAsync(manager, session.Token),
+            ReportAsync(manager, session.Token),
+            BeatAsync(manager, session.Token),
+        ];
         var first = await Task.WhenAny(parts);
         await session.CancelAsync();
-        await Task.WhenAll(parts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await Task.WhenAll(parts)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await first;
     }
 
@@ -115,7 +149,8 @@ internal sealed class SimulatedWorker : IAsyncDisposable
     private static SimulatedMessage Read(ReadOnlySequence<byte> line)
     {
         var reader = new Utf8JsonReader(line);
-        return JsonSerializer.Deserialize<SimulatedMessage>(ref reader, SimulatedMessage.Options) ?? new SimulatedMessage(null);
+        return JsonSerializer.Deserialize<SimulatedMessage>(ref reader, SimulatedMessage.Options)
+            ?? new SimulatedMessage(null);
     }
 
     private string Path(string rest) => $"/v1/link/{_credentials.Id}/{rest}";
@@ -143,13 +178,25 @@ internal sealed class SimulatedWorker : IAsyncDisposable
     {
         var now = _time.GetUtcNow();
         if (task.Desired > DesiredTaskState.Running)
-            return new ObservedTaskStatus(TaskState.Shutdown, now) { FinishedAt = now, ExitCode = 0, IsContainerGone = true, ImageIdentity = ImageIdentity };
+            return new ObservedTaskStatus(TaskState.Shutdown, now)
+            {
+                FinishedAt = now,
+                ExitCode = 0,
+                IsContainerGone = true,
+                ImageIdentity = ImageIdentity,
+            };
         return new ObservedTaskStatus(TaskState.Running, now)
         {
             ContainerId = $"{task.Id}{task.Id}",
             StartedAt = now,
             ImageIdentity = ImageIdentity,
-            Addresses = [.. task.Container.Networks.Select(n => new TaskAddress(n.Network, $"10.9.{task.Slot / 250}.{task.Slot % 250}"))],
+            Addresses =
+            [
+                .. task.Container.Networks.Select(n => new TaskAddress(
+                    n.Network,
+                    $"10.9.{task.Slot / 250}.{task.Slot % 250}"
+                )),
+            ],
         };
     }
 
@@ -160,7 +207,12 @@ internal sealed class SimulatedWorker : IAsyncDisposable
             await Task.Delay(ReportInterval, _time, ct);
             while (_reports.Reader.TryRead(out var report))
                 _unsaid.Add(report);
-            await manager.PostAsync(Path("reports"), new TaskStatusReport(_credentials.Id, _term, _unsaid), timeout: null, ct);
+            await manager.PostAsync(
+                Path("reports"),
+                new TaskStatusReport(_credentials.Id, _term, _unsaid),
+                timeout: null,
+                ct
+            );
             _unsaid.Clear();
         }
     }
@@ -176,7 +228,20 @@ internal sealed class SimulatedWorker : IAsyncDisposable
         {
             await heartbeats.SendHeartbeatAsync(new Heartbeat(_term, _version), ct);
             if (beat % BeatsPerUsage == 0)
-                await manager.PostAsync(Path("tell"), new NodeReport(_credentials.Id, Facts, new NodeResourceUsage(0.3 + (0.02 * random.NextDouble()), (128 * Gigabyte) + random.NextInt64(Gigabyte)), EngineProblem: null), timeout: null, ct);
+                await manager.PostAsync(
+                    Path("tell"),
+                    new NodeReport(
+                        _credentials.Id,
+                        Facts,
+                        new NodeResourceUsage(
+                            0.3 + (0.02 * random.NextDouble()),
+                            (128 * Gigabyte) + random.NextInt64(Gigabyte)
+                        ),
+                        EngineProblem: null
+                    ),
+                    timeout: null,
+                    ct
+                );
         }
     }
 }

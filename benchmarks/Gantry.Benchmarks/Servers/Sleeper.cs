@@ -6,13 +6,14 @@ internal static class Sleeper
     public const string Image = "busybox:1.36";
 
     // Process 1 ignores TERM unless it says otherwise, and each removal would take its whole grace.
-    public static string Compose(int replicas, string image = Image) => $"""
-        services:
-          main:
-            image: {image}
-            command: [sleep, "3600"]
-            stop_signal: SIGKILL
-            deploy:
-              replicas: {replicas}
-        """;
+    public static string Compose(int replicas, string image = Image) =>
+        $"""
+            services:
+              main:
+                image: {image}
+                command: [sleep, "3600"]
+                stop_signal: SIGKILL
+                deploy:
+                  replicas: {replicas}
+            """;
 }

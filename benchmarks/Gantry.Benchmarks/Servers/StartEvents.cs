@@ -21,7 +21,8 @@ internal sealed class StartEvents : IAsyncDisposable
 
     /// <summary>Begins to listen, before anything is asked for.</summary>
     /// <param name="label"><c>key=value</c>.</param>
-    public static StartEvents Listen(DockerEngine engine, string label, int count, TimeProvider time) => new(engine, label, count, time);
+    public static StartEvents Listen(DockerEngine engine, string label, int count, TimeProvider time) =>
+        new(engine, label, count, time);
 
     /// <returns>Timestamp of the last one that was counted.</returns>
     public Task<long> LastAsync(CancellationToken ct) => _last.Task.WaitAsync(TimeSpan.FromMinutes(2), _time, ct);
@@ -38,7 +39,9 @@ internal sealed class StartEvents : IAsyncDisposable
         var seen = 0;
         try
         {
-            await foreach (var _ in engine.WatchEventsAsync(filter, EngineTimestamp.From(_time.GetUtcNow()), _endedCts.Token))
+            await foreach (
+                var _ in engine.WatchEventsAsync(filter, EngineTimestamp.From(_time.GetUtcNow()), _endedCts.Token)
+            )
             {
                 if (++seen == _count)
                     _last.TrySetResult(_time.GetTimestamp());

@@ -10,12 +10,16 @@ internal sealed class WorkerFleet : IAsyncDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gw-");
     private IReadOnlyList<SimulatedWorker> _workers = [];
 
-    private WorkerFleet()
-    {
-    }
+    private WorkerFleet() { }
 
     public static async Task<WorkerFleet> JoinAsync(
-        BenchServer server, int count, int atOnce, Action<int> assigned, TimeProvider time, CancellationToken ct)
+        BenchServer server,
+        int count,
+        int atOnce,
+        Action<int> assigned,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         var workers = new WorkerFleet();
         var token = await TokenAsync(server, count, ct);
@@ -28,7 +32,15 @@ internal sealed class WorkerFleet : IAsyncDisposable
             await semaphore.WaitAsync(ct);
             try
             {
-                return await SimulatedWorker.JoinAsync(server.Https, token, $"node-{number}", workers._folder.FullName, assigned, time, ct);
+                return await SimulatedWorker.JoinAsync(
+                    server.Https,
+                    token,
+                    $"node-{number}",
+                    workers._folder.FullName,
+                    assigned,
+                    time,
+                    ct
+                );
             }
             finally
             {
@@ -45,9 +57,17 @@ internal sealed class WorkerFleet : IAsyncDisposable
 
     private static async Task<EncodedJoinToken> TokenAsync(BenchServer server, int uses, CancellationToken ct)
     {
-        using var response = await server.Http.PostAsJsonAsync("/v1/join-tokens", new CreateJoinTokenRequest(NodeRole.Worker, Uses: uses), ApiJsonContext.Default.CreateJoinTokenRequest, ct);
+        using var response = await server.Http.PostAsJsonAsync(
+            "/v1/join-tokens",
+            new CreateJoinTokenRequest(NodeRole.Worker, Uses: uses),
+            ApiJsonContext.Default.CreateJoinTokenRequest,
+            ct
+        );
         response.EnsureSuccessStatusCode();
-        var created = await response.Content.ReadFromJsonAsync(ApiJsonContext.Default.NewJoinToken, ct) ?? throw new InvalidOperationException("No token came.");
-        return EncodedJoinToken.TryParse(created.Text, out var token) ? token : throw new InvalidOperationException("The Cannot read token.");
+        var created = await response.Content.ReadFromJsonAsync(ApiJsonContext.Default.NewJoinToken, ct)
+            ?? throw new InvalidOperationException("No token came.");
+        return EncodedJoinToken.TryParse(created.Text, out var token)
+            ? token
+            : throw new InvalidOperationException("The Cannot read token.");
     }
 }

@@ -15,7 +15,8 @@ namespace Gantry.Benchmarks.State;
 /// <summary>How fast the store takes changes. Each measure makes its own store.</summary>
 internal sealed class StoreBench(TimeProvider time)
 {
-    public static Benchmark Benchmark { get; } = new("store", "changes that are durable and visible to a reader with all indexes, per second", RunAsync);
+    public static Benchmark Benchmark { get; } =
+        new("store", "changes that are durable and visible to a reader with all indexes, per second", RunAsync);
 
     private const int NodeCount = 1_000;
     private const int ServiceCount = 1_000;
@@ -55,7 +56,9 @@ internal sealed class StoreBench(TimeProvider time)
         ];
     }
 
-    /// <summary>100,000 tasks get their nodes; the scheduler's own deciding is not in it, the records of the tasks are.</summary>
+    /// <summary>
+    /// 100,000 tasks get their nodes; the scheduler's own deciding is not in it, the records of the tasks are.
+    /// </summary>
     private async Task<double> PlacementsAsync(CancellationToken ct)
     {
         await using var store = await OpenAsync(new MemoryBackend(), ct);
@@ -63,7 +66,12 @@ internal sealed class StoreBench(TimeProvider time)
         var nodes = store.Current.Nodes.Select(n => n.Id).ToArray();
 
         var clock = Stopwatch.StartNew();
-        await InStepsAsync(store, pending.Count, (tx, i) => tx.Put(AssignToNode(pending[i], nodes[i * 7 % nodes.Length])), ct);
+        await InStepsAsync(
+            store,
+            pending.Count,
+            (tx, i) => tx.Put(AssignToNode(pending[i], nodes[i * 7 % nodes.Length])),
+            ct
+        );
         clock.Stop();
 
         if (store.Current.CountReservingTasks(nodes[0]) != ServiceCount * TasksPerService / NodeCount)
@@ -93,18 +101,26 @@ internal sealed class StoreBench(TimeProvider time)
                     {
                         tx.Put(service);
                     },
-                    ct);
+                    ct
+                );
             }
         }
     }
 
-    /// <summary>Status of tasks all over the cluster, against the same rows written raw in transactions of the same size.</summary>
+    /// <summary>
+    /// Status of tasks all over the cluster, against the same rows written raw in transactions of the same size.
+    /// </summary>
     private async Task<(double Ours, double Raw)> TaskUpdatesAsync(string folder, CancellationToken ct)
     {
         await using var store = await OpenAsync(new SqliteBackend(Path.Combine(folder, "tasks.db")), ct);
         var tasks = await FillAsync(store, ct);
         var nodes = store.Current.Nodes.Select(n => n.Id).ToArray();
-        await InStepsAsync(store, tasks.Count, (tx, i) => tx.Put(AssignToNode(tasks[i], nodes[i * 7 % nodes.Length])), ct);
+        await InStepsAsync(
+            store,
+            tasks.Count,
+            (tx, i) => tx.Put(AssignToNode(tasks[i], nodes[i * 7 % nodes.Length])),
+            ct
+        );
 
         // By node, as reports come in.
         var placed = nodes.SelectMany(n => store.Current.GetTasksOnNode(n)).ToList();
@@ -115,38 +131,50 @@ internal sealed class StoreBench(TimeProvider time)
         return (ours, WriteRaw(Path.Combine(folder, "raw.db"), placed, reports));
     }
 
-    private static ServiceTask AssignToNode(ServiceTask task, NodeId node) => task with
-    {
-        NodeId = node,
-        Observed = task.Observed with { State = TaskState.Assigned, Message = "" },
-    };
-
-    private static ServiceTask Running(ServiceTask task) => task with
-    {
-        Observed = task.Observed with
+    private static ServiceTask AssignToNode(ServiceTask task, NodeId node) =>
+        task with
         {
-            State = TaskState.Running,
-            StartedAt = Start,
-            ContainerId = new string('c', 64),
-            Addresses = [new TaskAddress("shop_default", "10.128.0.17")],
-        },
-    };
+            NodeId = node,
+            Observed = task.Observed with { State = TaskState.Assigned, Message = "" },
+        };
 
-    /// <summary>In transactions as large as the store takes; one is filled while the one before becomes durable.</summary>
-    private static async Task InStepsAsync(StateStore store, int count, Action<Transaction, int> write, CancellationToken ct)
+    private static ServiceTask Running(ServiceTask task) =>
+        task with
+        {
+            Observed = task.Observed with
+            {
+                State = TaskState.Running,
+                StartedAt = Start,
+                ContainerId = new string('c', 64),
+                Addresses = [new TaskAddress("shop_default", "10.128.0.17")],
+            },
+        };
+
+    /// <summary>
+    /// In transactions as large as the store takes; one is filled while the one before becomes durable.
+    /// </summary>
+    private static async Task InStepsAsync(
+        StateStore store,
+        int count,
+        Action<Transaction, int> write,
+        CancellationToken ct
+    )
     {
         var updates = new TransactionPipeline(store);
         List<Task> stored = [];
         for (var i = 0; i < count; i += store.Limits.Operations)
         {
             var (from, to) = (i, Math.Min(i + store.Limits.Operations, count));
-            stored.Add(await updates.AddAsync(
-                tx =>
-                {
-                    for (var next = from; next < to; next++)
-                        write(tx, next);
-                },
-                ct));
+            stored.Add(
+                await updates.AddAsync(
+                    tx =>
+                    {
+                        for (var next = from; next < to; next++)
+                            write(tx, next);
+                    },
+                    ct
+                )
+            );
         }
 
         await Task.WhenAll(stored);
@@ -160,8 +188,9 @@ internal sealed class StoreBench(TimeProvider time)
         Schema.Create(database);
         database.Execute("PRAGMA cache_size=-32768");
         using var put = database.Prepare(
-            "INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (6, ?1, ?2, 1, 0, ?3) " +
-            "ON CONFLICT (kind, place, key) DO UPDATE SET value = excluded.value");
+            "INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (6, ?1, ?2, 1, 0, ?3) "
+                + "ON CONFLICT (kind, place, key) DO UPDATE SET value = excluded.value"
+        );
         Write(before);
 
         var rows = Rows(after);
@@ -184,8 +213,14 @@ internal sealed class StoreBench(TimeProvider time)
             database.Execute("COMMIT");
         }
 
-        static List<(byte[] Place, byte[] Key, byte[] Value)> Rows(List<ServiceTask> tasks) => tasks.ConvertAll(t =>
-            (Encoding.UTF8.GetBytes(Schema.GetPartition(t)), Encoding.UTF8.GetBytes(t.Id.ToString()), JsonWithoutDefaults.WriteBytes(t)));
+        static List<(byte[] Place, byte[] Key, byte[] Value)> Rows(List<ServiceTask> tasks) =>
+            tasks.ConvertAll(t =>
+                (
+                    Encoding.UTF8.GetBytes(Schema.GetPartition(t)),
+                    Encoding.UTF8.GetBytes(t.Id.ToString()),
+                    JsonWithoutDefaults.WriteBytes(t)
+                )
+            );
     }
 
     private Task<StateStore> OpenAsync(IStateBackend backend, CancellationToken ct) =>
@@ -197,20 +232,50 @@ internal sealed class StoreBench(TimeProvider time)
         await InStepsAsync(store, nodes.Count, (tx, i) => tx.Put(nodes[i]), ct);
         var services = Enumerable.Range(0, ServiceCount).Select(n => Service($"s{n}")).ToList();
         await InStepsAsync(store, services.Count, (tx, i) => tx.Put(services[i]), ct);
-        var tasks = services.SelectMany(s => Enumerable.Range(1, TasksPerService).Select(slot => Pending(s, slot))).ToList();
+        var tasks = services
+            .SelectMany(s => Enumerable.Range(1, TasksPerService).Select(slot => Pending(s, slot)))
+            .ToList();
         await InStepsAsync(store, tasks.Count, (tx, i) => tx.Put(tasks[i]), ct);
         return tasks;
     }
 
     private Node Node(string name, int index) =>
-        new(_ids.CreateNodeId(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown, index, Start);
+        new(
+            _ids.CreateNodeId(),
+            name,
+            NodeState.Ready,
+            NodeAvailability.Active,
+            "192.0.2.1",
+            ReportedNodeProperties.Unknown,
+            index,
+            Start
+        );
 
     private Service Service(string name) =>
-        new(_ids.CreateServiceId(), "shop", new ServiceSpec(name, new ContainerSpec("busybox:1.36")), ServiceOverrides.None, 1, Start, Start);
+        new(
+            _ids.CreateServiceId(),
+            "shop",
+            new ServiceSpec(name, new ContainerSpec("busybox:1.36")),
+            ServiceOverrides.None,
+            1,
+            Start,
+            Start
+        );
 
-    private ServiceTask Pending(Service service, int slot) => new(
-        _ids.CreateTaskId(), service.Id, service.Stack, service.Name, slot, 1, null, DesiredTaskState.Running, new ObservedTaskStatus(TaskState.Pending, Start), Start)
-    {
-        Reservation = new ComputeResources(CpuNanos: 100_000_000, MemoryBytes: 64L << 20),
-    };
+    private ServiceTask Pending(Service service, int slot) =>
+        new(
+            _ids.CreateTaskId(),
+            service.Id,
+            service.Stack,
+            service.Name,
+            slot,
+            1,
+            null,
+            DesiredTaskState.Running,
+            new ObservedTaskStatus(TaskState.Pending, Start),
+            Start
+        )
+        {
+            Reservation = new ComputeResources(CpuNanos: 100_000_000, MemoryBytes: 64L << 20),
+        };
 }

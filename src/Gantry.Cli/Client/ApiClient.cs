@@ -25,16 +25,14 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     /// <summary>Sends a call and reads the complete response.</summary>
     /// <exception cref="CliException">The server cannot be reached or returned an error.</exception>
     public Task<T> CallAsync<T>(ApiRequest request, JsonTypeInfo<T> type, CancellationToken ct)
-        where T : class =>
-        SendWithTimeoutAsync(request, (answer, token) => ReadAsync(answer.Body, type, token), ct);
+        where T : class => SendWithTimeoutAsync(request, (answer, token) => ReadAsync(answer.Body, type, token), ct);
 
     /// <summary>Reads the complete response as raw bytes: JSON that is only printed need not be parsed.</summary>
     public Task<ReadOnlyMemory<byte>> GetBytesAsync(string path, CancellationToken ct) =>
         SendWithTimeoutAsync(ApiRequest.Get(path), static (answer, token) => ReadAllAsync(answer.Body, token), ct);
 
     public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct)
-        where T : class =>
-        CallAsync(ApiRequest.Get(path), type, ct);
+        where T : class => CallAsync(ApiRequest.Get(path), type, ct);
 
     /// <summary>
     /// Like <see cref="GetAsync{T}(string, JsonTypeInfo{T}, CancellationToken)"/>, for long-running calls.
@@ -44,7 +42,8 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         SendWithTimeoutAsync(ApiRequest.Get(path), (answer, token) => ReadAsync(answer.Body, type, token), ct, timeout);
 
     /// <summary>Sends a call and ignores the response body.</summary>
-    public Task SendAsync(ApiRequest request, CancellationToken ct) => SendWithTimeoutAsync(request, static (_, _) => Task.FromResult(true), ct);
+    public Task SendAsync(ApiRequest request, CancellationToken ct) =>
+        SendWithTimeoutAsync(request, static (_, _) => Task.FromResult(true), ct);
 
     /// <summary>Sends a call and returns the successful response with its body unread.</summary>
     public async Task<HttpExchange> OpenAsync(ApiRequest call, CancellationToken ct)
@@ -71,7 +70,10 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     /// <summary>Reads server-sent events until the server ends the stream.</summary>
     /// <exception cref="IOException">The connection broke: resume after the last id.</exception>
     public async IAsyncEnumerable<SseItem<string>> ReadEventsAsync(
-        string path, string? afterId, [EnumeratorCancellation] CancellationToken ct)
+        string path,
+        string? afterId,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         List<(string, string)> headers = [("Accept", EventStream)];
         if (afterId is not null)
@@ -85,7 +87,10 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     /// <summary>Reads one JSON object per line until the server ends the stream.</summary>
     public async IAsyncEnumerable<T> ReadLinesAsync<T>(
-        string path, JsonTypeInfo<T> type, [EnumeratorCancellation] CancellationToken ct)
+        string path,
+        JsonTypeInfo<T> type,
+        [EnumeratorCancellation] CancellationToken ct
+    )
         where T : class
     {
         var request = ApiRequest.Get(path);
@@ -101,29 +106,43 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     public async Task<WebSocket> ConnectWebSocketAsync(string path, string protocol, CancellationToken ct)
     {
         var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(16));
-        var answer = await OpenAsync(ApiRequest.Get(path) with
-        {
-            Headers =
-            [
-                ("Connection", "Upgrade"), ("Upgrade", "websocket"), ("Sec-WebSocket-Version", "13"),
-                ("Sec-WebSocket-Key", key), ("Sec-WebSocket-Protocol", protocol),
-            ],
-        }, ct);
+        var answer = await OpenAsync(
+            ApiRequest.Get(path) with
+            {
+                Headers =
+                [
+                    ("Connection", "Upgrade"),
+                    ("Upgrade", "websocket"),
+                    ("Sec-WebSocket-Version", "13"),
+                    ("Sec-WebSocket-Key", key),
+                    ("Sec-WebSocket-Protocol", protocol),
+                ],
+            },
+            ct
+        );
         if (answer.Status != 101 || !answer.Response.Headers.Contains("Sec-WebSocket-Accept"))
         {
             await answer.DisposeAsync();
             throw CliException.CreateIncompatibleServerError($"{target} did not open {path} as a WebSocket.");
         }
 
-        return WebSocket.CreateFromStream(answer.Body, new WebSocketCreationOptions
-        {
-            IsServer = false,
-            SubProtocol = protocol,
-            KeepAliveInterval = TimeSpan.FromSeconds(20),
-        });
+        return WebSocket.CreateFromStream(
+            answer.Body,
+            new WebSocketCreationOptions
+            {
+                IsServer = false,
+                SubProtocol = protocol,
+                KeepAliveInterval = TimeSpan.FromSeconds(20),
+            }
+        );
     }
 
-    private async Task<T> SendWithTimeoutAsync<T>(ApiRequest request, Func<HttpExchange, CancellationToken, Task<T>> read, CancellationToken ct, TimeSpan? timeoutOverride = null)
+    private async Task<T> SendWithTimeoutAsync<T>(
+        ApiRequest request,
+        Func<HttpExchange, CancellationToken, Task<T>> read,
+        CancellationToken ct,
+        TimeSpan? timeoutOverride = null
+    )
     {
         var timeout = timeoutOverride ?? CallTimeout;
         try
@@ -137,7 +156,11 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         catch (OperationCanceledException ex) when (ct.IsCancellationRequested && !request.OnlyReads)
         {
             throw new CliException(
-                ExitCode.Interrupted, "Interrupted before the server responded. The change may or may not have been applied.", "Run gantry events to see whether the change was applied.", ex);
+                ExitCode.Interrupted,
+                "Interrupted before the server responded. The change may or may not have been applied.",
+                "Run gantry events to see whether the change was applied.",
+                ex
+            );
         }
 
         async Task<T> ReadWholeAsync(CancellationToken token)
@@ -160,7 +183,9 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         try
         {
             return await JsonSerializer.DeserializeAsync(body, type, ct)
-                ?? throw CliException.CreateIncompatibleServerError("The server sent an empty response where a body was expected.");
+                ?? throw CliException.CreateIncompatibleServerError(
+                    "The server sent an empty response where a body was expected."
+                );
         }
         catch (JsonException ex)
         {
@@ -175,7 +200,11 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     private HttpRequestMessage CreateRequest(ApiRequest call, ApiAddress address)
     {
-        var request = HttpExchange.CreateRequest(call.Method, address is ApiAddress.Https https ? https.Authority : "localhost", call.Path);
+        var request = HttpExchange.CreateRequest(
+            call.Method,
+            address is ApiAddress.Https https ? https.Authority : "localhost",
+            call.Path
+        );
         request.Headers.TryAddWithoutValidation("User-Agent", $"gantry/{ProductVersion.Text}");
         if (target.Token is { } token && (address is ApiAddress.Https || target.IsTokenFromEnvironment))
             request.Headers.TryAddWithoutValidation("Authorization", BuildAuthorization(token, call));
@@ -189,9 +218,10 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     private CliException CreateTimeoutError(ApiRequest request, TimeSpan timeout) =>
         new(ExitCode.Unreachable, $"{target} did not respond within {timeout.TotalSeconds:0} s.", GetHint(request));
 
-    private static string GetHint(ApiRequest request) => request.OnlyReads
-        ? "Check the connection with gantry doctor, then retry."
-        : "The change may or may not have been applied, so check before you retry. Run gantry doctor to check the connection to the server.";
+    private static string GetHint(ApiRequest request) =>
+        request.OnlyReads
+            ? "Check the connection with gantry doctor, then retry."
+            : "The change may or may not have been applied, so check before you retry. Run gantry doctor to check the connection to the server.";
 
     private async Task<T> TranslateErrorsAsync<T>(ApiRequest request, Task<T> reading)
     {
@@ -201,7 +231,12 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         }
         catch (IOException ex)
         {
-            throw new CliException(ExitCode.Unreachable, $"Connection to {target} lost: {ex.Message.TrimEnd('.')}.", GetHint(request), ex);
+            throw new CliException(
+                ExitCode.Unreachable,
+                $"Connection to {target} lost: {ex.Message.TrimEnd('.')}.",
+                GetHint(request),
+                ex
+            );
         }
     }
 }

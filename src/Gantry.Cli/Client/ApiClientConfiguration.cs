@@ -3,12 +3,21 @@ namespace Gantry.Cli.Client;
 /// <summary>The server that a command connects to, with its credentials.</summary>
 /// <param name="Addresses">Tried in this order until one answers.</param>
 /// <param name="CertificateAuthority">PEM. If given, the only trusted root; null trusts the machine's roots.</param>
-internal sealed record ApiClientConfiguration(IReadOnlyList<ApiAddress> Addresses, string? Token = null, string? CertificateAuthority = null)
+internal sealed record ApiClientConfiguration(
+    IReadOnlyList<ApiAddress> Addresses,
+    string? Token = null,
+    string? CertificateAuthority = null
+)
 {
-    /// <summary>The token is that of <c>GANTRY_TOKEN</c>. It is also sent over a unix socket, where the client would otherwise be an administrator.</summary>
+    /// <summary>
+    /// The token is that of <c>GANTRY_TOKEN</c>. It is also sent over a unix socket, where the client would otherwise
+    /// be an administrator.
+    /// </summary>
     public bool IsTokenFromEnvironment { get; init; }
 
-    /// <summary>Saves the CA that replaces <see cref="CertificateAuthority"/>, PEM. Null if users manage the CA elsewhere.</summary>
+    /// <summary>
+    /// Saves the CA that replaces <see cref="CertificateAuthority"/>, PEM. Null if users manage the CA elsewhere.
+    /// </summary>
     public Action<string>? KeepAuthority { get; init; }
 
     public override string ToString() => string.Join(", ", Addresses);

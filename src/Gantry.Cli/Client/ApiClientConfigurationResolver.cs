@@ -23,7 +23,10 @@ internal static class ApiClientConfigurationResolver
         if (getVariable("GANTRY_TOKEN") is { Length: > 0 } token)
             target = target with { Token = token, IsTokenFromEnvironment = true };
         if (target.Token?.Any(c => c is <= ' ' or > '~') == true)
-            throw CliException.CreateUsageError("The token contains invalid characters.", "Copy the complete token without line breaks. Store it in a context with gantry context add --token-file, or set GANTRY_TOKEN.");
+            throw CliException.CreateUsageError(
+                "The token contains invalid characters.",
+                "Copy the complete token without line breaks. Store it in a context with gantry context add --token-file, or set GANTRY_TOKEN."
+            );
         return target;
     }
 
@@ -50,12 +53,18 @@ internal static class ApiClientConfigurationResolver
         name ??= contexts.Current;
         if (name is null)
             return new ApiClientConfiguration([new ApiAddress.UnixSocketAddress(ApiAddress.DefaultSocketPath)]);
-        var context = contexts.Find(name) ?? throw new CliException(
-            ExitCode.NotFound,
-            $"Context '{name}' not found in {file.Path}.",
-            "List contexts with: gantry context ls");
+        var context = contexts.Find(name)
+            ?? throw new CliException(
+                ExitCode.NotFound,
+                $"Context '{name}' not found in {file.Path}.",
+                "List contexts with: gantry context ls"
+            );
         if (context.Addresses.Count == 0)
-            throw new CliException(ExitCode.Error, $"Context '{name}' in {file.Path} has no address.", $"Set one with: gantry context update {name} --address https://HOST");
+            throw new CliException(
+                ExitCode.Error,
+                $"Context '{name}' in {file.Path} has no address.",
+                $"Set one with: gantry context update {name} --address https://HOST"
+            );
         return context.ToTarget() with { KeepAuthority = CreateAuthoritySaver(file, context) };
     }
 
@@ -75,7 +84,12 @@ internal static class ApiClientConfigurationResolver
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot read the CA file {path} (GANTRY_CA_FILE): {ex.Message}", "Set GANTRY_CA_FILE to a file with the cluster's CA certificate, or store the CA in a context with gantry context add --ca.", ex);
+            throw new CliException(
+                ExitCode.Error,
+                $"Cannot read the CA file {path} (GANTRY_CA_FILE): {ex.Message}",
+                "Set GANTRY_CA_FILE to a file with the cluster's CA certificate, or store the CA in a context with gantry context add --ca.",
+                ex
+            );
         }
     }
 }

@@ -16,7 +16,10 @@ internal static class ApiProblemTranslator
             try
             {
                 var problem = await JsonSerializer.DeserializeAsync(
-                    new LengthLimitedStream(answer.Body, MaxProblemLength), ApiJsonContext.Default.ApiProblem, ct);
+                    new LengthLimitedStream(answer.Body, MaxProblemLength),
+                    ApiJsonContext.Default.ApiProblem,
+                    ct
+                );
                 if (problem is not null)
                     return ToException(problem);
             }
@@ -29,7 +32,8 @@ internal static class ApiProblemTranslator
         return new CliException(
             GetExitCode(code: null, answer.Status),
             $"{address} returned status {answer.Status} without an error message.",
-            "Check that this is a Gantry server with the same version as this client: gantry version");
+            "Check that this is a Gantry server with the same version as this client: gantry version"
+        );
     }
 
     public static CliException ToException(ApiProblem problem) =>
@@ -39,31 +43,34 @@ internal static class ApiProblemTranslator
             Code = problem.Code,
         };
 
-    private static int GetExitCode(string? code, int status) => code switch
-    {
-        "usage_error" => ExitCode.Usage,
-        "invalid_compose" => ExitCode.Validation,
-        "logs_gone" => ExitCode.NotFound,
-        "refused" or "invalid_request" or "revision_gone" => ExitCode.Error,
-        "engine_unavailable" or "worker_unreachable" or "store_unavailable" or "secrets_locked" => ExitCode.Error,
-        _ => status switch
+    private static int GetExitCode(string? code, int status) =>
+        code switch
         {
-            401 or 403 => ExitCode.Unauthorised,
-            404 => ExitCode.NotFound,
-            409 or 412 => ExitCode.Conflict,
-            502 or 503 or 504 => ExitCode.Unreachable,
-            _ => ExitCode.Error,
-        },
-    };
+            "usage_error" => ExitCode.Usage,
+            "invalid_compose" => ExitCode.Validation,
+            "logs_gone" => ExitCode.NotFound,
+            "refused" or "invalid_request" or "revision_gone" => ExitCode.Error,
+            "engine_unavailable" or "worker_unreachable" or "store_unavailable" or "secrets_locked" => ExitCode.Error,
+            _ => status switch
+            {
+                401 or 403 => ExitCode.Unauthorised,
+                404 => ExitCode.NotFound,
+                409 or 412 => ExitCode.Conflict,
+                502 or 503 or 504 => ExitCode.Unreachable,
+                _ => ExitCode.Error,
+            },
+        };
 
-    private static string? GetHint(ApiProblem problem) => problem.Code switch
-    {
-        "unauthorized" => "Log in again with gantry login. If GANTRY_TOKEN is set, that token is used instead of the login.",
+    private static string? GetHint(ApiProblem problem) =>
+        problem.Code switch
+        {
+            "unauthorized" =>
+                "Log in again with gantry login. If GANTRY_TOKEN is set, that token is used instead of the login.",
 
-        // A message that names a command already contains the fix.
-        "precondition_failed" when !problem.Detail.Contains("'gantry ", StringComparison.Ordinal) =>
-            "Someone else has made a change in the meantime. Review the plan, then retry.",
-        "engine_unavailable" => "Run gantry doctor to see what is wrong with Docker.",
-        _ => null,
-    };
+            // A message that names a command already contains the fix.
+            "precondition_failed" when !problem.Detail.Contains("'gantry ", StringComparison.Ordinal) =>
+                "Someone else has made a change in the meantime. Review the plan, then retry.",
+            "engine_unavailable" => "Run gantry doctor to see what is wrong with Docker.",
+            _ => null,
+        };
 }

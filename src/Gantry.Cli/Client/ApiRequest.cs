@@ -25,6 +25,12 @@ internal sealed record ApiRequest(string Method, string Path, byte[]? Body = nul
 
     public static ApiRequest Delete(string path) => new("DELETE", path);
 
-    /// <summary>Returns a PUT that fails if the object exists already or, for false, if it does not exist yet.</summary>
-    public ApiRequest Expect(bool isNew) => this with { Headers = [.. Headers ?? [], (isNew ? "If-None-Match" : "If-Match", "*")] };
+    /// <summary>
+    /// Returns a PUT that fails if the object exists already or, for false, if it does not exist yet.
+    /// </summary>
+    public ApiRequest Expect(bool isNew) =>
+        this with
+        {
+            Headers = [.. Headers ?? [], (isNew ? "If-None-Match" : "If-Match", "*")],
+        };
 }

@@ -22,7 +22,10 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
         if (IsStandardStream)
         {
             if (environment.OutIsTerminal)
-                throw CliException.CreateUsageError("A backup cannot be written to a terminal.", "Specify a file, or redirect the output.");
+                throw CliException.CreateUsageError(
+                    "A backup cannot be written to a terminal.",
+                    "Specify a file, or redirect the output."
+                );
             await write(environment.OutBytes);
             return;
         }
@@ -37,7 +40,9 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
         await WriteFileAsync(write, ct);
     }
 
-    /// <summary>Opens a backup. A file is checked first; the others are checked by the node that receives them.</summary>
+    /// <summary>
+    /// Opens a backup. A file is checked first; the others are checked by the node that receives them.
+    /// </summary>
     /// <exception cref="CliException">There is none, or it is damaged.</exception>
     public async Task<Stream> OpenAsync(CancellationToken ct)
     {
@@ -60,7 +65,12 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
             if (file is not null)
                 await file.DisposeAsync();
             var isBad = ex is InvalidDataException;
-            throw new CliException(isBad ? ExitCode.Error : ExitCode.NotFound, $"Cannot restore from {place}: {ex.Message}", isBad ? "Nothing was changed." : null, ex);
+            throw new CliException(
+                isBad ? ExitCode.Error : ExitCode.NotFound,
+                $"Cannot restore from {place}: {ex.Message}",
+                isBad ? "Nothing was changed." : null,
+                ex
+            );
         }
     }
 

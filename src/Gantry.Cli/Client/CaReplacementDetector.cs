@@ -21,12 +21,21 @@ internal static class CaReplacementDetector
             return false;
         var known = new X509Certificate2Collection();
         known.ImportFromPem(pem);
-        return known.All(authority => GetSubjectKeyId(authority) is { } key && !key.AsSpan().SequenceEqual(issuer.Span));
+        return known.All(authority =>
+            GetSubjectKeyId(authority) is { } key && !key.AsSpan().SequenceEqual(issuer.Span)
+        );
     }
 
     /// <param name="connection">A separate connection to the same server, verified in the same way.</param>
-    /// <returns>The CA of the server's certificate, PEM. Null if the server did not return it; the next command asks again.</returns>
-    public static async Task<string?> FindAsync(Stream connection, string host, X509Certificate2 server, CancellationToken ct)
+    /// <returns>
+    /// The CA of the server's certificate, PEM. Null if the server did not return it; the next command asks again.
+    /// </returns>
+    public static async Task<string?> FindAsync(
+        Stream connection,
+        string host,
+        X509Certificate2 server,
+        CancellationToken ct
+    )
     {
         try
         {
@@ -55,5 +64,8 @@ internal static class CaReplacementDetector
         certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier;
 
     private static byte[]? GetSubjectKeyId(X509Certificate2 authority) =>
-        authority.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes.ToArray();
+        authority
+            .Extensions.OfType<X509SubjectKeyIdentifierExtension>()
+            .FirstOrDefault()
+            ?.SubjectKeyIdentifierBytes.ToArray();
 }

@@ -38,7 +38,12 @@ internal sealed class CliContextFile(string path)
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot read the context file {path}: {ex.Message}", "Make the file readable for this user, or set GANTRY_CONFIG to another file.", ex);
+            throw new CliException(
+                ExitCode.Error,
+                $"Cannot read the context file {path}: {ex.Message}",
+                "Make the file readable for this user, or set GANTRY_CONFIG to another file.",
+                ex
+            );
         }
     }
 
@@ -61,7 +66,12 @@ internal sealed class CliContextFile(string path)
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot write the context file {path}: {ex.Message}", "Make the file and its directory writable for this user, or set GANTRY_CONFIG to another file.", ex);
+            throw new CliException(
+                ExitCode.Error,
+                $"Cannot write the context file {path}: {ex.Message}",
+                "Make the file and its directory writable for this user, or set GANTRY_CONFIG to another file.",
+                ex
+            );
         }
     }
 }

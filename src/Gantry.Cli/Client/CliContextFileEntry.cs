@@ -7,9 +7,11 @@ internal sealed record CliContextFileEntry(
     string Name,
     IReadOnlyList<string> Addresses,
     string? Token = null,
-    string? CertificateAuthority = null)
+    string? CertificateAuthority = null
+)
 {
-    public ApiClientConfiguration ToTarget() => new([.. Addresses.Select(ApiAddress.Parse)], Token, CertificateAuthority);
+    public ApiClientConfiguration ToTarget() =>
+        new([.. Addresses.Select(ApiAddress.Parse)], Token, CertificateAuthority);
 
     // Without the token: a record would print all its members.
     public override string ToString() => $"context {Name}";

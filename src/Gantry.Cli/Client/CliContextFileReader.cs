@@ -34,7 +34,10 @@ internal sealed class CliContextFileReader(string path)
         if (!_isInAuthority)
             return false;
         var last = _contexts[^1];
-        _contexts[^1] = last with { CertificateAuthority = $"{last.CertificateAuthority}{line[AuthorityIndent.Length..]}\n" };
+        _contexts[^1] = last with
+        {
+            CertificateAuthority = $"{last.CertificateAuthority}{line[AuthorityIndent.Length..]}\n",
+        };
         return true;
     }
 
@@ -84,8 +87,10 @@ internal sealed class CliContextFileReader(string path)
         }
     }
 
-    private CliException CreateParseError() => new(
-        ExitCode.Error,
-        $"{path}:{_line}: cannot parse this line.",
-        "This file is managed by gantry context. Move it away to start with a new one.");
+    private CliException CreateParseError() =>
+        new(
+            ExitCode.Error,
+            $"{path}:{_line}: cannot parse this line.",
+            "This file is managed by gantry context. Move it away to start with a new one."
+        );
 }

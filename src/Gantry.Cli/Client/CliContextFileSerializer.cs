@@ -10,7 +10,8 @@ namespace Gantry.Cli.Client;
 /// </summary>
 internal static class CliContextFileSerializer
 {
-    private const string Header = "# Servers and tokens of the gantry command. Managed with 'gantry context'. Do not share this file: it contains tokens.\n";
+    private const string Header =
+        "# Servers and tokens of the gantry command. Managed with 'gantry context'. Do not share this file: it contains tokens.\n";
 
     public static string Write(CliContextFileContent set)
     {
@@ -42,9 +43,12 @@ internal static class CliContextFileSerializer
 
     private static string Quote(string value)
     {
-        var isPlain = value.Length > 0 && char.IsAsciiLetter(value[0]) &&
-            value.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/' or ':') &&
-            value is not ("true" or "false" or "null" or "yes" or "no" or "on" or "off") && !value.EndsWith(':');
+        var isPlain =
+            value.Length > 0
+            && char.IsAsciiLetter(value[0])
+            && value.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/' or ':')
+            && value is not ("true" or "false" or "null" or "yes" or "no" or "on" or "off")
+            && !value.EndsWith(':');
         return isPlain ? value : $"\"{JsonEncodedText.Encode(value)}\"";
     }
 }

@@ -8,7 +8,9 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Client;
 
-/// <summary>Reads compose files and everything that they need from this machine, so that the server opens no local paths.</summary>
+/// <summary>
+/// Reads compose files and everything that they need from this machine, so that the server opens no local paths.
+/// </summary>
 internal sealed class ComposeBundleGatherer(CliEnvironment environment)
 {
     private const string ProjectNameVariable = "COMPOSE_PROJECT_NAME";
@@ -26,7 +28,8 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
     public async Task<GatheredComposeBundle> GatherAsync(ComposeFileOptions source, CancellationToken ct)
     {
         // If this .env names the compose files, the .env in their folder is read after it.
-        var givenEnvFiles = source.EnvFiles.Count > 0 ? source.EnvFiles : Split(environment.Variable(EnvFilesVariable), ",");
+        var givenEnvFiles =
+            source.EnvFiles.Count > 0 ? source.EnvFiles : Split(environment.Variable(EnvFilesVariable), ",");
         var suggestion = ResolveProjectFolder(source, source.Files);
         await (givenEnvFiles.Count > 0 ? ReadEnvFilesAsync(givenEnvFiles, ct) : ReadDotenvAsync(suggestion, ct));
         var paths = ResolvePaths(source, suggestion);
@@ -39,7 +42,10 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
             files.Add(new BundleFile(path, await ReadComposeAsync(path, ct)));
         var needed = new ReferencedFileReader(folder, source.AllowsOutside, Find, _envFiles);
         await needed.GatherAsync(files, ct);
-        var bundle = new Bundle(files, needed.Files, needed.Variables, ResolveProfiles(source)) { ProjectDirectory = folder };
+        var bundle = new Bundle(files, needed.Files, needed.Variables, ResolveProfiles(source))
+        {
+            ProjectDirectory = folder,
+        };
         var result = ComposeReader.Read(source.StackName ?? NameFromVariables, bundle, needed.Texts);
         return new GatheredComposeBundle(ResolveStackName(source, result), bundle, result, _notes);
     }
@@ -53,7 +59,11 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
         var gathered = await GatherAsync(source, ct);
         if (gathered.Reading is not ComposeReadResult.ValidStack accepted)
             return gathered;
-        var hosts = accepted.Stack.Services.SelectMany(s => s.Container.GetImages()).Select(ImageReferenceParser.GetRegistryHost).Distinct().ToList();
+        var hosts = accepted
+            .Stack.Services.SelectMany(s => s.Container.GetImages())
+            .Select(ImageReferenceParser.GetRegistryHost)
+            .Distinct()
+            .ToList();
         var logins = await new DockerLoginReader(environment).ReadLoginsAsync(hosts, ct);
         var secretReader = CreateSecretReader(source, gathered);
         var bundle = gathered.Bundle with
@@ -67,29 +77,43 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
 
     /// <returns>One sentence for each config or secret whose value a deploy could not read.</returns>
     public IReadOnlyList<string> FindContentProblems(ComposeFileOptions source, GatheredComposeBundle gathered) =>
-        gathered.Reading is ComposeReadResult.ValidStack accepted ? [.. CreateSecretReader(source, gathered).FindProblems(accepted.Stack)] : [];
+        gathered.Reading is ComposeReadResult.ValidStack accepted
+            ? [.. CreateSecretReader(source, gathered).FindProblems(accepted.Stack)]
+            : [];
 
-    private SecretFileReader CreateSecretReader(ComposeFileOptions source, GatheredComposeBundle gathered) => new(gathered.Bundle.ProjectDirectory!, source.AllowsOutside, Find);
+    private SecretFileReader CreateSecretReader(ComposeFileOptions source, GatheredComposeBundle gathered) =>
+        new(gathered.Bundle.ProjectDirectory!, source.AllowsOutside, Find);
 
     private IReadOnlyList<string> ResolvePaths(ComposeFileOptions source, string folder)
     {
         if (source.Files.Count > 0)
             return source.Files;
-        var separator = Find(SeparatorVariable) is { Length: > 0 } specified ? specified : Path.PathSeparator.ToString();
-        return Split(Find(FilesVariable), separator) is { Count: > 0 } named ? named : DefaultComposeFileNames.Find(folder, _notes.Add);
+        var separator = Find(SeparatorVariable) is { Length: > 0 } specified
+            ? specified
+            : Path.PathSeparator.ToString();
+        return Split(Find(FilesVariable), separator) is { Count: > 0 } named
+            ? named
+            : DefaultComposeFileNames.Find(folder, _notes.Add);
     }
 
     private string ResolveProjectFolder(ComposeFileOptions source, IReadOnlyList<string> files)
     {
         var first = files.FirstOrDefault(f => f != DefaultComposeFileNames.StandardInput);
-        var beside = first is null ? null : Path.GetDirectoryName(Path.GetFullPath(first, environment.WorkingDirectory));
+        var beside = first is null
+            ? null
+            : Path.GetDirectoryName(Path.GetFullPath(first, environment.WorkingDirectory));
         return Path.GetFullPath(source.ProjectDirectory ?? beside ?? ".", environment.WorkingDirectory);
     }
 
     private async Task<string> ReadComposeAsync(string path, CancellationToken ct)
     {
         if (path != DefaultComposeFileNames.StandardInput)
-            return await ComposeProjectFileReader.ReadAsync("compose file", path, Path.GetFullPath(path, environment.WorkingDirectory), ct);
+            return await ComposeProjectFileReader.ReadAsync(
+                "compose file",
+                path,
+                Path.GetFullPath(path, environment.WorkingDirectory),
+                ct
+            );
         using var reader = new StreamReader(environment.In, Encoding.UTF8, leaveOpen: true);
         return await reader.ReadToEndAsync(ct);
     }
@@ -99,7 +123,14 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
         foreach (var path in specified)
         {
             // As in compose: the environment takes precedence, then the last line of all env files.
-            foreach (var (name, value) in await ReadEnvFileAsync(path, Path.GetFullPath(path, environment.WorkingDirectory), environment.Variable, ct))
+            foreach (
+                var (name, value) in await ReadEnvFileAsync(
+                    path,
+                    Path.GetFullPath(path, environment.WorkingDirectory),
+                    environment.Variable,
+                    ct
+                )
+            )
                 _dotenv[name] = value;
         }
     }
@@ -114,35 +145,53 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
             _dotenv.TryAdd(name, value);
     }
 
-    private async Task<IReadOnlyDictionary<string, string>> ReadEnvFileAsync(string displayText, string full, Func<string, string?> find, CancellationToken ct)
+    private async Task<IReadOnlyDictionary<string, string>> ReadEnvFileAsync(
+        string displayText,
+        string full,
+        Func<string, string?> find,
+        CancellationToken ct
+    )
     {
         _envFiles.Add(full);
-        var result = DotenvParser.Parse(displayText, await ComposeProjectFileReader.ReadAsync("env file", displayText, full, ct), find, _dotenv);
+        var result = DotenvParser.Parse(
+            displayText,
+            await ComposeProjectFileReader.ReadAsync("env file", displayText, full, ct),
+            find,
+            _dotenv
+        );
         if (result.Problems.Count == 0)
             return result.Values;
-        throw new CliException(ExitCode.Validation, $"Cannot parse {displayText}.", "Write each line as NAME=value. To check the files without a server, run gantry validate.")
+        throw new CliException(
+            ExitCode.Validation,
+            $"Cannot parse {displayText}.",
+            "Write each line as NAME=value. To check the files without a server, run gantry validate."
+        )
         {
             Details = [.. result.Problems.Select(p => p.ToString())],
         };
     }
 
     // Parses booleans as Go does, and therefore compose.
-    private bool IsSwitchedOn(string variable) => environment.Variable(variable) switch
-    {
-        null or "" or "0" or "f" or "F" or "false" or "FALSE" or "False" => false,
-        "1" or "t" or "T" or "true" or "TRUE" or "True" => true,
-        var other => throw CliException.CreateUsageError($"{variable} must be true or false, but it is '{other}'."),
-    };
+    private bool IsSwitchedOn(string variable) =>
+        environment.Variable(variable) switch
+        {
+            null or "" or "0" or "f" or "F" or "false" or "FALSE" or "False" => false,
+            "1" or "t" or "T" or "true" or "TRUE" or "True" => true,
+            var other => throw CliException.CreateUsageError($"{variable} must be true or false, but it is '{other}'."),
+        };
 
-    private static List<string> Split(string? text, string separator) => [.. (text ?? "").Split(separator, StringSplitOptions.RemoveEmptyEntries)];
+    private static List<string> Split(string? text, string separator) =>
+        [.. (text ?? "").Split(separator, StringSplitOptions.RemoveEmptyEntries)];
 
     private string? Find(string name) => environment.Variable(name) ?? _dotenv.GetValueOrDefault(name);
 
     private string? NameFromVariables => Find(ProjectNameVariable) is { Length: > 0 } name ? name : null;
 
-    private IReadOnlyList<string> ResolveProfiles(ComposeFileOptions source) => source.Profiles.Count > 0
-        ? source.Profiles
-        : Find(ProfilesVariable)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
+    private IReadOnlyList<string> ResolveProfiles(ComposeFileOptions source) =>
+        source.Profiles.Count > 0
+            ? source.Profiles
+            : Find(ProfilesVariable)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+                ?? [];
 
     // If the stack's name is known, let the server decide: it may be newer and support what this client does not.
     private string? ResolveStackName(ComposeFileOptions source, ComposeReadResult result) =>
@@ -160,14 +209,22 @@ internal sealed record ComposeFileOptions(
     IReadOnlyList<string> Profiles,
     string? StackName,
     string? ProjectDirectory,
-    bool AllowsOutside);
+    bool AllowsOutside
+);
 
 /// <summary>A bundle of local compose files and the result of reading it.</summary>
 /// <param name="StackName">Null if the files are invalid and nothing else names the stack.</param>
 /// <param name="Reading">The result of parsing it on this client; the server parses it again.</param>
 /// <param name="Notes">Messages for the user about which files were chosen.</param>
-internal sealed record GatheredComposeBundle(string? StackName, Bundle Bundle, ComposeReadResult Reading, IReadOnlyList<string> Notes)
+internal sealed record GatheredComposeBundle(
+    string? StackName,
+    Bundle Bundle,
+    ComposeReadResult Reading,
+    IReadOnlyList<string> Notes
+)
 {
-    /// <summary>Why values of configs and secrets cannot be read, one sentence each. Empty if this was not checked.</summary>
+    /// <summary>
+    /// Why values of configs and secrets cannot be read, one sentence each. Empty if this was not checked.
+    /// </summary>
     public IReadOnlyList<string> ContentProblems { get; init; } = [];
 }

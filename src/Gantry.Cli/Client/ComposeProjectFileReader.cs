@@ -14,7 +14,10 @@ internal static class ComposeProjectFileReader
     /// <exception cref="CliException">The file is missing or cannot be read.</exception>
     public static async Task<string> ReadAsync(string kind, string displayText, string path, CancellationToken ct)
     {
-        using var text = new StreamReader(new MemoryStream(await ReadBytesAsync(kind, displayText, path, ct)), Encoding.UTF8);
+        using var text = new StreamReader(
+            new MemoryStream(await ReadBytesAsync(kind, displayText, path, ct)),
+            Encoding.UTF8
+        );
         return await text.ReadToEndAsync(ct);
     }
 
@@ -31,18 +34,30 @@ internal static class ComposeProjectFileReader
             {
                 await bytes.WriteAsync(buffer.AsMemory(0, count), ct);
                 if (bytes.Length > MaxBytes)
-                    throw new CliException(ExitCode.Validation, $"The {kind} {displayText} is larger than {MaxBytes / (1024 * 1024)} MiB.", "Check that you specified the right file.");
+                    throw new CliException(
+                        ExitCode.Validation,
+                        $"The {kind} {displayText} is larger than {MaxBytes / (1024 * 1024)} MiB.",
+                        "Check that you specified the right file."
+                    );
             }
 
             return bytes.ToArray();
         }
         catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw CliException.CreateUsageError($"The {kind} {displayText} does not exist.", $"The file was expected at {path}.");
+            throw CliException.CreateUsageError(
+                $"The {kind} {displayText} does not exist.",
+                $"The file was expected at {path}."
+            );
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot read the {kind} {displayText}: {ex.Message}", "Check that the path is a file and that you have permission to read it.", ex);
+            throw new CliException(
+                ExitCode.Error,
+                $"Cannot read the {kind} {displayText}: {ex.Message}",
+                "Check that the path is a file and that you have permission to read it.",
+                ex
+            );
         }
     }
 }

@@ -7,11 +7,24 @@ internal static class DefaultComposeFileNames
 {
     public const string StandardInput = "-";
 
-    private static readonly string[] Names = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+    private static readonly string[] Names =
+    [
+        "compose.yaml",
+        "compose.yml",
+        "docker-compose.yml",
+        "docker-compose.yaml",
+    ];
     private static readonly string[] Overrides =
-        ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
+    [
+        "compose.override.yml",
+        "compose.override.yaml",
+        "docker-compose.override.yml",
+        "docker-compose.override.yaml",
+    ];
 
-    /// <summary>Finds the compose file in the folder or its nearest parent, and its override file if there is one.</summary>
+    /// <summary>
+    /// Finds the compose file in the folder or its nearest parent, and its override file if there is one.
+    /// </summary>
     /// <param name="warn">Called for files that are ignored because another one takes precedence.</param>
     public static IReadOnlyList<string> Find(string folder, Action<string> warn)
     {
@@ -24,14 +37,17 @@ internal static class DefaultComposeFileNames
 
         throw CliException.CreateUsageError(
             $"No compose file found in {folder} or its parent directories.",
-            $"Specify a file with -f FILE, or create {Names[0]}.");
+            $"Specify a file with -f FILE, or create {Names[0]}."
+        );
     }
 
     private static string? FindInFolder(string folder, IEnumerable<string> names, Action<string> warn)
     {
         var found = names.Where(n => File.Exists(Path.Combine(folder, n))).ToList();
         if (found.Count > 1)
-            warn($"{folder} contains {string.Join(" and ", found)}; {found[0]} is used. Choose a file with -f FILE, or remove the others.");
+            warn(
+                $"{folder} contains {string.Join(" and ", found)}; {found[0]} is used. Choose a file with -f FILE, or remove the others."
+            );
         return found.Count > 0 ? Path.Combine(folder, found[0]) : null;
     }
 }

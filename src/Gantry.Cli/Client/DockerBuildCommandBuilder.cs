@@ -9,7 +9,11 @@ namespace Gantry.Cli.Client;
 /// <param name="folder">The project folder; contexts and files are relative to it.</param>
 /// <param name="secrets">The stack's secrets by name.</param>
 /// <param name="images">Image names by service.</param>
-internal sealed class DockerBuildCommandBuilder(string folder, IReadOnlyDictionary<string, SecretSpec> secrets, IReadOnlyDictionary<string, string> images)
+internal sealed class DockerBuildCommandBuilder(
+    string folder,
+    IReadOnlyDictionary<string, SecretSpec> secrets,
+    IReadOnlyDictionary<string, string> images
+)
 {
     /// <summary>Docker reads the Dockerfile from standard input.</summary>
     private const string Inline = "-";
@@ -28,13 +32,23 @@ internal sealed class DockerBuildCommandBuilder(string folder, IReadOnlyDictiona
             arguments.AddRange(["--tag", name]);
         if (ResolveDockerfile(build) is { } dockerfile)
             arguments.AddRange(["--file", dockerfile]);
-        arguments.AddRange(build.Args.SelectMany(a => (string[])["--build-arg", a.Value is { } value ? $"{a.Key}={value}" : a.Key]));
+        arguments.AddRange(
+            build.Args.SelectMany(a => (string[])["--build-arg", a.Value is { } value ? $"{a.Key}={value}" : a.Key])
+        );
         arguments.AddRange(build.Labels.SelectMany(l => (string[])["--label", $"{l.Key}={l.Value}"]));
         arguments.AddRange(build.CacheFrom.SelectMany(c => (string[])["--cache-from", c]));
         arguments.AddRange(build.CacheTo.SelectMany(c => (string[])["--cache-to", c]));
-        arguments.AddRange(build.AdditionalContexts.SelectMany(c => (string[])["--build-context", $"{c.Key}={ResolveAdditionalContext(c.Value)}"]));
+        arguments.AddRange(
+            build.AdditionalContexts.SelectMany(c =>
+                (string[])["--build-context", $"{c.Key}={ResolveAdditionalContext(c.Value)}"]
+            )
+        );
         arguments.AddRange(build.ExtraHosts.SelectMany(h => (string[])["--add-host", h]));
-        arguments.AddRange(build.Ulimits.SelectMany(u => (string[])["--ulimit", string.Create(CultureInfo.InvariantCulture, $"{u.Name}={u.Soft}:{u.Hard}")]));
+        arguments.AddRange(
+            build.Ulimits.SelectMany(u =>
+                (string[])["--ulimit", string.Create(CultureInfo.InvariantCulture, $"{u.Name}={u.Soft}:{u.Hard}")]
+            )
+        );
         arguments.AddRange(build.Secrets.SelectMany(s => (string[])["--secret", FormatSecret(s)]));
         arguments.AddRange(build.Ssh.SelectMany(s => (string[])["--ssh", s]));
         if (build.Platforms.Count > 0)
@@ -50,18 +64,33 @@ internal sealed class DockerBuildCommandBuilder(string folder, IReadOnlyDictiona
         if (build.NoCache)
             arguments.Add("--no-cache");
         arguments.AddRange(build.NoCacheFilter.SelectMany(s => (string[])["--no-cache-filter", s]));
-        arguments.AddRange(build.Entitlements.Concat(build.Privileged ? [Insecure] : []).Distinct().SelectMany(e => (string[])["--allow", e]));
-        arguments.AddRange(FormatAttestation("--provenance", build.Provenance).Concat(FormatAttestation("--sbom", build.Sbom)));
+        arguments.AddRange(
+            build
+                .Entitlements.Concat(build.Privileged ? [Insecure] : [])
+                .Distinct()
+                .SelectMany(e => (string[])["--allow", e])
+        );
+        arguments.AddRange(
+            FormatAttestation("--provenance", build.Provenance).Concat(FormatAttestation("--sbom", build.Sbom))
+        );
 
         // After -- comes the context, which may start with a dash.
         arguments.AddRange(["--", ResolveContext(build.Context)]);
         return arguments;
     }
 
-    /// <summary>Whether the build uses options that docker's legacy builder does not support, so that we can report it clearly.</summary>
+    /// <summary>
+    /// Whether the build uses options that docker's legacy builder does not support, so that we can report it clearly.
+    /// </summary>
     public static bool NeedsBuildKit(BuildSpec build) =>
-        build.Secrets.Count > 0 || build.Ssh.Count > 0 || build.CacheTo.Count > 0 || build.AdditionalContexts.Count > 0
-        || build.Privileged || build.Entitlements.Count > 0 || build.NoCacheFilter.Count > 0 || (build.Provenance ?? build.Sbom) is not null;
+        build.Secrets.Count > 0
+        || build.Ssh.Count > 0
+        || build.CacheTo.Count > 0
+        || build.AdditionalContexts.Count > 0
+        || build.Privileged
+        || build.Entitlements.Count > 0
+        || build.NoCacheFilter.Count > 0
+        || (build.Provenance ?? build.Sbom) is not null;
 
     private static string[] FormatAttestation(string option, string? mode) => mode is null ? [] : [$"{option}={mode}"];
 
@@ -69,17 +98,24 @@ internal sealed class DockerBuildCommandBuilder(string folder, IReadOnlyDictiona
     {
         if (build.DockerfileInline is not null)
             return Inline;
-        return build.Dockerfile is { } file && !RemoteComposePathDetector.Is(build.Context) ? Path.Combine(ResolveContext(build.Context), file) : build.Dockerfile;
+        return build.Dockerfile is { } file && !RemoteComposePathDetector.Is(build.Context)
+            ? Path.Combine(ResolveContext(build.Context), file)
+            : build.Dockerfile;
     }
 
     private string ResolveAdditionalContext(string context) =>
-        BuildSpec.GetContextService(context) is { } service ? $"docker-image://{images[service]}" : ResolveContext(context);
+        BuildSpec.GetContextService(context) is { } service
+            ? $"docker-image://{images[service]}"
+            : ResolveContext(context);
 
-    private string ResolveContext(string context) => RemoteComposePathDetector.Is(context) ? context : Path.GetFullPath(context, folder);
+    private string ResolveContext(string context) =>
+        RemoteComposePathDetector.Is(context) ? context : Path.GetFullPath(context, folder);
 
     private string FormatSecret(BuildSecret secret)
     {
         var declared = secrets[secret.Source];
-        return declared.File is { } file ? $"id={secret.Id},src={Path.GetFullPath(file, folder)}" : $"id={secret.Id},env={declared.Environment}";
+        return declared.File is { } file
+            ? $"id={secret.Id},src={Path.GetFullPath(file, folder)}"
+            : $"id={secret.Id},env={declared.Environment}";
     }
 }

@@ -39,7 +39,9 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
     }
 
     private static string? Find(string path, string program) =>
-        path.Split(':', StringSplitOptions.RemoveEmptyEntries).Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
+        path.Split(':', StringSplitOptions.RemoveEmptyEntries)
+            .Select(folder => Path.Combine(folder, program))
+            .FirstOrDefault(File.Exists);
 
     private static async Task WriteRequestAsync(StreamWriter input, string server, CancellationToken ct)
     {
@@ -54,7 +56,11 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
         }
     }
 
-    private async Task<(DockerCredential?, string?)> QueryHelperAsync(Process process, string server, CancellationToken ct)
+    private async Task<(DockerCredential?, string?)> QueryHelperAsync(
+        Process process,
+        string server,
+        CancellationToken ct
+    )
     {
         using var timeoutCts = new CancellationTokenSource(HelperTimeout, environment.Time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);

@@ -41,11 +41,14 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
         try
         {
             await using var file = File.OpenRead(path);
-            return await JsonSerializer.DeserializeAsync(file, DockerConfigJsonContext.Default.DockerConfigFile, ct) ?? DockerConfigFile.Empty;
+            return await JsonSerializer.DeserializeAsync(file, DockerConfigJsonContext.Default.DockerConfigFile, ct)
+                ?? DockerConfigFile.Empty;
         }
         catch (Exception ex) when (ex is JsonException or IOException or UnauthorizedAccessException)
         {
-            _printer.WriteWarning($"Cannot read {path}, so your Docker registry logins are not sent to the cluster: {ex.Message}");
+            _printer.WriteWarning(
+                $"Cannot read {path}, so your Docker registry logins are not sent to the cluster: {ex.Message}"
+            );
             return DockerConfigFile.Empty;
         }
     }
@@ -60,7 +63,9 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
         return found is null ? null : ToLogin(host, found);
     }
 
-    /// <summary>Returns the registry host of a key, which is a host or a URL from the first registry protocol.</summary>
+    /// <summary>
+    /// Returns the registry host of a key, which is a host or a URL from the first registry protocol.
+    /// </summary>
     private static string ParseHost(string key)
     {
         var scheme = key.IndexOf("://", StringComparison.Ordinal);
@@ -81,7 +86,9 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
             }
             catch (FormatException)
             {
-                _printer.WriteWarning($"Your Docker login for {host} is invalid and is not sent to the cluster. Run docker login {host} again.");
+                _printer.WriteWarning(
+                    $"Your Docker login for {host} is invalid and is not sent to the cluster. Run docker login {host} again."
+                );
                 return null;
             }
         }
@@ -94,12 +101,15 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
 
     private async Task<RegistryLogin?> RunHelperAsync(string helper, string host, CancellationToken ct)
     {
-        var answer = await new DockerCredentialStoreReader(helper, environment).GetAsync(host == DockerHub ? DockerHubKey : host, ct);
+        var answer = await new DockerCredentialStoreReader(helper, environment).GetAsync(
+            host == DockerHub ? DockerHubKey : host,
+            ct
+        );
         if (answer.Problem is { } problem)
             _printer.WriteWarning($"Your Docker login for {host} is not sent to the cluster: {problem}");
-        return answer.Credential is not { Username: { } username, Secret: { } secret }
-            ? null
-            : username == TokenUser ? new RegistryLogin(host, "", "", secret) : new RegistryLogin(host, username, secret);
+        return answer.Credential is not { Username: { } username, Secret: { } secret } ? null
+            : username == TokenUser ? new RegistryLogin(host, "", "", secret)
+            : new RegistryLogin(host, username, secret);
     }
 }
 
@@ -115,7 +125,8 @@ internal sealed record DockerConfigAuth(string? Auth, string? Username, string? 
 internal sealed record DockerConfigFile(
     IReadOnlyDictionary<string, DockerConfigAuth>? Auths,
     IReadOnlyDictionary<string, string>? CredHelpers,
-    string? CredsStore)
+    string? CredsStore
+)
 {
     public static readonly DockerConfigFile Empty = new(null, null, null);
 }

@@ -13,11 +13,18 @@ internal sealed class EventObjectNameResolver(ApiClient api)
     /// <summary>Fetches names from the server if an event has an unknown node.</summary>
     public async Task LoadNamesAsync(IReadOnlyList<EventItem> events, CancellationToken ct)
     {
-        if (_nodes is not null && events.All(e => e.Event.NodeId is not { } node || _nodes.ContainsKey(node.ToString())))
+        if (
+            _nodes is not null
+            && events.All(e => e.Event.NodeId is not { } node || _nodes.ContainsKey(node.ToString()))
+        )
             return;
 
         var nodes = await FetchNodesAsync(ct);
-        var tasks = await api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("all", "true")), ApiJsonContext.Default.ListResponseTaskItem, ct);
+        var tasks = await api.GetAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("all", "true")),
+            ApiJsonContext.Default.ListResponseTaskItem,
+            ct
+        );
         _nodes = nodes.ToDictionary(n => n.Id.ToString(), n => n.Name);
         _tasks = tasks.Items.ToDictionary(t => t.Id.ToString(), t => t.Name);
         foreach (var gone in events.Select(e => e.Event.NodeId?.ToString()).OfType<string>())
@@ -28,7 +35,9 @@ internal sealed class EventObjectNameResolver(ApiClient api)
     {
         try
         {
-            return (await api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)).Items;
+            return (
+                await api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)
+            ).Items;
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.Unauthorised)
         {
@@ -40,13 +49,16 @@ internal sealed class EventObjectNameResolver(ApiClient api)
     public IEnumerable<string> GetNodeNames(ClusterEvent clusterEvent) =>
         clusterEvent.NodeId is { } id && _nodes?.GetValueOrDefault(id.ToString()) is { Length: > 0 } name ? [name] : [];
 
-    /// <returns>Includes the task's name in the event itself, which remains when the server has deleted the task.</returns>
+    /// <returns>
+    /// Includes the task's name in the event itself, which remains when the server has deleted the task.
+    /// </returns>
     public IEnumerable<string> GetTaskNames(ClusterEvent clusterEvent)
     {
         if (clusterEvent.TaskId is not { } id)
             return [];
         var words = clusterEvent.Message.Split(": ", 2);
-        IEnumerable<string> own = clusterEvent.Type.StartsWith("task.", StringComparison.Ordinal) && words.Length == 2 ? [words[0]] : [];
+        IEnumerable<string> own =
+            clusterEvent.Type.StartsWith("task.", StringComparison.Ordinal) && words.Length == 2 ? [words[0]] : [];
         return _tasks.GetValueOrDefault(id.ToString()) is { } name ? own.Append(name) : own;
     }
 }

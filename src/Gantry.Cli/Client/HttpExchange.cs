@@ -19,13 +19,20 @@ internal sealed class HttpExchange(HttpClient client, HttpResponseMessage respon
     public static HttpRequestMessage CreateRequest(string method, string host, string path)
     {
         // The scheme is always http: the connection that HttpClient gets is already encrypted, if it has to be.
-        var url = new Uri($"http://{host}{path}", new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+        var url = new Uri(
+            $"http://{host}{path}",
+            new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
+        );
         return new HttpRequestMessage(HttpMethod.Parse(method), url);
     }
 
     /// <summary>Sends the request, at most once, and reads the response headers.</summary>
     /// <exception cref="IOException">The connection broke, or the response is not HTTP.</exception>
-    public static async Task<HttpExchange> SendAsync(Stream connection, HttpRequestMessage request, CancellationToken ct)
+    public static async Task<HttpExchange> SendAsync(
+        Stream connection,
+        HttpRequestMessage request,
+        CancellationToken ct
+    )
     {
         var client = new HttpClient(CreateHandler(connection)) { Timeout = Timeout.InfiniteTimeSpan };
         try
@@ -49,14 +56,19 @@ internal sealed class HttpExchange(HttpClient client, HttpResponseMessage respon
         client.Dispose();
     }
 
-    private static SocketsHttpHandler CreateHandler(Stream? connection) => new()
-    {
-        // HttpClient asks for a second connection to repeat a request that got no response. That could apply a change twice.
-        ConnectCallback = (_, _) => ValueTask.FromResult(
-            Interlocked.Exchange(ref connection, null) ?? throw new IOException("the server closed the connection without a response")),
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        UseProxy = false,
-        ResponseDrainTimeout = TimeSpan.Zero,
-    };
+    private static SocketsHttpHandler CreateHandler(Stream? connection) =>
+        new()
+        {
+            // HttpClient asks for a second connection to repeat a request that got no response. That could apply a
+            // change twice.
+            ConnectCallback = (_, _) =>
+                ValueTask.FromResult(
+                    Interlocked.Exchange(ref connection, null)
+                        ?? throw new IOException("the server closed the connection without a response")
+                ),
+            AllowAutoRedirect = false,
+            UseCookies = false,
+            UseProxy = false,
+            ResponseDrainTimeout = TimeSpan.Zero,
+        };
 }

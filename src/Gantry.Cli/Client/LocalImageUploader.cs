@@ -19,18 +19,34 @@ internal sealed class LocalImageUploader(ApiClient api)
 
     private readonly Dictionary<string, (string Image, long Bytes)> _unsent = [];
 
-    /// <summary>Adds to a plan which nodes need an image that only this machine's docker has: the server does not know its size.</summary>
-    public StackChangePlan WithUnsent(StackChangePlan plan) => plan with
-    {
-        Services = [.. plan.Services.Select(s => s.MissingImage is null && _unsent.TryGetValue(s.Service, out var unsent) && GetNodes(s) is { Count: > 0 } nodes
-            ? s with { MissingImage = new ImageMissingOnNodes(unsent.Image, unsent.Bytes, nodes) }
-            : s)],
-    };
+    /// <summary>
+    /// Adds to a plan which nodes need an image that only this machine's docker has: the server does not know its size.
+    /// </summary>
+    public StackChangePlan WithUnsent(StackChangePlan plan) =>
+        plan with
+        {
+            Services =
+            [
+                .. plan.Services.Select(s =>
+                    s.MissingImage is null
+                    && _unsent.TryGetValue(s.Service, out var unsent)
+                    && GetNodes(s) is { Count: > 0 } nodes
+                        ? s with
+                        {
+                            MissingImage = new ImageMissingOnNodes(unsent.Image, unsent.Bytes, nodes),
+                        }
+                        : s
+                ),
+            ],
+        };
 
     /// <summary>Returns those of the images that docker has here, in no particular order.</summary>
     /// <param name="images">References or ids.</param>
     /// <returns>Empty if there is no docker, or it does not respond.</returns>
-    public static async Task<IReadOnlyList<LocalImageDetails>> FindAsync(IReadOnlyCollection<string> images, CancellationToken ct)
+    public static async Task<IReadOnlyList<LocalImageDetails>> FindAsync(
+        IReadOnlyCollection<string> images,
+        CancellationToken ct
+    )
     {
         if (images.Count == 0 || Start(["image", "inspect", .. images]) is not { } docker)
             return [];
@@ -44,7 +60,10 @@ internal sealed class LocalImageUploader(ApiClient api)
                 // Docker prints the images that it found, and an error for each of the others.
                 var found = await docker.StandardOutput.ReadToEndAsync(timeoutCts.Token);
                 await docker.WaitForExitAsync(timeoutCts.Token);
-                return string.IsNullOrWhiteSpace(found) ? [] : JsonSerializer.Deserialize(found, LocalImageJsonContext.Default.IReadOnlyListLocalImageDetails) ?? [];
+                return string.IsNullOrWhiteSpace(found)
+                    ? []
+                    : JsonSerializer.Deserialize(found, LocalImageJsonContext.Default.IReadOnlyListLocalImageDetails)
+                        ?? [];
             }
             catch (OperationCanceledException) when (!ct.IsCancellationRequested)
             {
@@ -55,22 +74,36 @@ internal sealed class LocalImageUploader(ApiClient api)
         }
     }
 
-    /// <summary>Sends the images of a deploy that only this machine's docker has, and adds their ids to its bundle.</summary>
+    /// <summary>
+    /// Sends the images of a deploy that only this machine's docker has, and adds their ids to its bundle.
+    /// </summary>
     /// <param name="services">The services whose image may be in the local Docker Engine.</param>
     /// <param name="isDryRun">Nothing is sent.</param>
-    public async Task<Bundle> AddToAsync(Bundle bundle, IReadOnlyList<ServiceSpec> services, bool isDryRun, CancellationToken ct)
+    public async Task<Bundle> AddToAsync(
+        Bundle bundle,
+        IReadOnlyList<ServiceSpec> services,
+        bool isDryRun,
+        CancellationToken ct
+    )
     {
         var images = services.GroupBy(s => bundle.BuiltImages.GetValueOrDefault(s.Name) ?? s.Container.Image).ToList();
         var found = await FindAsync([.. images.Select(i => i.Key)], ct);
         if (found.Count == 0)
             return bundle;
-        var listed = await api.GetAsync(ApiPathBuilder.Build("images"), ApiJsonContext.Default.ListResponseImageItem, ct);
+        var listed = await api.GetAsync(
+            ApiPathBuilder.Build("images"),
+            ApiJsonContext.Default.ListResponseImageItem,
+            ct
+        );
         var (onNodes, pulled) = (GetImagesOnNodes(listed.Items), GetImagesOnNodes(listed.Items.Where(i => !i.IsLocal)));
         var ids = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var users in images)
         {
             var isBuilt = bundle.BuiltImages.ContainsKey(users.First().Name);
-            if (found.FirstOrDefault(i => i.Is(users.Key)) is not { } image || !(isBuilt || await IsLocalAsync(image, users.Key, pulled, ct)))
+            if (
+                found.FirstOrDefault(i => i.Is(users.Key)) is not { } image
+                || !(isBuilt || await IsLocalAsync(image, users.Key, pulled, ct))
+            )
                 continue;
             var id = onNodes.Contains(image.Id) ? image.Id : await SendAsync(image, users, isDryRun, ct);
             foreach (var service in users)
@@ -84,7 +117,12 @@ internal sealed class LocalImageUploader(ApiClient api)
         };
     }
 
-    private async Task<string> SendAsync(LocalImageDetails image, IEnumerable<ServiceSpec> users, bool isDryRun, CancellationToken ct)
+    private async Task<string> SendAsync(
+        LocalImageDetails image,
+        IEnumerable<ServiceSpec> users,
+        bool isDryRun,
+        CancellationToken ct
+    )
     {
         if (!isDryRun)
             return (await PushAsync(image, users.First().Container.Image, node: null, ct)).Id;
@@ -94,13 +132,25 @@ internal sealed class LocalImageUploader(ApiClient api)
     }
 
     private static HashSet<string> GetImagesOnNodes(IEnumerable<ImageItem> images) =>
-        [.. images.Where(i => i.Nodes.Count > 0).Select(i => i.Identity).OfType<string>().Select(i => ImageReferenceParser.GetDigest(i) ?? i)];
+        [
+            .. images
+                .Where(i => i.Nodes.Count > 0)
+                .Select(i => i.Identity)
+                .OfType<string>()
+                .Select(i => ImageReferenceParser.GetDigest(i) ?? i),
+        ];
 
-    private static List<string> GetNodes(PlannedServiceChange service) => [.. service.Tasks.Select(t => t.Node).OfType<string>().Distinct().Order(StringComparer.Ordinal)];
+    private static List<string> GetNodes(PlannedServiceChange service) =>
+        [.. service.Tasks.Select(t => t.Node).OfType<string>().Distinct().Order(StringComparer.Ordinal)];
 
     /// <summary>Whether no registry has the image.</summary>
     /// <param name="pulled">Digests that nodes have from a registry.</param>
-    private async Task<bool> IsLocalAsync(LocalImageDetails image, string name, HashSet<string> pulled, CancellationToken ct)
+    private async Task<bool> IsLocalAsync(
+        LocalImageDetails image,
+        string name,
+        HashSet<string> pulled,
+        CancellationToken ct
+    )
     {
         if (image.RepoDigests is not { Count: > 0 } digests)
             return true;
@@ -108,28 +158,60 @@ internal sealed class LocalImageUploader(ApiClient api)
         // With containerd's image store, docker also lists a digest for what was only built here.
         if (!digests.Any(d => ImageReferenceParser.GetDigest(d) == image.Id) || pulled.Contains(image.Id))
             return false;
-        return (await api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("images", "digest"), ("name", name)), ApiJsonContext.Default.ImageTagResolution, ct)).Digest is null;
+        return (
+            await api.GetAsync(
+                ApiPathBuilder.With(ApiPathBuilder.Build("images", "digest"), ("name", name)),
+                ApiJsonContext.Default.ImageTagResolution,
+                ct
+            )
+        ).Digest
+            is null;
     }
 
     /// <summary>Sends an image to a node, without the layers that the node has.</summary>
     /// <param name="name">The name that it gets there; null: none.</param>
     /// <param name="node">Null: the server chooses one.</param>
     /// <exception cref="CliException">The node does not accept it, or docker cannot read it.</exception>
-    public async Task<ImageTransferResult> PushAsync(LocalImageDetails image, string? name, string? node, CancellationToken ct)
+    public async Task<ImageTransferResult> PushAsync(
+        LocalImageDetails image,
+        string? name,
+        string? node,
+        CancellationToken ct
+    )
     {
-        var path = ApiPathBuilder.With(ApiPathBuilder.Build("images", "upload"), ("id", image.Id), ("name", name), ("node", node));
+        var path = ApiPathBuilder.With(
+            ApiPathBuilder.Build("images", "upload"),
+            ("id", image.Id),
+            ("name", name),
+            ("node", node)
+        );
         using var socket = await api.ConnectWebSocketAsync(path, ImageOffer.Protocol, ct);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         Process? docker = null;
         try
         {
-            await ImageArchiveSender.SendAsync(stream, new ImageOffer(image.Id, image.Size, image.RootFS?.Layers ?? []), Save, ct);
+            await ImageArchiveSender.SendAsync(
+                stream,
+                new ImageOffer(image.Id, image.Size, image.RootFS?.Layers ?? []),
+                Save,
+                ct
+            );
             var result = await stream.ReadMessageAsync<ImageTransferResult>(ct);
-            return result.Problem is null ? result : throw new CliException(ExitCode.Error, $"Node {result.Node} did not accept image {name ?? image.Id}: {result.Problem}");
+            return result.Problem is null
+                ? result
+                : throw new CliException(
+                    ExitCode.Error,
+                    $"Node {result.Node} did not accept image {name ?? image.Id}: {result.Problem}"
+                );
         }
         catch (Exception ex) when (ex is WorkerConnectionException or IOException or WebSocketException)
         {
-            throw new CliException(ExitCode.Unreachable, $"Sending image {name ?? image.Id} failed: {ex.Message}", "Check the nodes with 'gantry node ls', then retry.", ex);
+            throw new CliException(
+                ExitCode.Unreachable,
+                $"Sending image {name ?? image.Id} failed: {ex.Message}",
+                "Check the nodes with 'gantry node ls', then retry.",
+                ex
+            );
         }
         finally
         {
@@ -139,7 +221,8 @@ internal sealed class LocalImageUploader(ApiClient api)
 
         Task<Stream> Save(CancellationToken token)
         {
-            docker = Start(["save", image.Id]) ?? throw new CliException(ExitCode.Error, "Cannot run the docker command to read the image.");
+            docker = Start(["save", image.Id])
+                ?? throw new CliException(ExitCode.Error, "Cannot run the docker command to read the image.");
             docker.BeginErrorReadLine();
             return Task.FromResult(docker.StandardOutput.BaseStream);
         }
@@ -150,7 +233,13 @@ internal sealed class LocalImageUploader(ApiClient api)
     {
         try
         {
-            return Process.Start(new ProcessStartInfo(Executable, arguments) { RedirectStandardOutput = true, RedirectStandardError = true });
+            return Process.Start(
+                new ProcessStartInfo(Executable, arguments)
+                {
+                    RedirectStandardOutput = true,
+                    RedirectStandardError = true,
+                }
+            );
         }
         catch (Win32Exception)
         {
@@ -169,7 +258,8 @@ internal sealed record LocalImageDetails(string Id, long Size)
     public LocalImageLayers? RootFS { get; init; }
 
     /// <param name="image">Reference or id.</param>
-    public bool Is(string image) => Id == image || RepoTags?.Contains(ImageReferenceParser.ToFamiliarName(image)) == true;
+    public bool Is(string image) =>
+        Id == image || RepoTags?.Contains(ImageReferenceParser.ToFamiliarName(image)) == true;
 }
 
 /// <summary>The layers of an image in the local Docker Engine.</summary>

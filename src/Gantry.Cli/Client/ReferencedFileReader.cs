@@ -11,8 +11,15 @@ namespace Gantry.Cli.Client;
 /// </summary>
 /// <param name="folder">The project folder.</param>
 /// <param name="find">Looks up a variable in the environment and the project's env files.</param>
-/// <param name="ownEnvFiles">The project's own env files, absolute. They add nothing new to an include, so they are not sent.</param>
-internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Func<string, string?> find, IReadOnlyCollection<string> ownEnvFiles)
+/// <param name="ownEnvFiles">
+/// The project's own env files, absolute. They add nothing new to an include, so they are not sent.
+/// </param>
+internal sealed class ReferencedFileReader(
+    string folder,
+    bool allowsOutside,
+    Func<string, string?> find,
+    IReadOnlyCollection<string> ownEnvFiles
+)
 {
     // More than the compose reader accepts; it reports the error.
     private const int MaxIncludes = 1_000;
@@ -33,7 +40,11 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
     public async Task GatherAsync(IReadOnlyList<BundleFile> composeFiles, CancellationToken ct)
     {
         ResolveVariables(ComposeFileReferences.Collect(composeFiles, _variables, Texts).Variables);
-        await GatherAsync(ComposeFileReferences.Collect(composeFiles, _variables, Texts), new IncludeScope(null, [], []), ct);
+        await GatherAsync(
+            ComposeFileReferences.Collect(composeFiles, _variables, Texts),
+            new IncludeScope(null, [], []),
+            ct
+        );
     }
 
     private async Task GatherAsync(ComposeFileReferences references, IncludeScope scope, CancellationToken ct)
@@ -66,7 +77,10 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
         var envFiles = new List<BundleFile>();
         foreach (var needed in include.EnvFiles)
         {
-            if ((!needed.IsRequired && ownEnvFiles.Contains(Path.GetFullPath(needed.Path, folder))) || await ReadAsync(needed, ct) is not { } file)
+            if (
+                (!needed.IsRequired && ownEnvFiles.Contains(Path.GetFullPath(needed.Path, folder)))
+                || await ReadAsync(needed, ct) is not { } file
+            )
                 continue;
             ResolveVariables(ComposeFileReferences.FindEnvFileVariables(file.Content));
             envFiles.Add(file);
@@ -116,11 +130,17 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
             throw new CliException(
                 ExitCode.Validation,
                 $"The compose file refers to {file.Path}, which is outside the project directory {folder}.",
-                "Move the file into the project directory, or allow it with --allow-outside.");
+                "Move the file into the project directory, or allow it with --allow-outside."
+            );
         }
 
         // Reading the bundle reports which line refers to the missing file.
-        return _read[file.Path] = File.Exists(full) ? new BundleFile(file.Path, await ComposeProjectFileReader.ReadAsync(DescribeKind(file.Kind), file.Path, full, ct)) : null;
+        return _read[file.Path] = File.Exists(full)
+            ? new BundleFile(
+                file.Path,
+                await ComposeProjectFileReader.ReadAsync(DescribeKind(file.Kind), file.Path, full, ct)
+            )
+            : null;
     }
 
     // Excludes git's own files, where CI systems store tokens, and a home directory that is under version control.
@@ -129,20 +149,29 @@ internal sealed class ReferencedFileReader(string folder, bool allowsOutside, Fu
         var root = folder;
         while (root is not null && !Path.Exists(Path.Combine(root, ".git")))
             root = Path.GetDirectoryName(root);
-        return root is not null && SymbolicLinkResolver.IsInside(root, path) && !SymbolicLinkResolver.IsInside(Path.Combine(root, ".git"), path)
-            && !(find("HOME") is { Length: > 0 } home && SymbolicLinkResolver.IsInside(root, Path.Combine(home, ".ssh")));
+        return root is not null
+            && SymbolicLinkResolver.IsInside(root, path)
+            && !SymbolicLinkResolver.IsInside(Path.Combine(root, ".git"), path)
+            && !(
+                find("HOME") is { Length: > 0 } home && SymbolicLinkResolver.IsInside(root, Path.Combine(home, ".ssh"))
+            );
     }
 
-    private static string DescribeKind(ReferencedFileKind kind) => kind switch
-    {
-        ReferencedFileKind.EnvFile => "env file",
-        ReferencedFileKind.LabelFile => "label file",
-        ReferencedFileKind.SeccompProfile => "seccomp profile",
-        ReferencedFileKind.Compose => "compose file",
-        _ => throw new ArgumentOutOfRangeException(nameof(kind)),
-    };
+    private static string DescribeKind(ReferencedFileKind kind) =>
+        kind switch
+        {
+            ReferencedFileKind.EnvFile => "env file",
+            ReferencedFileKind.LabelFile => "label file",
+            ReferencedFileKind.SeccompProfile => "seccomp profile",
+            ReferencedFileKind.Compose => "compose file",
+            _ => throw new ArgumentOutOfRangeException(nameof(kind)),
+        };
 
     /// <param name="Parent">Null for the project's own files.</param>
     /// <param name="Chain">The files that include this one, by path.</param>
-    private sealed record IncludeScope(IncludeScope? Parent, IReadOnlyList<BundleFile> EnvFiles, IReadOnlyList<string> Chain);
+    private sealed record IncludeScope(
+        IncludeScope? Parent,
+        IReadOnlyList<BundleFile> EnvFiles,
+        IReadOnlyList<string> Chain
+    );
 }

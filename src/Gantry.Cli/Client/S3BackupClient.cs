@@ -17,17 +17,31 @@ internal sealed class S3BackupClient : IDisposable
     /// <param name="place"><c>s3://BUCKET/KEY</c></param>
     /// <param name="endpoint">The server's URL; null uses the environment variables, or else Amazon S3.</param>
     /// <param name="getVariable">Returns the value of an environment variable.</param>
-    /// <exception cref="CliException">The place is invalid, or the variables with the access key are missing.</exception>
+    /// <exception cref="CliException">
+    /// The place is invalid, or the variables with the access key are missing.
+    /// </exception>
     public S3BackupClient(string place, string? endpoint, Func<string, string?> getVariable)
     {
         if (place[Scheme.Length..].Split('/', 2) is not [{ Length: > 0 } bucket, { Length: > 0 } key])
             throw CliException.CreateUsageError($"{place} is not a valid S3 URL. Use s3://BUCKET/KEY.");
-        if (getVariable("AWS_ACCESS_KEY_ID") is not { Length: > 0 } id || getVariable("AWS_SECRET_ACCESS_KEY") is not { Length: > 0 } secret)
-            throw CliException.CreateUsageError($"No S3 access key is set for {place}.", "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
+        if (
+            getVariable("AWS_ACCESS_KEY_ID") is not { Length: > 0 } id
+            || getVariable("AWS_SECRET_ACCESS_KEY") is not { Length: > 0 } secret
+        )
+            throw CliException.CreateUsageError(
+                $"No S3 access key is set for {place}.",
+                "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+            );
         var region = getVariable("AWS_REGION") ?? getVariable("AWS_DEFAULT_REGION") ?? "us-east-1";
-        var server = endpoint ?? getVariable("AWS_ENDPOINT_URL_S3") ?? getVariable("AWS_ENDPOINT_URL") ?? $"https://s3.{region}.amazonaws.com";
+        var server = endpoint
+            ?? getVariable("AWS_ENDPOINT_URL_S3")
+            ?? getVariable("AWS_ENDPOINT_URL")
+            ?? $"https://s3.{region}.amazonaws.com";
         if (!Uri.TryCreate(server, UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https"))
-            throw CliException.CreateUsageError($"'{server}' is not a valid URL of an S3 server.", "Use https://HOST[:PORT].");
+            throw CliException.CreateUsageError(
+                $"'{server}' is not a valid URL of an S3 server.",
+                "Use https://HOST[:PORT]."
+            );
 
         AWSCredentials credentials = getVariable("AWS_SESSION_TOKEN") is { Length: > 0 } token
             ? new SessionAWSCredentials(id, secret, token)
@@ -52,7 +66,9 @@ internal sealed class S3BackupClient : IDisposable
         var uploadId = (await TranslateErrorsAsync(_s3.InitiateMultipartUploadAsync(_bucket, _key, ct))).UploadId;
         try
         {
-            await using var parts = new S3MultipartUpload((number, part) => UploadPartAsync(uploadId, number, part, ct));
+            await using var parts = new S3MultipartUpload(
+                (number, part) => UploadPartAsync(uploadId, number, part, ct)
+            );
             await write(parts);
             var request = new CompleteMultipartUploadRequest
             {
@@ -98,10 +114,21 @@ internal sealed class S3BackupClient : IDisposable
         {
             return await call;
         }
-        catch (Exception ex) when (ex is AmazonServiceException or AmazonClientException or HttpRequestException or IOException or TimeoutException)
+        catch (Exception ex)
+            when (ex
+                    is AmazonServiceException
+                        or AmazonClientException
+                        or HttpRequestException
+                        or IOException
+                        or TimeoutException
+            )
         {
             throw new CliException(
-                ExitCode.Error, $"The S3 request for {Scheme}{_bucket}/{_key} failed: {ex.Message.TrimEnd('.')}.", "Check the S3 URL, the access key and the region (AWS_REGION).", ex);
+                ExitCode.Error,
+                $"The S3 request for {Scheme}{_bucket}/{_key} failed: {ex.Message.TrimEnd('.')}.",
+                "Check the S3 URL, the access key and the region (AWS_REGION).",
+                ex
+            );
         }
     }
 }

@@ -2,7 +2,9 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Cli.Client;
 
-/// <summary>Uploads what is written to it in parts, because the size of an archive is not known before its end.</summary>
+/// <summary>
+/// Uploads what is written to it in parts, because the size of an archive is not known before its end.
+/// </summary>
 /// <param name="send">Sends the part with this number, from 1, and returns its tag.</param>
 internal sealed class S3MultipartUpload(Func<int, Stream, Task<string>> send) : UnseekableStream
 {
@@ -12,7 +14,10 @@ internal sealed class S3MultipartUpload(Func<int, Stream, Task<string>> send) : 
     private readonly MemoryStream _part = new();
     private readonly List<string> _tags = [];
 
-    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer,
+        CancellationToken cancellationToken = default
+    )
     {
         await _part.WriteAsync(buffer, cancellationToken);
         if (_part.Length >= PartBytes)

@@ -18,26 +18,44 @@ internal sealed class SecretFileReader(string folder, bool allowsOutside, Func<s
         foreach (var (kind, path) in ListFiles(stack))
         {
             if (ValidateFile(kind, path) is { } problem)
-                throw new CliException(ExitCode.Validation, problem, "Create the file inside the project directory, or allow other locations with --allow-outside.");
-            files.Add(BundleFile.FromBytes(path, await ComposeProjectFileReader.ReadBytesAsync(kind, path, GetFullPath(path), ct)));
+                throw new CliException(
+                    ExitCode.Validation,
+                    problem,
+                    "Create the file inside the project directory, or allow other locations with --allow-outside."
+                );
+            files.Add(
+                BundleFile.FromBytes(
+                    path,
+                    await ComposeProjectFileReader.ReadBytesAsync(kind, path, GetFullPath(path), ct)
+                )
+            );
         }
 
         return files;
     }
 
     /// <returns>One sentence for each file that a deploy could not read.</returns>
-    public IEnumerable<string> FindProblems(StackSpec stack) => ListFiles(stack).Select(f => ValidateFile(f.Kind, f.Path)).OfType<string>();
+    public IEnumerable<string> FindProblems(StackSpec stack) =>
+        ListFiles(stack).Select(f => ValidateFile(f.Kind, f.Path)).OfType<string>();
 
     /// <summary>Returns the values that come from the user's variables; unset ones are omitted.</summary>
     public IReadOnlyDictionary<string, string> ReadVariables(StackSpec stack)
     {
-        var names = stack.Secrets.Select(s => s.Environment).Concat(stack.Configs.Select(c => c.Environment)).OfType<string>().Distinct();
+        var names = stack
+            .Secrets.Select(s => s.Environment)
+            .Concat(stack.Configs.Select(c => c.Environment))
+            .OfType<string>()
+            .Distinct();
         return names.Where(n => find(n) is not null).ToDictionary(n => n, n => find(n)!, StringComparer.Ordinal);
     }
 
     private static IEnumerable<(string Kind, string Path)> ListFiles(StackSpec stack) =>
-        stack.Configs.Select(c => ("config file", c.File)).Concat(stack.Secrets.Select(s => ("secret file", s.File)))
-            .Where(f => f.Item2 is not null).DistinctBy(f => f.Item2).Select(f => (f.Item1, f.Item2!));
+        stack
+            .Configs.Select(c => ("config file", c.File))
+            .Concat(stack.Secrets.Select(s => ("secret file", s.File)))
+            .Where(f => f.Item2 is not null)
+            .DistinctBy(f => f.Item2)
+            .Select(f => (f.Item1, f.Item2!));
 
     private string? ValidateFile(string kind, string path)
     {
@@ -48,5 +66,7 @@ internal sealed class SecretFileReader(string folder, bool allowsOutside, Func<s
     }
 
     private string GetFullPath(string path) =>
-        path.StartsWith("~/", StringComparison.Ordinal) && find("HOME") is { } home ? Path.Combine(home, path[2..]) : Path.GetFullPath(path, folder);
+        path.StartsWith("~/", StringComparison.Ordinal) && find("HOME") is { } home
+            ? Path.Combine(home, path[2..])
+            : Path.GetFullPath(path, folder);
 }

@@ -10,7 +10,8 @@ namespace Gantry.Cli.Client;
 /// <summary>Connects to a server: over a unix socket, or over TLS that trusts only the context's CA.</summary>
 internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvider time)
 {
-    private const string AddressHint = "Check that the address is correct, that gantry server is running there, and that no firewall blocks the connection.";
+    private const string AddressHint =
+        "Check that the address is correct, that gantry server is running there, and that no firewall blocks the connection.";
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
@@ -43,7 +44,8 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
             : new CliException(
                 ExitCode.Unreachable,
                 $"None of the servers of {target} responded: {string.Join(" ", failures.Select(f => f.Message))}",
-                "Start a server with gantry server, or select another with --host or --context.");
+                "Start a server with gantry server, or select another with --host or --context."
+            );
     }
 
     /// <summary>Asks a server that is not trusted yet for its cluster's CA. Nothing is sent to it.</summary>
@@ -53,14 +55,27 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     {
         try
         {
-            await using var tls = await TimeoutRunner.RunAsync(ConnectTimeout, time, token => OpenTlsAsync(address, new SslClientAuthenticationOptions
-            {
-                TargetHost = address.Host,
+            await using var tls = await TimeoutRunner.RunAsync(
+                ConnectTimeout,
+                time,
+                token =>
+                    OpenTlsAsync(
+                        address,
+                        new SslClientAuthenticationOptions
+                        {
+                            TargetHost = address.Host,
 
-                // The certificate cannot be verified yet: the user compares the fingerprint of its CA.
-                RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
-            }, token), ct);
-            if (tls.RemoteCertificate is X509Certificate2 server && await CaReplacementDetector.FindAsync(tls, address.Authority, server, ct) is { } authority)
+                            // The certificate cannot be verified yet: the user compares the fingerprint of its CA.
+                            RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
+                        },
+                        token
+                    ),
+                ct
+            );
+            if (
+                tls.RemoteCertificate is X509Certificate2 server
+                && await CaReplacementDetector.FindAsync(tls, address.Authority, server, ct) is { } authority
+            )
                 return authority;
         }
         catch (SocketException ex)
@@ -69,7 +84,12 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         }
         catch (Exception ex) when (ex is AuthenticationException or IOException or TimeoutException)
         {
-            throw new CliException(ExitCode.Unreachable, $"Cannot open a TLS connection to {address}: {ex.Message}", AddressHint, ex);
+            throw new CliException(
+                ExitCode.Unreachable,
+                $"Cannot open a TLS connection to {address}: {ex.Message}",
+                AddressHint,
+                ex
+            );
         }
 
         throw new CliException(ExitCode.Unreachable, $"{address} is not a Gantry server.", AddressHint);
@@ -98,11 +118,17 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
                 ex.Message.Contains(nameof(SslPolicyErrors.RemoteCertificateNameMismatch), StringComparison.Ordinal)
                     ? "Use the address that the server advertises, or start the server with this one in --tls-san."
                     : "Add the server's CA to the context: gantry context update NAME --ca FILE",
-                ex);
+                ex
+            );
         }
         catch (IOException ex)
         {
-            throw new CliException(ExitCode.Unreachable, $"{address} closed the connection: {ex.Message}", "Check that a Gantry server is running at this address. Its API uses TLS, normally on port 4000.", ex);
+            throw new CliException(
+                ExitCode.Unreachable,
+                $"{address} closed the connection: {ex.Message}",
+                "Check that a Gantry server is running at this address. Its API uses TLS, normally on port 4000.",
+                ex
+            );
         }
     }
 
@@ -117,7 +143,10 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         }
         catch (ArgumentOutOfRangeException ex)
         {
-            throw CliException.CreateUsageError($"The socket path {address.Path} is too long: {ex.Message}", "Start the server with a shorter --socket.");
+            throw CliException.CreateUsageError(
+                $"The socket path {address.Path} is too long: {ex.Message}",
+                "Start the server with a shorter --socket."
+            );
         }
         finally
         {
@@ -129,13 +158,22 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     private async Task<Stream> OpenAndFollowAsync(ApiAddress.Https address, CancellationToken ct)
     {
         var tls = await OpenTlsInTimeAsync(address, ct);
-        if (target is { KeepAuthority: { } save, CertificateAuthority: { } known } && tls.RemoteCertificate is X509Certificate2 server && CaReplacementDetector.IsOfAnother(server, known))
+        if (
+            target is { KeepAuthority: { } save, CertificateAuthority: { } known }
+            && tls.RemoteCertificate is X509Certificate2 server
+            && CaReplacementDetector.IsOfAnother(server, known)
+        )
             await FollowAsync(address, server, save, ct);
         return tls;
     }
 
     // A failure here does not affect the command: the server vouches for its CA until that is replaced again.
-    private async Task FollowAsync(ApiAddress.Https address, X509Certificate2 server, Action<string> save, CancellationToken ct)
+    private async Task FollowAsync(
+        ApiAddress.Https address,
+        X509Certificate2 server,
+        Action<string> save,
+        CancellationToken ct
+    )
     {
         try
         {
@@ -153,15 +191,28 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     {
         try
         {
-            return await TimeoutRunner.RunAsync(ConnectTimeout, time, token => OpenTlsAsync(address, CreateTlsOptions(address), token), ct);
+            return await TimeoutRunner.RunAsync(
+                ConnectTimeout,
+                time,
+                token => OpenTlsAsync(address, CreateTlsOptions(address), token),
+                ct
+            );
         }
         catch (TimeoutException)
         {
-            throw new CliException(ExitCode.Unreachable, $"{address} did not respond within {ConnectTimeout.TotalSeconds:0} s.", AddressHint);
+            throw new CliException(
+                ExitCode.Unreachable,
+                $"{address} did not respond within {ConnectTimeout.TotalSeconds:0} s.",
+                AddressHint
+            );
         }
     }
 
-    private static async Task<SslStream> OpenTlsAsync(ApiAddress.Https address, SslClientAuthenticationOptions options, CancellationToken ct)
+    private static async Task<SslStream> OpenTlsAsync(
+        ApiAddress.Https address,
+        SslClientAuthenticationOptions options,
+        CancellationToken ct
+    )
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         SslStream? tls = null;
@@ -202,25 +253,33 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         return options;
     }
 
-    private static CliException CreateNoServerError(ApiAddress.UnixSocketAddress address, SocketException? cause = null) => new(
-        ExitCode.Unreachable,
-        $"No server is listening at {address}.",
-        "Start a server with gantry server, or select another one with --host or --context.",
-        cause);
+    private static CliException CreateNoServerError(
+        ApiAddress.UnixSocketAddress address,
+        SocketException? cause = null
+    ) =>
+        new(
+            ExitCode.Unreachable,
+            $"No server is listening at {address}.",
+            "Start a server with gantry server, or select another one with --host or --context.",
+            cause
+        );
 
-    private static CliException CreateUnreachableError(ApiAddress address, SocketException e) => (address, e.SocketErrorCode) switch
-    {
-        (ApiAddress.UnixSocketAddress socket, SocketError.AccessDenied) => new CliException(
-            ExitCode.Unreachable,
-            $"Permission denied while opening {socket.Path}.",
-            "Join the group that owns the socket (usually gantry), or run as root.",
-            e),
-        (ApiAddress.UnixSocketAddress socket, SocketError.ConnectionRefused) => new CliException(
-            ExitCode.Unreachable,
-            $"No server is listening at {address}: the socket file is left over from a server that has stopped.",
-            "Start the server again with: gantry server",
-            e),
-        (ApiAddress.UnixSocketAddress socket, _) => CreateNoServerError(socket, e),
-        _ => new CliException(ExitCode.Unreachable, $"Cannot reach {address}: {e.Message}.", AddressHint, e),
-    };
+    private static CliException CreateUnreachableError(ApiAddress address, SocketException e) =>
+        (address, e.SocketErrorCode) switch
+        {
+            (ApiAddress.UnixSocketAddress socket, SocketError.AccessDenied) => new CliException(
+                ExitCode.Unreachable,
+                $"Permission denied while opening {socket.Path}.",
+                "Join the group that owns the socket (usually gantry), or run as root.",
+                e
+            ),
+            (ApiAddress.UnixSocketAddress socket, SocketError.ConnectionRefused) => new CliException(
+                ExitCode.Unreachable,
+                $"No server is listening at {address}: the socket file is left over from a server that has stopped.",
+                "Start the server again with: gantry server",
+                e
+            ),
+            (ApiAddress.UnixSocketAddress socket, _) => CreateNoServerError(socket, e),
+            _ => new CliException(ExitCode.Unreachable, $"Cannot reach {address}: {e.Message}.", AddressHint, e),
+        };
 }

@@ -15,9 +15,11 @@ internal static class SymbolicLinkResolver
     /// <summary>Returns the absolute path without links; parts that do not exist are unchanged.</summary>
     public static string Resolve(string path)
     {
-        var pending = new Stack<string>(Path.GetFullPath(path).Split('/', StringSplitOptions.RemoveEmptyEntries).Reverse());
+        var pending = new Stack<string>(
+            Path.GetFullPath(path).Split('/', StringSplitOptions.RemoveEmptyEntries).Reverse()
+        );
         var real = "/";
-        for (var links = 0; pending.TryPop(out var part);)
+        for (var links = 0; pending.TryPop(out var part); )
         {
             if (part == "..")
             {
@@ -34,7 +36,9 @@ internal static class SymbolicLinkResolver
 
             if (target.StartsWith('/'))
                 real = "/";
-            foreach (var step in target.Split('/', StringSplitOptions.RemoveEmptyEntries).Reverse().Where(s => s != "."))
+            foreach (
+                var step in target.Split('/', StringSplitOptions.RemoveEmptyEntries).Reverse().Where(s => s != ".")
+            )
                 pending.Push(step);
         }
 

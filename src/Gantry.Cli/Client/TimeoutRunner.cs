@@ -4,7 +4,12 @@ namespace Gantry.Cli.Client;
 internal static class TimeoutRunner
 {
     /// <exception cref="TimeoutException">The operation timed out and was cancelled.</exception>
-    public static async Task<T> RunAsync<T>(TimeSpan span, TimeProvider time, Func<CancellationToken, Task<T>> work, CancellationToken ct)
+    public static async Task<T> RunAsync<T>(
+        TimeSpan span,
+        TimeProvider time,
+        Func<CancellationToken, Task<T>> work,
+        CancellationToken ct
+    )
     {
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var working = work(linkedCts.Token);

@@ -5,7 +5,9 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Cli.Client;
 
-/// <summary>Copies the content of volumes from the cluster to a file and back, and compares its checksum on the way.</summary>
+/// <summary>
+/// Copies the content of volumes from the cluster to a file and back, and compares its checksum on the way.
+/// </summary>
 internal sealed class VolumeBackupClient(ApiClient api)
 {
     /// <param name="node">Null: the only one that has the volume.</param>
@@ -13,7 +15,11 @@ internal sealed class VolumeBackupClient(ApiClient api)
     /// <exception cref="CliException">The copy is incomplete, or there is none.</exception>
     public async Task BackUpAsync(string volume, string? node, bool isPaused, Stream to, CancellationToken ct)
     {
-        var path = ApiPathBuilder.With(ApiPathBuilder.Build("volumes", volume, "archive"), ("node", node), ("pause", ApiPathBuilder.FormatFlag(isPaused)));
+        var path = ApiPathBuilder.With(
+            ApiPathBuilder.Build("volumes", volume, "archive"),
+            ("node", node),
+            ("pause", ApiPathBuilder.FormatFlag(isPaused))
+        );
         await using var answer = await api.OpenAsync(ApiRequest.Get(path), ct);
         try
         {
@@ -21,16 +27,33 @@ internal sealed class VolumeBackupClient(ApiClient api)
         }
         catch (Exception ex) when (ex is InvalidDataException || IsConnection(ex))
         {
-            throw new CliException(ExitCode.Error, $"The backup of volume {volume} is incomplete, because the connection was lost or Docker failed.", "Check the nodes with 'gantry node ls', then retry.", ex);
+            throw new CliException(
+                ExitCode.Error,
+                $"The backup of volume {volume} is incomplete, because the connection was lost or Docker failed.",
+                "Check the nodes with 'gantry node ls', then retry.",
+                ex
+            );
         }
     }
 
     /// <inheritdoc cref="BackUpAsync"/>
-    /// <param name="from">An archive that <see cref="BackUpAsync"/> wrote. The node checks it before it changes anything.</param>
+    /// <param name="from">
+    /// An archive that <see cref="BackUpAsync"/> wrote. The node checks it before it changes anything.
+    /// </param>
     /// <returns>The name of the node that has the copy, and whether it is a stale one.</returns>
-    public async Task<VolumeOperationResult> RestoreAsync(string volume, string? node, bool isForced, Stream from, CancellationToken ct)
+    public async Task<VolumeOperationResult> RestoreAsync(
+        string volume,
+        string? node,
+        bool isForced,
+        Stream from,
+        CancellationToken ct
+    )
     {
-        var path = ApiPathBuilder.With(ApiPathBuilder.Build("volumes", volume, "restore"), ("node", node), ("force", ApiPathBuilder.FormatFlag(isForced)));
+        var path = ApiPathBuilder.With(
+            ApiPathBuilder.Build("volumes", volume, "restore"),
+            ("node", node),
+            ("force", ApiPathBuilder.FormatFlag(isForced))
+        );
         using var socket = await api.ConnectWebSocketAsync(path, VolumeOperationResult.Protocol, ct);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         try
@@ -38,11 +61,20 @@ internal sealed class VolumeBackupClient(ApiClient api)
             var result = await ExchangeAsync(from, stream, ct);
             return result.Problem is null
                 ? result
-                : throw new CliException(ExitCode.Error, $"Node {result.Node} could not restore volume {volume}: {result.Problem}", result.Warning);
+                : throw new CliException(
+                    ExitCode.Error,
+                    $"Node {result.Node} could not restore volume {volume}: {result.Problem}",
+                    result.Warning
+                );
         }
         catch (Exception ex) when (ex is WorkerConnectionException or WebSocketException || IsConnection(ex))
         {
-            throw new CliException(ExitCode.Unreachable, $"Restoring volume {volume} failed: {ex.Message}", "Check the nodes with 'gantry node ls', then retry. The volume is only changed after the complete backup has been received.", ex);
+            throw new CliException(
+                ExitCode.Unreachable,
+                $"Restoring volume {volume} failed: {ex.Message}",
+                "Check the nodes with 'gantry node ls', then retry. The volume is only changed after the complete backup has been received.",
+                ex
+            );
         }
     }
 
@@ -65,5 +97,6 @@ internal sealed class VolumeBackupClient(ApiClient api)
     }
 
     // The HResult of a file error, such as a full disk, is its positive errno.
-    private static bool IsConnection(Exception failure) => failure is IOException { HResult: < 0 } and not FileNotFoundException;
+    private static bool IsConnection(Exception failure) =>
+        failure is IOException { HResult: < 0 } and not FileNotFoundException;
 }

@@ -21,9 +21,19 @@ internal static class CommandBuilderExtensions
         /// <summary>Adds the options of commands that list objects.</summary>
         /// <param name="canTruncate">Whether the command's tables truncate values.</param>
         /// <param name="filter">Replaces the default filter option, which also has <c>-f</c>.</param>
-        public Command WithListOptions(SharedArguments shared, bool canWatch = false, bool canTruncate = true, Option<string[]>? filter = null)
+        public Command WithListOptions(
+            SharedArguments shared,
+            bool canWatch = false,
+            bool canTruncate = true,
+            Option<string[]>? filter = null
+        )
         {
-            command.With(shared.Common.Output, shared.Common.Format, shared.Common.Quiet, filter ?? shared.Common.Filter);
+            command.With(
+                shared.Common.Output,
+                shared.Common.Format,
+                shared.Common.Quiet,
+                filter ?? shared.Common.Filter
+            );
             if (canTruncate)
                 command.Add(shared.Common.NoTrunc);
             if (canWatch)
@@ -33,7 +43,13 @@ internal static class CommandBuilderExtensions
 
         /// <summary>Adds the options of commands that show objects by name.</summary>
         public Command WithInspectOptions(SharedArguments shared) =>
-            command.With(shared.Common.Output, shared.Common.Format, shared.Common.Quiet, shared.Common.NoTrunc, shared.Common.Watch);
+            command.With(
+                shared.Common.Output,
+                shared.Common.Format,
+                shared.Common.Quiet,
+                shared.Common.NoTrunc,
+                shared.Common.Watch
+            );
 
         /// <summary>Adds the options of commands that change a stack or service and wait for it.</summary>
         public Command WithChangeOptions(SharedArguments shared)

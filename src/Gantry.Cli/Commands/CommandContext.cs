@@ -24,14 +24,16 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
 
     public ApiClient Api => _api ??= new ApiClient(Target, Time);
 
-    public ApiClientConfiguration Target => ApiClientConfigurationResolver.Resolve(Get(Common.Host), Get(Common.Context), Environment.Variable);
+    public ApiClientConfiguration Target =>
+        ApiClientConfigurationResolver.Resolve(Get(Common.Host), Get(Common.Context), Environment.Variable);
 
     public bool IsQuiet => Get(Common.Quiet);
 
     public bool IsDryRun => Get(Common.DryRun);
 
     /// <summary>Builds the path for changing a single object, with a dry run if <c>--dry-run</c> was given.</summary>
-    public string BuildChangePath(params ReadOnlySpan<string> segments) => ApiPathBuilder.With(ApiPathBuilder.Build(segments), ("dryRun", ApiPathBuilder.FormatFlag(IsDryRun)));
+    public string BuildChangePath(params ReadOnlySpan<string> segments) =>
+        ApiPathBuilder.With(ApiPathBuilder.Build(segments), ("dryRun", ApiPathBuilder.FormatFlag(IsDryRun)));
 
     public T? Get<T>(Option<T> option) => parseResult.GetValue(option);
 
@@ -42,9 +44,12 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
 
     public bool IsGiven(Option option) => parseResult.GetResult(option) is { Implicit: false };
 
-    public IReadOnlyList<string> Filters => GetAll(Common.Filter) is { Count: > 0 } specified ? specified : GetAll(Common.LongFilter);
+    public IReadOnlyList<string> Filters =>
+        GetAll(Common.Filter) is { Count: > 0 } specified ? specified : GetAll(Common.LongFilter);
 
-    /// <exception cref="CliException">Both <c>-q</c> and <paramref name="output"/> were given, where <c>-q</c> prints nothing.</exception>
+    /// <exception cref="CliException">
+    /// Both <c>-q</c> and <paramref name="output"/> were given, where <c>-q</c> prints nothing.
+    /// </exception>
     public void RejectQuietWithOutput(Option output)
     {
         if (Get(Common.Silent) && IsGiven(output))
@@ -59,14 +64,21 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
         new(Printer, table, GetOutputFormat(fallback), ItemFilter<T>.Parse(table, Filters), Get(Common.NoTrunc));
 
     /// <summary>Fetches and prints a list; with <c>--watch</c> also its changes.</summary>
-    /// <param name="listing">Called only if the records must be parsed, which takes longer than the rest of a short command.</param>
+    /// <param name="listing">
+    /// Called only if the records must be parsed, which takes longer than the rest of a short command.
+    /// </param>
     public async Task<int> ListAsync<T>(string path, Func<ListCommandDefinition<T>> listing, CancellationToken ct)
         where T : class
     {
         if (Get(Common.Watch))
         {
             var (table, list, change) = listing();
-            return await new ListWatchPrinter<T>(this, table, list, change ?? throw CliException.CreateUsageError("This list does not support --watch.")).RunAsync(path, ct);
+            return await new ListWatchPrinter<T>(
+                this,
+                table,
+                list,
+                change ?? throw CliException.CreateUsageError("This list does not support --watch.")
+            ).RunAsync(path, ct);
         }
 
         if (GetOutputFormat() is OutputFormat.Json && Filters.Count == 0)
@@ -81,7 +93,12 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
     /// <summary>Fetches and prints a list once. The list may also be empty because its owner does not exist.</summary>
     /// <param name="owner">Path of the owner, fetched if the list is empty, so that a mistyped name is reported. Null
     /// if the list has no owner.</param>
-    public async Task<int> ListInStackAsync<T>(string path, string? owner, Func<ListCommandDefinition<T>> listing, CancellationToken ct)
+    public async Task<int> ListInStackAsync<T>(
+        string path,
+        string? owner,
+        Func<ListCommandDefinition<T>> listing,
+        CancellationToken ct
+    )
         where T : class
     {
         var (table, type, _) = listing();
@@ -93,31 +110,49 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
         return ExitCode.Ok;
     }
 
-    /// <summary>Fetches and prints objects of one kind, as JSON by default; with <c>--watch</c> also their changes.</summary>
+    /// <summary>
+    /// Fetches and prints objects of one kind, as JSON by default; with <c>--watch</c> also their changes.
+    /// </summary>
     /// <param name="kind">As in the API's path: <c>stacks</c>.</param>
     public async Task<int> InspectAsync<T>(
-        string kind, IReadOnlyList<string> names, Func<ListCommandDefinition<T>> listing, JsonTypeInfo<T> type, CancellationToken ct)
+        string kind,
+        IReadOnlyList<string> names,
+        Func<ListCommandDefinition<T>> listing,
+        JsonTypeInfo<T> type,
+        CancellationToken ct
+    )
         where T : class
     {
         var (table, list, change) = listing();
         var form = new OutputFormat.Json();
         var listPrinter = CreateListPrinter(table, form);
         var found = new HashSet<string>();
-        var code = await PerObjectCommandRunner.RunAsync(this, names, async name =>
-        {
-            var item = await Api.GetAsync(ApiPathBuilder.Build(kind, name), type, ct);
-            found.Add(table.Key(item));
-            if (!Get(Common.Watch))
-                listPrinter.PrintOne(item);
-            return ExitCode.Ok;
-        }, ct);
+        var code = await PerObjectCommandRunner.RunAsync(
+            this,
+            names,
+            async name =>
+            {
+                var item = await Api.GetAsync(ApiPathBuilder.Build(kind, name), type, ct);
+                found.Add(table.Key(item));
+                if (!Get(Common.Watch))
+                    listPrinter.PrintOne(item);
+                return ExitCode.Ok;
+            },
+            ct
+        );
         if (!Get(Common.Watch) || found.Count == 0 || code == ExitCode.Interrupted)
             return code;
 
         // The API cannot watch single objects, so watch the list and show only these.
         var path = ApiPathBuilder.With(ApiPathBuilder.Build(kind), ("all", kind == "tasks" ? "true" : null));
         var watched = table with { Scope = item => found.Contains(table.Key(item)) };
-        var watch = new ListWatchPrinter<T>(this, watched, list, change ?? throw new InvalidOperationException($"The list of {kind} does not support --watch."), form);
+        var watch = new ListWatchPrinter<T>(
+            this,
+            watched,
+            list,
+            change ?? throw new InvalidOperationException($"The list of {kind} does not support --watch."),
+            form
+        );
         return await watch.RunAsync(path, ct) is not ExitCode.Ok and var ended ? ended : code;
     }
 
@@ -127,13 +162,24 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
     {
         var format = OutputFormat.Parse(Get(Common.Output), Get(Common.Format), isQuiet: false, TableForm);
         return format is OutputFormat.Template { Text.IsTable: true }
-            ? throw CliException.CreateUsageError("This command does not print a list, so it cannot print a table.", "Remove 'table' from --format.")
+            ? throw CliException.CreateUsageError(
+                "This command does not print a list, so it cannot print a table.",
+                "Remove 'table' from --format."
+            )
             : format;
     }
 
     /// <param name="name">Printed by <c>-o name</c>.</param>
-    /// <param name="type">Called only if needed: initializing JSON takes a fifth of the time of a short command.</param>
-    public void PrintDocument<T>(OutputFormat format, T document, string name, Func<JsonTypeInfo<T>> type, Action<T> forPeople)
+    /// <param name="type">
+    /// Called only if needed: initializing JSON takes a fifth of the time of a short command.
+    /// </param>
+    public void PrintDocument<T>(
+        OutputFormat format,
+        T document,
+        string name,
+        Func<JsonTypeInfo<T>> type,
+        Action<T> forPeople
+    )
     {
         switch (format)
         {
@@ -150,7 +196,12 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
                 Printer.WriteLine(name);
                 break;
             case OutputFormat.Template { Text: var template }:
-                Printer.WriteLine(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(document, type())));
+                Printer.WriteLine(
+                    template.Write(
+                        ReadOnlyDictionary<string, string>.Empty,
+                        JsonSerializer.SerializeToElement(document, type())
+                    )
+                );
                 break;
             default:
                 forPeople(document);

@@ -9,7 +9,12 @@ internal static class ConfirmationPrompt
     /// <param name="preview">The change to confirm; null if the question is complete without it.</param>
     /// <returns>False if the user answered no.</returns>
     /// <exception cref="CliException">There is no terminal to ask on.</exception>
-    public static Task<bool> ConfirmAsync(CommandContext context, StackChangeResponse? preview, string question, CancellationToken ct)
+    public static Task<bool> ConfirmAsync(
+        CommandContext context,
+        StackChangeResponse? preview,
+        string question,
+        CancellationToken ct
+    )
     {
         if (preview is not null && context.Printer.IsTerminal)
             StackChangePlanFormatter.Print(context.Printer, preview.Plan, preview.Warnings);
@@ -20,7 +25,10 @@ internal static class ConfirmationPrompt
     public static async Task<bool> ConfirmAsync(Printer printer, string question, CancellationToken ct)
     {
         if (!printer.Environment.InIsTerminal || !printer.IsTerminal)
-            throw CliException.CreateUsageError($"{question} Cannot ask for confirmation without a terminal.", "Confirm with --yes.");
+            throw CliException.CreateUsageError(
+                $"{question} Cannot ask for confirmation without a terminal.",
+                "Confirm with --yes."
+            );
         if (await printer.ConfirmAsync(question, ct))
             return true;
         printer.WriteNote("Cancelled. Nothing was changed.");

@@ -16,23 +16,41 @@ internal static class EnvironmentOptionParser
         return (name, equals >= 0 ? text[(equals + 1)..] : ReadShellVariable(context, option, name));
     }
 
-    /// <summary>Reads a file with one variable per line. As in docker, values are taken literally and <c>#</c> starts a comment.</summary>
+    /// <summary>
+    /// Reads a file with one variable per line. As in docker, values are taken literally and <c>#</c> starts a comment.
+    /// </summary>
     /// <exception cref="CliException">The file cannot be read, or a line is invalid.</exception>
-    public static async Task<IReadOnlyList<(string Name, string Value)>> ReadFileAsync(CommandContext context, string path, CancellationToken ct)
+    public static async Task<IReadOnlyList<(string Name, string Value)>> ReadFileAsync(
+        CommandContext context,
+        string path,
+        CancellationToken ct
+    )
     {
         const string option = "--env-file";
         try
         {
             var lines = await File.ReadAllLinesAsync(Path.GetFullPath(path, context.Environment.WorkingDirectory), ct);
-            return [.. lines.Select(l => l.TrimStart()).Where(l => l.Length > 0 && l[0] != '#').Select(l => Parse(context, $"{option} {path}:", l))];
+            return
+            [
+                .. lines
+                    .Select(l => l.TrimStart())
+                    .Where(l => l.Length > 0 && l[0] != '#')
+                    .Select(l => Parse(context, $"{option} {path}:", l)),
+            ];
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw CliException.CreateUsageError($"{option}: cannot read {path}: {ex.Message}", "Check that the path is a file and that you have permission to read it.");
+            throw CliException.CreateUsageError(
+                $"{option}: cannot read {path}: {ex.Message}",
+                "Check that the path is a file and that you have permission to read it."
+            );
         }
     }
 
     private static string ReadShellVariable(CommandContext context, string option, string name) =>
         context.Environment.Variable(name)
-            ?? throw CliException.CreateUsageError($"{option} {name}: the variable is not set in this shell.", $"Use {name}=VALUE.");
+        ?? throw CliException.CreateUsageError(
+            $"{option} {name}: the variable is not set in this shell.",
+            $"Use {name}=VALUE."
+        );
 }

@@ -11,7 +11,12 @@ namespace Gantry.Cli.Commands;
 /// one line per changed or removed item, and JSON has one object per change.
 /// </summary>
 internal sealed class ListWatchPrinter<T>(
-    CommandContext context, TableDefinition<T> table, JsonTypeInfo<ListResponse<T>> listType, JsonTypeInfo<WatchEvent<T>> changeType, OutputFormat? fallback = null)
+    CommandContext context,
+    TableDefinition<T> table,
+    JsonTypeInfo<ListResponse<T>> listType,
+    JsonTypeInfo<WatchEvent<T>> changeType,
+    OutputFormat? fallback = null
+)
     where T : class
 {
     private const string HomeAndClear = "\e[H\e[2J\e[3J";
@@ -42,7 +47,8 @@ internal sealed class ListWatchPrinter<T>(
     }
 
     private static TJson Parse<TJson>(string json, JsonTypeInfo<TJson> type) =>
-        JsonSerializer.Deserialize(json, type) ?? throw new CliException(ExitCode.Error, "The server sent an event without data.");
+        JsonSerializer.Deserialize(json, type)
+        ?? throw new CliException(ExitCode.Error, "The server sent an event without data.");
 
     private void Apply(ListResponse<T> list)
     {

@@ -6,7 +6,12 @@ namespace Gantry.Cli.Commands;
 internal static class MissingArgumentPrompt
 {
     /// <param name="option">The option to use when there is no terminal.</param>
-    public static async Task<string> ReadTextAsync(CommandContext context, string question, string option, CancellationToken ct)
+    public static async Task<string> ReadTextAsync(
+        CommandContext context,
+        string question,
+        string option,
+        CancellationToken ct
+    )
     {
         if (!context.Environment.InIsTerminal)
             throw CliException.CreateUsageError("Cannot ask for this value without a terminal.", $"Use {option}.");
@@ -16,7 +21,12 @@ internal static class MissingArgumentPrompt
     }
 
     /// <summary>Like <see cref="ReadTextAsync"/>, without showing what is typed.</summary>
-    public static async Task<string> ReadSecretAsync(CommandContext context, string question, string option, CancellationToken ct)
+    public static async Task<string> ReadSecretAsync(
+        CommandContext context,
+        string question,
+        string option,
+        CancellationToken ct
+    )
     {
         using var hidden = context.Environment.InIsTerminal ? Terminal.HideTyping(Terminal.StandardInput) : null;
         var secret = await ReadTextAsync(context, question, option, ct);

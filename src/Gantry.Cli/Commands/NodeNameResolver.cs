@@ -10,20 +10,37 @@ internal static class NodeNameResolver
     /// <summary>Docker's name for the node that handles the request.</summary>
     public const string Self = "self";
 
-    /// <returns>The node's name or id for the server: for <c>self</c>, the id of the node that handles the request.</returns>
+    /// <returns>
+    /// The node's name or id for the server: for <c>self</c>, the id of the node that handles the request.
+    /// </returns>
     public static async Task<string> ResolveAsync(CommandContext context, string name, CancellationToken ct)
     {
         if (name != Self)
             return name;
-        var nodes = await context.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct);
+        var nodes = await context.Api.GetAsync(
+            ApiPathBuilder.Build("nodes"),
+            ApiJsonContext.Default.ListResponseNodeItem,
+            ct
+        );
         return nodes.Items.FirstOrDefault(n => n.IsCurrent)?.Id.ToString()
-            ?? throw new CliException(ExitCode.NotFound, "The server you are connected to is not a node.", "List nodes with: gantry node ls");
+            ?? throw new CliException(
+                ExitCode.NotFound,
+                "The server you are connected to is not a node.",
+                "List nodes with: gantry node ls"
+            );
     }
 
     /// <summary>Returns the ids of all nodes by name.</summary>
-    public static async Task<IReadOnlyDictionary<string, string>> FetchIdsAsync(CommandContext context, CancellationToken ct)
+    public static async Task<IReadOnlyDictionary<string, string>> FetchIdsAsync(
+        CommandContext context,
+        CancellationToken ct
+    )
     {
-        var nodes = await context.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct);
+        var nodes = await context.Api.GetAsync(
+            ApiPathBuilder.Build("nodes"),
+            ApiJsonContext.Default.ListResponseNodeItem,
+            ct
+        );
         return nodes.Items.ToDictionary(n => n.Name, n => n.Id.ToString());
     }
 }

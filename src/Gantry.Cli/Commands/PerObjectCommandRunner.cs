@@ -9,7 +9,12 @@ internal static class PerObjectCommandRunner
     /// <param name="action">Returns an exit code.</param>
     /// <param name="ct">If it is cancelled during an operation, the remaining names are reported.</param>
     /// <returns>12 if only some failed; if all failed, their common exit code, else 1.</returns>
-    public static async Task<int> RunAsync(CommandContext context, IReadOnlyList<string> names, Func<string, Task<int>> action, CancellationToken ct)
+    public static async Task<int> RunAsync(
+        CommandContext context,
+        IReadOnlyList<string> names,
+        Func<string, Task<int>> action,
+        CancellationToken ct
+    )
     {
         if (names.Count == 1)
             return await action(names[0]);
@@ -33,22 +38,39 @@ internal static class PerObjectCommandRunner
         var failures = codes.Where(c => c != ExitCode.Ok).Distinct().ToList();
         return failures.Count == 0 ? ExitCode.Ok
             : codes.Contains(ExitCode.Ok) ? ExitCode.Partial
-            : failures.Count == 1 ? failures[0] : ExitCode.Error;
+            : failures.Count == 1 ? failures[0]
+            : ExitCode.Error;
     }
 
     /// <summary>Deletes objects of one kind and prints their names.</summary>
     /// <param name="kind">As in the API's path: <c>registries</c>.</param>
     /// <param name="dryRunText">What <c>--dry-run</c> prints for a name.</param>
     /// <inheritdoc cref="RunAsync" path="/returns"/>
-    public static Task<int> DeleteAsync(CommandContext context, string kind, IReadOnlyList<string> names, Func<string, string> dryRunText, CancellationToken ct) =>
-        RunAsync(context, names, async name =>
-        {
-            await context.Api.SendAsync(ApiRequest.Delete(context.BuildChangePath(kind, name)), ct);
-            context.Printer.WriteLine(context.IsDryRun ? dryRunText(name) : name);
-            return ExitCode.Ok;
-        }, ct);
+    public static Task<int> DeleteAsync(
+        CommandContext context,
+        string kind,
+        IReadOnlyList<string> names,
+        Func<string, string> dryRunText,
+        CancellationToken ct
+    ) =>
+        RunAsync(
+            context,
+            names,
+            async name =>
+            {
+                await context.Api.SendAsync(ApiRequest.Delete(context.BuildChangePath(kind, name)), ct);
+                context.Printer.WriteLine(context.IsDryRun ? dryRunText(name) : name);
+                return ExitCode.Ok;
+            },
+            ct
+        );
 
-    private static async Task<int> TryAsync(CommandContext context, string name, Func<string, Task<int>> action, CancellationToken ct)
+    private static async Task<int> TryAsync(
+        CommandContext context,
+        string name,
+        Func<string, Task<int>> action,
+        CancellationToken ct
+    )
     {
         try
         {

@@ -4,7 +4,8 @@ using Gantry.Model.Api;
 namespace Gantry.Cli.Commands;
 
 /// <summary>
-/// Prints a list that is always changing, once or until it is interrupted. A terminal shows the newest, a pipe gets all.
+/// Prints a list that is always changing, once or until it is interrupted. A terminal shows the newest, a pipe gets
+/// all.
 /// </summary>
 internal static class PollingListPrinter
 {
@@ -13,7 +14,13 @@ internal static class PollingListPrinter
     /// <param name="interval">Time between two requests; null prints the list once.</param>
     /// <param name="finish">Called after each list was printed; returns the exit code.</param>
     public static async Task<int> RunAsync<T>(
-        CommandContext context, TableDefinition<T> table, TimeSpan? interval, Func<CancellationToken, Task<ListResponse<T>>> read, Func<ListResponse<T>, int> finish, CancellationToken ct)
+        CommandContext context,
+        TableDefinition<T> table,
+        TimeSpan? interval,
+        Func<CancellationToken, Task<ListResponse<T>>> read,
+        Func<ListResponse<T>, int> finish,
+        CancellationToken ct
+    )
         where T : class
     {
         var listPrinter = context.CreateListPrinter(table);

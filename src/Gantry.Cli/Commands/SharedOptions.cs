@@ -11,66 +11,80 @@ internal sealed class SharedOptions(CompletionNameProvider names)
     private const string FilterText =
         "Only show items that match KEY=VALUE; an unknown KEY lists the valid ones. Repeat a key to allow several values; different keys must all match";
 
-    public Option<string?> Host => field ??= new("--host", "-H")
-    {
-        Description = "Server to connect to: unix:///PATH or https://HOST[:PORT]. Default: GANTRY_HOST, then the current context, then the local socket",
-        HelpName = "ADDRESS",
-        Recursive = true,
-    };
+    public Option<string?> Host =>
+        field ??= new("--host", "-H")
+        {
+            Description =
+                "Server to connect to: unix:///PATH or https://HOST[:PORT]. Default: GANTRY_HOST, then the current context, then the local socket",
+            HelpName = "ADDRESS",
+            Recursive = true,
+        };
 
-    public Option<string?> Context => field ??= new("--context")
-    {
-        Description = "Context to use instead of the current one",
-        HelpName = "NAME",
-        Recursive = true,
-        CompletionSources = { _ => names.GetNames(CompletionNameKind.Context) },
-    };
+    public Option<string?> Context =>
+        field ??= new("--context")
+        {
+            Description = "Context to use instead of the current one",
+            HelpName = "NAME",
+            Recursive = true,
+            CompletionSources = { _ => names.GetNames(CompletionNameKind.Context) },
+        };
 
-    public Option<bool> Debug => field ??= new("--debug")
-    {
-        Description = "Print gantry's own stack trace if an error occurs",
-        Recursive = true,
-    };
+    public Option<bool> Debug =>
+        field ??= new("--debug")
+        {
+            Description = "Print gantry's own stack trace if an error occurs",
+            Recursive = true,
+        };
 
-    public Option<string?> Output => field ??= new("--output", "-o")
-    {
-        Description = "Output format: table, wide, json, yaml or name",
-        HelpName = "FORM",
-        CompletionSources = { "table", "wide", "json", "yaml", "name" },
-    };
+    public Option<string?> Output =>
+        field ??= new("--output", "-o")
+        {
+            Description = "Output format: table, wide, json, yaml or name",
+            HelpName = "FORM",
+            CompletionSources = { "table", "wide", "json", "yaml", "name" },
+        };
 
-    public Option<string?> Format => field ??= new("--format")
-    {
-        Description = "Output format as in docker: json (one object per line), table, or a template such as '{{.Name}}'",
-        HelpName = "TEMPLATE",
-    };
+    public Option<string?> Format =>
+        field ??= new("--format")
+        {
+            Description =
+                "Output format as in docker: json (one object per line), table, or a template such as '{{.Name}}'",
+            HelpName = "TEMPLATE",
+        };
 
     public Option<bool> Quiet => field ??= new("--quiet", "-q") { Description = "Only print IDs" };
 
     /// <summary>For commands that do not list ids.</summary>
-    public Option<bool> Silent => field ??= new("--quiet", "-q") { Description = "Print nothing; only set the exit code" };
+    public Option<bool> Silent =>
+        field ??= new("--quiet", "-q") { Description = "Print nothing; only set the exit code" };
 
     public Option<bool> NoTrunc => field ??= new("--no-trunc") { Description = "Do not truncate output" };
 
-    public Option<string[]> Filter => field ??= new("--filter", "-f") { Description = FilterText, HelpName = "KEY=VALUE" };
+    public Option<string[]> Filter =>
+        field ??= new("--filter", "-f") { Description = FilterText, HelpName = "KEY=VALUE" };
 
     /// <summary>For commands in which <c>-f</c> means <c>--follow</c>.</summary>
-    public Option<string[]> LongFilter => field ??= new("--filter") { Description = FilterText, HelpName = "KEY=VALUE" };
+    public Option<string[]> LongFilter =>
+        field ??= new("--filter") { Description = FilterText, HelpName = "KEY=VALUE" };
 
-    public Option<bool> Watch => field ??= new("--watch", "-w") { Description = "Keep running and update the output when something changes" };
+    public Option<bool> Watch =>
+        field ??= new("--watch", "-w") { Description = "Keep running and update the output when something changes" };
 
     public Option<bool> Yes => field ??= new("--yes", "-y") { Description = "Do not ask for confirmation" };
 
-    public Option<bool> Detach => field ??= new("--detach", "-d") { Description = "Exit immediately; the operation continues in the background" };
+    public Option<bool> Detach =>
+        field ??= new("--detach", "-d") { Description = "Exit immediately; the operation continues in the background" };
 
-    public Option<bool> DryRun => field ??= new("--dry-run") { Description = "Show what would change without changing anything" };
+    public Option<bool> DryRun =>
+        field ??= new("--dry-run") { Description = "Show what would change without changing anything" };
 
     public TimeoutOption Timeout => field ??= new("The operation", minutes: 10);
 
-    public Option<string?> Progress => field ??= new("--progress")
-    {
-        Description = "Progress output: auto, plain (one line per change), json (one object per change) or none",
-        HelpName = "FORM",
-        CompletionSources = { "auto", "plain", "json", "none" },
-    };
+    public Option<string?> Progress =>
+        field ??= new("--progress")
+        {
+            Description = "Progress output: auto, plain (one line per change), json (one object per change) or none",
+            HelpName = "FORM",
+            CompletionSources = { "auto", "plain", "json", "none" },
+        };
 }

@@ -20,27 +20,44 @@ internal static class StackChangePlanFormatter
                 context.Printer.WriteLine(JsonFormatter.Format(response, ApiJsonContext.Default.StackChangeResponse));
                 break;
             case OutputFormat.JsonLines:
-                context.Printer.WriteLine(JsonFormatter.Format(response, ApiJsonContext.Default.StackChangeResponse, isIndented: false));
+                context.Printer.WriteLine(
+                    JsonFormatter.Format(response, ApiJsonContext.Default.StackChangeResponse, isIndented: false)
+                );
                 break;
             case OutputFormat.Yaml:
-                context.Printer.WriteLine(JsonToYamlConverter.Convert(response, ApiJsonContext.Default.StackChangeResponse));
+                context.Printer.WriteLine(
+                    JsonToYamlConverter.Convert(response, ApiJsonContext.Default.StackChangeResponse)
+                );
                 break;
             case OutputFormat.Names or OutputFormat.Ids:
                 foreach (var service in response.Plan.Services.Where(s => s.Kind != PlannedChangeType.None))
                     context.Printer.WriteLine($"{response.Plan.Stack}_{service.Service}");
                 break;
             case OutputFormat.Template { Text: { IsTable: false } template }:
-                context.Printer.WriteLine(template.Write(ReadOnlyDictionary<string, string>.Empty, JsonSerializer.SerializeToElement(response, ApiJsonContext.Default.StackChangeResponse)));
+                context.Printer.WriteLine(
+                    template.Write(
+                        ReadOnlyDictionary<string, string>.Empty,
+                        JsonSerializer.SerializeToElement(response, ApiJsonContext.Default.StackChangeResponse)
+                    )
+                );
                 break;
             case OutputFormat.Table table:
                 Print(context.Printer, response.Plan, response.Warnings, showsUnchanged: table.IsWide);
                 break;
             default:
-                throw CliException.CreateUsageError("A plan cannot be printed as a table.", "Remove 'table' from --format, or use -o json to see all fields.");
+                throw CliException.CreateUsageError(
+                    "A plan cannot be printed as a table.",
+                    "Remove 'table' from --format, or use -o json to see all fields."
+                );
         }
     }
 
-    public static void Print(Printer printer, StackChangePlan plan, IReadOnlyList<string> warnings, bool showsUnchanged = false)
+    public static void Print(
+        Printer printer,
+        StackChangePlan plan,
+        IReadOnlyList<string> warnings,
+        bool showsUnchanged = false
+    )
     {
         var from = plan.FromRevision == 0 ? "new" : $"revision {plan.FromRevision}";
         printer.WriteLine($"Stack {plan.Stack} ({from})");
@@ -57,12 +74,13 @@ internal static class StackChangePlanFormatter
     {
         if (plan.IsEmpty)
             return "No changes.";
-        var kinds = plan.Services.Select(s => s.Kind)
+        var kinds = plan
+            .Services.Select(s => s.Kind)
             .Concat(plan.Networks.Select(n => n.Kind))
             .Concat(plan.Volumes.Select(v => v.Kind))
             .ToList();
-        return $"Plan: {Count(PlannedChangeType.Create)} to create, {Count(PlannedChangeType.Replace)} to replace, " +
-            $"{Count(PlannedChangeType.Update)} to update in place, {Count(PlannedChangeType.Remove)} to remove.";
+        return $"Plan: {Count(PlannedChangeType.Create)} to create, {Count(PlannedChangeType.Replace)} to replace, "
+            + $"{Count(PlannedChangeType.Update)} to update in place, {Count(PlannedChangeType.Remove)} to remove.";
 
         int Count(PlannedChangeType kind) => kinds.Count(k => k == kind);
     }
@@ -73,7 +91,9 @@ internal static class StackChangePlanFormatter
         foreach (var reason in service.Reasons)
             printer.WriteLine($"        {TerminalTextSanitizer.Sanitize(reason)}");
         if (service.MissingImage is { } image)
-            printer.WriteLine($"        image {TerminalTextSanitizer.Sanitize(image.Image)} ({ByteSizeFormatter.Format(image.Bytes)}) will be sent to {string.Join(", ", image.Nodes)}");
+            printer.WriteLine(
+                $"        image {TerminalTextSanitizer.Sanitize(image.Image)} ({ByteSizeFormatter.Format(image.Bytes)}) will be sent to {string.Join(", ", image.Nodes)}"
+            );
         foreach (var task in service.Tasks.Where(t => t.Kind != PlannedChangeType.None))
             printer.WriteLine($"      {FormatSymbol(printer, task.Kind)} {FormatTaskLine(service, task)}");
     }
@@ -92,9 +112,16 @@ internal static class StackChangePlanFormatter
         };
     }
 
-    private static void PrintResources(Printer printer, string kind, IReadOnlyList<PlannedResourceChange> changes, bool showsUnchanged)
+    private static void PrintResources(
+        Printer printer,
+        string kind,
+        IReadOnlyList<PlannedResourceChange> changes,
+        bool showsUnchanged
+    )
     {
-        foreach (var change in changes.Where(c => showsUnchanged || c.Kind != PlannedChangeType.None || c.Note is not null))
+        foreach (
+            var change in changes.Where(c => showsUnchanged || c.Kind != PlannedChangeType.None || c.Note is not null)
+        )
         {
             var note = change.Note is { } text ? $": {TerminalTextSanitizer.Sanitize(text)}" : "";
             printer.WriteLine($"{FormatSymbol(printer, change.Kind)} {kind} {change.Name}{note}");
@@ -102,14 +129,15 @@ internal static class StackChangePlanFormatter
     }
 
     // Four characters wide, as in terraform: -/+ is a removal and a creation.
-    private static string FormatSymbol(Printer printer, PlannedChangeType kind) => kind switch
-    {
-        PlannedChangeType.Create => "  " + printer.Colorize("+", Colour.Green),
-        PlannedChangeType.Replace => printer.Colorize("-/+", Colour.Yellow),
-        PlannedChangeType.Update => "  " + printer.Colorize("~", Colour.Yellow),
-        PlannedChangeType.Remove => "  " + printer.Colorize("-", Colour.Red),
-        PlannedChangeType.None => "   ",
-        PlannedChangeType.Unrecognized => "  ?",
-        _ => throw new InvalidOperationException($"Unexpected type of change: {kind}."),
-    };
+    private static string FormatSymbol(Printer printer, PlannedChangeType kind) =>
+        kind switch
+        {
+            PlannedChangeType.Create => "  " + printer.Colorize("+", Colour.Green),
+            PlannedChangeType.Replace => printer.Colorize("-/+", Colour.Yellow),
+            PlannedChangeType.Update => "  " + printer.Colorize("~", Colour.Yellow),
+            PlannedChangeType.Remove => "  " + printer.Colorize("-", Colour.Red),
+            PlannedChangeType.None => "   ",
+            PlannedChangeType.Unrecognized => "  ?",
+            _ => throw new InvalidOperationException($"Unexpected type of change: {kind}."),
+        };
 }

@@ -4,7 +4,10 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands;
 
-/// <summary>Parses durations (<c>90s</c>, <c>1h30m</c>, <c>2d</c>) and points in time: a duration ago, RFC 3339, or unix seconds.</summary>
+/// <summary>
+/// Parses durations (<c>90s</c>, <c>1h30m</c>, <c>2d</c>) and points in time: a duration ago, RFC 3339, or unix
+/// seconds.
+/// </summary>
 internal static class TimeOptionParser
 {
     /// <exception cref="CliException">Not a duration; the message names the option.</exception>
@@ -21,11 +24,16 @@ internal static class TimeOptionParser
             return null;
         if (ApiDurationParser.TryParse(text, out var ago))
             return (now - ago).UtcDateTime.ToString(form, CultureInfo.InvariantCulture);
-        if (double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var unix) && unix < 1e11)
+        if (
+            double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var unix)
+            && unix < 1e11
+        )
             return DateTimeOffset.UnixEpoch.AddSeconds(unix).UtcDateTime.ToString(form, CultureInfo.InvariantCulture);
         const DateTimeStyles styles = DateTimeStyles.AssumeLocal | DateTimeStyles.AdjustToUniversal;
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, styles, out var timestamp)
             ? timestamp.UtcDateTime.ToString(form, CultureInfo.InvariantCulture)
-            : throw CliException.CreateUsageError($"{option} {text}: must be an age such as 10m (ten minutes ago) or a time such as 2026-01-31T12:00:00Z.");
+            : throw CliException.CreateUsageError(
+                $"{option} {text}: must be an age such as 10m (ten minutes ago) or a time such as 2026-01-31T12:00:00Z."
+            );
     }
 }

@@ -14,17 +14,26 @@ internal static class CaddyfileWriter
     public static string Write(IReadOnlyList<IngressRouteItem> routes)
     {
         var text = new StringBuilder();
-        foreach (var site in routes.GroupBy(r => r.Route[..r.Route.IndexOf('/', StringComparison.Ordinal)]).OrderBy(g => g.Key, StringComparer.Ordinal))
+        foreach (
+            var site in routes
+                .GroupBy(r => r.Route[..r.Route.IndexOf('/', StringComparison.Ordinal)])
+                .OrderBy(g => g.Key, StringComparer.Ordinal)
+        )
         {
             var tls = site.Select(r => r.Options.Tls).FirstOrDefault(t => t is not null);
             text.Append(tls is null ? $"http://{(site.Key == "*" ? "" : site.Key)}" : site.Key).Append(" {\n");
             if (tls == IngressTlsKeywords.Internal)
                 text.Append(Indent).Append("tls internal\n");
             else if (tls is not (null or IngressTlsKeywords.Auto))
-                text.Append(Indent).Append($"# The certificate {tls} is stored in the cluster. Add your own copy of it here: tls CERT KEY\n");
+                text.Append(Indent)
+                    .Append(
+                        $"# The certificate {tls} is stored in the cluster. Add your own copy of it here: tls CERT KEY\n"
+                    );
 
             // The longest path first, as in the cluster.
-            foreach (var route in site.OrderByDescending(r => r.Route.Length).ThenBy(r => r.Route, StringComparer.Ordinal))
+            foreach (
+                var route in site.OrderByDescending(r => r.Route.Length).ThenBy(r => r.Route, StringComparer.Ordinal)
+            )
                 AddRoute(text, route, route.Route[site.Key.Length..].TrimEnd('/'));
             text.Append("}\n\n");
         }
@@ -37,7 +46,10 @@ internal static class CaddyfileWriter
         var options = item.Options;
         text.Append(Indent).Append($"# {item.Service}\n");
         if (path.Length > 0)
-            text.Append(Indent).Append($"@{ToMatcherName(path)} path {path} {path}{(options.Paths.Contains($"{path}*") ? "" : "/")}*\n");
+            text.Append(Indent)
+                .Append(
+                    $"@{ToMatcherName(path)} path {path} {path}{(options.Paths.Contains($"{path}*") ? "" : "/")}*\n"
+                );
         text.Append(Indent).Append(path.Length > 0 ? $"handle @{ToMatcherName(path)} {{\n" : "handle {\n");
         foreach (var line in BuildDirectives(item, options, path))
             text.Append(Indent).Append(Indent).Append(line).Append('\n');
@@ -46,7 +58,18 @@ internal static class CaddyfileWriter
 
     private static IEnumerable<string> BuildDirectives(IngressRouteItem item, IngressRoute options, string path)
     {
-        foreach (var (key, isSet) in new[] { ("allow or deny", options.Allow.Count + options.Deny.Count > 0), ("cors_origins", options.CorsOrigins.Count > 0), ("forward_auth", options.ForwardAuth is not null), ("basic_auth", options.BasicAuth is not null), ("health", options.Health is not null), ("rate_limit", options.RateLimit is not null), ("replace", options.Replace is not null) })
+        foreach (
+            var (key, isSet) in new[]
+            {
+                ("allow or deny", options.Allow.Count + options.Deny.Count > 0),
+                ("cors_origins", options.CorsOrigins.Count > 0),
+                ("forward_auth", options.ForwardAuth is not null),
+                ("basic_auth", options.BasicAuth is not null),
+                ("health", options.Health is not null),
+                ("rate_limit", options.RateLimit is not null),
+                ("replace", options.Replace is not null),
+            }
+        )
         {
             if (isSet)
                 yield return $"# Not exported: {key}";
@@ -55,7 +78,9 @@ internal static class CaddyfileWriter
         if (options.Compresses)
             yield return "encode gzip";
         if (options.MaxBodyBytes > 0)
-            yield return $"request_body {{ max_size {options.MaxBodyBytes} }}".Replace("{ ", "{\n\t\t\t", StringComparison.Ordinal).Replace(" }", "\n\t\t}", StringComparison.Ordinal);
+            yield return $"request_body {{ max_size {options.MaxBodyBytes} }}"
+                .Replace("{ ", "{\n\t\t\t", StringComparison.Ordinal)
+                .Replace(" }", "\n\t\t}", StringComparison.Ordinal);
         foreach (var (name, value) in options.ResponseHeaders)
             yield return value.Length > 0 ? $"header {name} {Quote(value)}" : $"header -{name}";
         if (options.StripsPrefix && path.Length > 0)
@@ -76,11 +101,14 @@ internal static class CaddyfileWriter
             : $"reverse_proxy {string.Join(' ', item.Backends.Select(b => options.IsH2c ? $"h2c://{b}" : b))}{FormatRequestHeaders(options)}";
     }
 
-    private static string FormatRequestHeaders(IngressRoute options) => options.RequestHeaders.Count == 0
-        ? ""
-        : $" {{\n{string.Concat(options.RequestHeaders.Select(h => $"\t\t\theader_up {(h.Value.Length > 0 ? $"{h.Key} {Quote(h.Value)}" : $"-{h.Key}")}\n"))}\t\t}}";
+    private static string FormatRequestHeaders(IngressRoute options) =>
+        options.RequestHeaders.Count == 0
+            ? ""
+            : $" {{\n{string.Concat(options.RequestHeaders.Select(h => $"\t\t\theader_up {(h.Value.Length > 0 ? $"{h.Key} {Quote(h.Value)}" : $"-{h.Key}")}\n"))}\t\t}}";
 
-    private static string ToMatcherName(string path) => string.Concat(path.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
+    private static string ToMatcherName(string path) =>
+        string.Concat(path.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
 
-    private static string Quote(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("{", "\\{", StringComparison.Ordinal)}\"";
+    private static string Quote(string text) =>
+        $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("{", "\\{", StringComparison.Ordinal)}\"";
 }

@@ -14,7 +14,8 @@ internal sealed record CliEnvironment(
     bool InIsTerminal,
     bool OutIsTerminal,
     Func<int> Columns,
-    TimeProvider Time)
+    TimeProvider Time
+)
 {
     public string WorkingDirectory => CurrentDirectory();
 
@@ -25,14 +26,16 @@ internal sealed record CliEnvironment(
     /// <summary>Follows no-color.org: any non-empty value of NO_COLOR turns colours off.</summary>
     public bool UsesColour => OutIsTerminal && Variable("NO_COLOR") is null or "" && Variable("TERM") != "dumb";
 
-    public static CliEnvironment FromProcess() => new(
-        Environment.GetEnvironmentVariable,
-        () => Environment.CurrentDirectory,
-        new FileDescriptorStream(Terminal.StandardInput),
-        new FileDescriptorStream(Terminal.StandardOutput),
-        new FileDescriptorStream(Terminal.StandardError),
-        Terminal.Is(Terminal.StandardInput),
-        Terminal.Is(Terminal.StandardOutput),
-        () => Terminal.GetSize(Terminal.StandardOutput)?.Columns ?? 80,
-        TimeProvider.System);
+    public static CliEnvironment FromProcess() =>
+        new(
+            Environment.GetEnvironmentVariable,
+            () => Environment.CurrentDirectory,
+            new FileDescriptorStream(Terminal.StandardInput),
+            new FileDescriptorStream(Terminal.StandardOutput),
+            new FileDescriptorStream(Terminal.StandardError),
+            Terminal.Is(Terminal.StandardInput),
+            Terminal.Is(Terminal.StandardOutput),
+            () => Terminal.GetSize(Terminal.StandardOutput)?.Columns ?? 80,
+            TimeProvider.System
+        );
 }

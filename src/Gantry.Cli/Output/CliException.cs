@@ -15,14 +15,22 @@ internal sealed class CliException(int exitCode, string message, string? hint = 
     public string? Code { get; init; }
 
     /// <summary>Returns the same error with the name of the object that it is about.</summary>
-    public CliException WithSubject(string name) => new(exitCode, $"{name}: {Message}", hint, this) { Details = Details, Code = Code };
+    public CliException WithSubject(string name) =>
+        new(exitCode, $"{name}: {Message}", hint, this) { Details = Details, Code = Code };
 
     /// <summary>Returns the same error with another exit code.</summary>
-    public CliException WithExitCode(int otherCode) => new(otherCode, Message, hint, this) { Details = Details, Code = Code };
+    public CliException WithExitCode(int otherCode) =>
+        new(otherCode, Message, hint, this) { Details = Details, Code = Code };
 
     /// <summary>The other side is not a gantry server, or is an incompatible one.</summary>
     public static CliException CreateIncompatibleServerError(string message, Exception? cause = null) =>
-        new(Output.ExitCode.Error, message, "The client and the server may have different versions, or a proxy may have responded. Check with: gantry version", cause);
+        new(
+            Output.ExitCode.Error,
+            message,
+            "The client and the server may have different versions, or a proxy may have responded. Check with: gantry version",
+            cause
+        );
 
-    public static CliException CreateUsageError(string message, string? hint = null) => new(Output.ExitCode.Usage, message, hint);
+    public static CliException CreateUsageError(string message, string? hint = null) =>
+        new(Output.ExitCode.Usage, message, hint);
 }

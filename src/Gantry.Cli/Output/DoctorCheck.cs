@@ -5,13 +5,22 @@ namespace Gantry.Cli.Output;
 /// <summary>The result of one <c>gantry doctor</c> check.</summary>
 /// <param name="Detail">The finding.</param>
 /// <param name="Fix">How to fix it; null if it passed or if the detail contains the fix.</param>
-internal sealed record DoctorCheck(string Name, DoctorCheckComponent Part, DoctorCheckResult Result, string Detail, string? Fix = null)
+internal sealed record DoctorCheck(
+    string Name,
+    DoctorCheckComponent Part,
+    DoctorCheckResult Result,
+    string Detail,
+    string? Fix = null
+)
 {
-    public static DoctorCheck Pass(string name, string detail) => new(name, DoctorCheckComponent.Machine, DoctorCheckResult.Pass, detail);
+    public static DoctorCheck Pass(string name, string detail) =>
+        new(name, DoctorCheckComponent.Machine, DoctorCheckResult.Pass, detail);
 
-    public static DoctorCheck Warn(string name, string detail, string fix) => new(name, DoctorCheckComponent.Machine, DoctorCheckResult.Warn, detail, fix);
+    public static DoctorCheck Warn(string name, string detail, string fix) =>
+        new(name, DoctorCheckComponent.Machine, DoctorCheckResult.Warn, detail, fix);
 
-    public static DoctorCheck Fail(string name, string detail, string fix) => new(name, DoctorCheckComponent.Machine, DoctorCheckResult.Fail, detail, fix);
+    public static DoctorCheck Fail(string name, string detail, string fix) =>
+        new(name, DoctorCheckComponent.Machine, DoctorCheckResult.Fail, detail, fix);
 }
 
 /// <summary>What a check examines.</summary>

@@ -27,7 +27,9 @@ internal static class ExitCode
     /// <summary>Only a part of the request succeeded.</summary>
     public const int Partial = 12;
 
-    /// <summary>A server cannot use its data: damaged, written by a newer version, or in use by another server.</summary>
+    /// <summary>
+    /// A server cannot use its data: damaged, written by a newer version, or in use by another server.
+    /// </summary>
     public const int StoreRefused = 13;
 
     // 125 to 127 as in docker, for exec.

@@ -47,7 +47,9 @@ internal static class ExplanationFormatter
         foreach (var node in others)
         {
             var fits = node.Fits ? printer.Colorize("fits", Colour.Green) : printer.Colorize("no", Colour.Red);
-            printer.WriteLine($"  {node.Node.PadRight(width)}  {fits}: {TerminalTextSanitizer.Sanitize(string.Join("; ", node.Reasons))}");
+            printer.WriteLine(
+                $"  {node.Node.PadRight(width)}  {fits}: {TerminalTextSanitizer.Sanitize(string.Join("; ", node.Reasons))}"
+            );
         }
     }
 
@@ -63,6 +65,10 @@ internal static class ExplanationFormatter
         ];
         var widths = Enumerable.Range(0, rows[0].Count).Select(column => rows.Max(row => row[column].Length)).ToList();
         foreach (var row in rows)
-            printer.WriteLine(TerminalTextSanitizer.Sanitize($"  {string.Join("  ", row.Select((cell, column) => cell.PadRight(widths[column])))}").TrimEnd());
+            printer.WriteLine(
+                TerminalTextSanitizer
+                    .Sanitize($"  {string.Join("  ", row.Select((cell, column) => cell.PadRight(widths[column])))}")
+                    .TrimEnd()
+            );
     }
 }

@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Gantry.Cli.Output;
 
-/// <summary>System calls on file descriptors, for the few places where the runtime's wrappers cost more than the work itself.</summary>
+/// <summary>
+/// System calls on file descriptors, for the few places where the runtime's wrappers cost more than the work itself.
+/// </summary>
 internal static partial class FileDescriptorIo
 {
     private const short Readable = 1;
@@ -46,7 +48,9 @@ internal static partial class FileDescriptorIo
 
     /// <param name="events"><see cref="Readable"/> or <see cref="Writable"/>.</param>
     /// <param name="milliseconds">-1 waits forever.</param>
-    /// <returns>True if the descriptor is ready or the other side has closed it; false after the timeout or a signal.</returns>
+    /// <returns>
+    /// True if the descriptor is ready or the other side has closed it; false after the timeout or a signal.
+    /// </returns>
     private static unsafe bool Poll(int descriptor, short events, int milliseconds)
     {
         // A struct pollfd is the descriptor, then a word with the requested events in its lower half and the returned

@@ -13,7 +13,9 @@ internal sealed class FileDescriptorStream(int descriptor) : UnseekableStream
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
-    /// <exception cref="OutputClosedException">The reader has closed the output, or the descriptor was closed before the start.</exception>
+    /// <exception cref="OutputClosedException">
+    /// The reader has closed the output, or the descriptor was closed before the start.
+    /// </exception>
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         try
@@ -22,7 +24,9 @@ internal sealed class FileDescriptorStream(int descriptor) : UnseekableStream
         }
         catch (FileDescriptorException ex)
         {
-            throw ex.IsClosed ? new OutputClosedException() : new CliException(ExitCode.Error, $"Cannot write the output: {ex.Message}.");
+            throw ex.IsClosed
+                ? new OutputClosedException()
+                : new CliException(ExitCode.Error, $"Cannot write the output: {ex.Message}.");
         }
     }
 

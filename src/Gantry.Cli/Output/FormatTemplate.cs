@@ -70,18 +70,25 @@ internal sealed class FormatTemplate
         return isField
             ? new TemplateSegment(inside, path.Split('.', StringSplitOptions.RemoveEmptyEntries), isJson)
             : throw CliException.CreateUsageError(
-                $"--format: cannot parse '{{{{{inside}}}}}'.", "Use fields such as {{.Name}}; for more, use -o json with jq.");
+                $"--format: cannot parse '{{{{{inside}}}}}'.",
+                "Use fields such as {{.Name}}; for more, use -o json with jq."
+            );
     }
 
     private static string FormatValue(TemplateSegment part, JsonElement json)
     {
         foreach (var name in part.Path!)
         {
-            json = FindMember(json, name) ?? throw CliException.CreateUsageError(
-                $"--format: unknown field '.{string.Join('.', part.Path)}'.", "-o json shows all fields.");
+            json = FindMember(json, name)
+                ?? throw CliException.CreateUsageError(
+                    $"--format: unknown field '.{string.Join('.', part.Path)}'.",
+                    "-o json shows all fields."
+                );
         }
 
-        return json.ValueKind == JsonValueKind.String && !part.IsJson ? TerminalTextSanitizer.Sanitize(json.GetString() ?? "") : json.GetRawText();
+        return json.ValueKind == JsonValueKind.String && !part.IsJson
+            ? TerminalTextSanitizer.Sanitize(json.GetString() ?? "")
+            : json.GetRawText();
     }
 
     private static JsonElement? FindMember(JsonElement json, string name)

@@ -10,29 +10,38 @@ namespace Gantry.Cli.Output;
 internal static class JsonFormatter
 {
     // Terminals and jq expect 'ü' and '<' unescaped. JSON itself escapes control characters.
-    private static readonly JsonWriterOptions IndentedOptions = new() { Indented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-    private static readonly JsonWriterOptions CompactOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions IndentedOptions = new()
+    {
+        Indented = true,
+        NewLine = "\n",
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
+    private static readonly JsonWriterOptions CompactOptions = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     public static string Format<T>(T value, JsonTypeInfo<T> type, bool isIndented = true) =>
         Write(isIndented, writer => JsonSerializer.Serialize(writer, value, type));
 
     /// <summary>Writes a list as the API returns it, with the items that remain after filtering.</summary>
-    public static string FormatList<T>(IEnumerable<T> items, ListResponse<T> list, JsonTypeInfo<T> type) => Write(isIndented: true, writer =>
-    {
-        writer.WriteStartObject();
-        writer.WriteStartArray("items");
-        foreach (var item in items)
-            JsonSerializer.Serialize(writer, item, type);
-        writer.WriteEndArray();
-        writer.WriteString("revision", list.Revision);
-        if (list.Missing is { } missing)
+    public static string FormatList<T>(IEnumerable<T> items, ListResponse<T> list, JsonTypeInfo<T> type) =>
+        Write(isIndented: true, writer =>
         {
-            writer.WritePropertyName("missing");
-            JsonSerializer.Serialize(writer, missing, ApiJsonContext.Default.IReadOnlyListNodeQueryFailure);
-        }
+            writer.WriteStartObject();
+            writer.WriteStartArray("items");
+            foreach (var item in items)
+                JsonSerializer.Serialize(writer, item, type);
+            writer.WriteEndArray();
+            writer.WriteString("revision", list.Revision);
+            if (list.Missing is { } missing)
+            {
+                writer.WritePropertyName("missing");
+                JsonSerializer.Serialize(writer, missing, ApiJsonContext.Default.IReadOnlyListNodeQueryFailure);
+            }
 
-        writer.WriteEndObject();
-    });
+            writer.WriteEndObject();
+        });
 
     /// <summary>Indents existing JSON; members that this version does not know are kept.</summary>
     /// <exception cref="CliException">Not valid JSON.</exception>

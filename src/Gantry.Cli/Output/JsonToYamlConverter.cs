@@ -5,7 +5,9 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Gantry.Cli.Output;
 
-/// <summary>Converts JSON to YAML: block style, with quotes around strings that YAML could read as another type.</summary>
+/// <summary>
+/// Converts JSON to YAML: block style, with quotes around strings that YAML could read as another type.
+/// </summary>
 internal static class JsonToYamlConverter
 {
     /// <summary>Separates two documents of a stream.</summary>
@@ -13,7 +15,8 @@ internal static class JsonToYamlConverter
 
     private static readonly string[] ReservedWords = ["true", "false", "null", "yes", "no", "on", "off", "y", "n", "~"];
 
-    public static string Convert<T>(T value, JsonTypeInfo<T> type) => Convert(JsonSerializer.SerializeToElement(value, type));
+    public static string Convert<T>(T value, JsonTypeInfo<T> type) =>
+        Convert(JsonSerializer.SerializeToElement(value, type));
 
     public static string Convert(JsonElement json)
     {
@@ -67,25 +70,30 @@ internal static class JsonToYamlConverter
     }
 
     private static bool IsNested(JsonElement json) =>
-        (json.ValueKind == JsonValueKind.Object && json.EnumerateObject().Any()) ||
-        (json.ValueKind == JsonValueKind.Array && json.GetArrayLength() > 0);
+        (json.ValueKind == JsonValueKind.Object && json.EnumerateObject().Any())
+        || (json.ValueKind == JsonValueKind.Array && json.GetArrayLength() > 0);
 
-    private static string FormatScalar(JsonElement json) => json.ValueKind switch
-    {
-        JsonValueKind.String => FormatString(json.GetString() ?? ""),
-        JsonValueKind.Object => "{}",
-        JsonValueKind.Array => "[]",
-        JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False or JsonValueKind.Null => json.GetRawText(),
-        JsonValueKind.Undefined => "null",
-        _ => throw new InvalidOperationException($"Cannot write {json.ValueKind} as YAML."),
-    };
+    private static string FormatScalar(JsonElement json) =>
+        json.ValueKind switch
+        {
+            JsonValueKind.String => FormatString(json.GetString() ?? ""),
+            JsonValueKind.Object => "{}",
+            JsonValueKind.Array => "[]",
+            JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False or JsonValueKind.Null =>
+                json.GetRawText(),
+            JsonValueKind.Undefined => "null",
+            _ => throw new InvalidOperationException($"Cannot write {json.ValueKind} as YAML."),
+        };
 
     private static string FormatString(string value)
     {
-        var isPlain = value.Length > 0 && (char.IsAsciiLetter(value[0]) || value[0] is '/' or '_') &&
-            value.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/' or ' ' or '@' or '+' or ':') &&
-            !value.Contains(": ", StringComparison.Ordinal) && value[^1] is not (' ' or ':') &&
-            !ReservedWords.Contains(value, StringComparer.OrdinalIgnoreCase);
+        var isPlain =
+            value.Length > 0
+            && (char.IsAsciiLetter(value[0]) || value[0] is '/' or '_')
+            && value.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '/' or ' ' or '@' or '+' or ':')
+            && !value.Contains(": ", StringComparison.Ordinal)
+            && value[^1] is not (' ' or ':')
+            && !ReservedWords.Contains(value, StringComparer.OrdinalIgnoreCase);
         return isPlain ? value : $"\"{JsonEncodedText.Encode(value, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
     }
 }

@@ -4,7 +4,13 @@ using Gantry.Model.Api;
 namespace Gantry.Cli.Output;
 
 /// <summary>Prints a list of items in the requested format.</summary>
-internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> definition, OutputFormat format, ItemFilter<T> filter, bool isFull)
+internal sealed class ListPrinter<T>(
+    Printer printer,
+    TableDefinition<T> definition,
+    OutputFormat format,
+    ItemFilter<T> filter,
+    bool isFull
+)
     where T : class
 {
     public void Print(ListResponse<T> list)
@@ -59,7 +65,9 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> definit
             PrintLines(FormatLines([item]));
     }
 
-    /// <summary>Prints that an item was removed, in formats for people and in YAML. Lists of names or ids cannot show this.</summary>
+    /// <summary>
+    /// Prints that an item was removed, in formats for people and in YAML. Lists of names or ids cannot show this.
+    /// </summary>
     public void PrintRemoved(T item)
     {
         if (!filter.Matches(item))
@@ -72,13 +80,14 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> definit
 
     public bool IsVisible(T item) => filter.Matches(item);
 
-    private IEnumerable<string> FormatLines(List<T> items) => format switch
-    {
-        OutputFormat.Ids => items.Select(definition.Id),
-        OutputFormat.Names => items.Select(definition.Name),
-        OutputFormat.Template template => items.Select((item, i) => RenderTemplate(items, i, template.Text)),
-        _ => items.Select(item => JsonFormatter.Format(item, definition.Json, isIndented: false)),
-    };
+    private IEnumerable<string> FormatLines(List<T> items) =>
+        format switch
+        {
+            OutputFormat.Ids => items.Select(definition.Id),
+            OutputFormat.Names => items.Select(definition.Name),
+            OutputFormat.Template template => items.Select((item, i) => RenderTemplate(items, i, template.Text)),
+            _ => items.Select(item => JsonFormatter.Format(item, definition.Json, isIndented: false)),
+        };
 
     private void PrintLines(IEnumerable<string> lines)
     {
@@ -117,7 +126,10 @@ internal sealed class ListPrinter<T>(Printer printer, TableDefinition<T> definit
     {
         var context = CreateCellContext(items, index, isFull);
         var cells = definition.Columns.ToDictionary(
-            c => c.Header.Replace(" ", ""), c => c.Text(items[index], context), StringComparer.OrdinalIgnoreCase);
+            c => c.Header.Replace(" ", ""),
+            c => c.Text(items[index], context),
+            StringComparer.OrdinalIgnoreCase
+        );
         return template.Write(cells, JsonSerializer.SerializeToElement(items[index], definition.Json));
     }
 

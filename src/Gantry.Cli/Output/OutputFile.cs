@@ -28,7 +28,11 @@ internal static class OutputFile
         }
 
         var partial = $"{target}.{RandomNumberGenerator.GetHexString(8, lowercase: true)}.partial";
-        await using var file = Open(partial, FileMode.CreateNew, mode ?? (File.Exists(target) ? File.GetUnixFileMode(target) : null));
+        await using var file = Open(
+            partial,
+            FileMode.CreateNew,
+            mode ?? (File.Exists(target) ? File.GetUnixFileMode(target) : null)
+        );
         try
         {
             await write(file);
@@ -42,7 +46,9 @@ internal static class OutputFile
         }
     }
 
-    /// <returns>The name that a new file must get to replace this one; null if the path must be written to as it is.</returns>
+    /// <returns>
+    /// The name that a new file must get to replace this one; null if the path must be written to as it is.
+    /// </returns>
     public static string? FindReplaceable(string path)
     {
         var link = new FileInfo(path).LinkTarget;
@@ -56,11 +62,26 @@ internal static class OutputFile
 
     /// <summary>Opens a file for writing, without a lock that would keep out the reader of a pipe.</summary>
     public static FileStream Open(string path, FileMode how, UnixFileMode? mode) =>
-        new(path, new FileStreamOptions { Mode = how, Access = FileAccess.Write, Share = FileShare.ReadWrite, UnixCreateMode = mode });
+        new(
+            path,
+            new FileStreamOptions
+            {
+                Mode = how,
+                Access = FileAccess.Write,
+                Share = FileShare.ReadWrite,
+                UnixCreateMode = mode,
+            }
+        );
 
     // .NET does not tell a regular file from a pipe or a device.
     [DllImport("libc", EntryPoint = "statx")]
-    private static extern int GetStatus(int folder, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, uint mask, out FileStatus status);
+    private static extern int GetStatus(
+        int folder,
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string path,
+        int flags,
+        uint mask,
+        out FileStatus status
+    );
 
     [DllImport("libc", EntryPoint = "realpath")]
     [return: MarshalAs(UnmanagedType.LPUTF8Str)]

@@ -3,9 +3,7 @@ namespace Gantry.Cli.Output;
 /// <summary>The output format selected by <c>-o</c> or docker's <c>--format</c>.</summary>
 internal abstract record OutputFormat
 {
-    private OutputFormat()
-    {
-    }
+    private OutputFormat() { }
 
     /// <exception cref="CliException">Unknown format.</exception>
     public static OutputFormat Parse(string? output, string? format, bool isQuiet, OutputFormat fallback)

@@ -26,7 +26,9 @@ internal sealed class Printer(CliEnvironment environment)
     /// <summary>Prints information for the user that scripts need not parse.</summary>
     public void WriteNote(string text) => WriteErrorLine(text);
 
-    /// <summary>Prints a warning, each text only once: a change would repeat the warnings of the plan that was confirmed.</summary>
+    /// <summary>
+    /// Prints a warning, each text only once: a change would repeat the warnings of the plan that was confirmed.
+    /// </summary>
     public void WriteWarning(string text)
     {
         if (_warned.Add(text))
@@ -40,8 +42,10 @@ internal sealed class Printer(CliEnvironment environment)
         WriteLine($"  {Colorize("!", Colour.Yellow)} {Indent(text, "    ")}");
     }
 
-    // Keeps line breaks: a quoted line of a compose file has a caret below it, which only makes sense on a separate line.
-    private static string Indent(string text, string indent) => string.Join($"\n{indent}", text.Split('\n').Select(TerminalTextSanitizer.Sanitize));
+    // Keeps line breaks: a quoted line of a compose file has a caret below it, which only makes sense on a separate
+    // line.
+    private static string Indent(string text, string indent) =>
+        string.Join($"\n{indent}", text.Split('\n').Select(TerminalTextSanitizer.Sanitize));
 
     public void WriteError(CliException problem)
     {

@@ -10,6 +10,8 @@ internal static class Sparkline
     public static string Render(IReadOnlyList<double?> values, double min)
     {
         var highest = Math.Max(min, values.Max() ?? 0);
-        return string.Concat(values.Select(v => v is { } value ? Bars[(int)Math.Round(value / highest * (Bars.Length - 1))] : ' '));
+        return string.Concat(
+            values.Select(v => v is { } value ? Bars[(int)Math.Round(value / highest * (Bars.Length - 1))] : ' ')
+        );
     }
 }

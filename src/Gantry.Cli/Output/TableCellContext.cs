@@ -8,7 +8,9 @@ internal readonly record struct TableCellContext<T>(DateTimeOffset Now, bool IsF
 {
     private const string Ellipsis = "…";
 
-    public string FormatId(string id) => IsFull || id.Length <= Model.Ids.RandomId.ShownLength ? id : id[..Model.Ids.RandomId.ShownLength];
+    public string FormatId(string id) =>
+        IsFull || id.Length <= Model.Ids.RandomId.ShownLength ? id : id[..Model.Ids.RandomId.ShownLength];
 
-    public string Truncate(string text, int length) => IsFull || text.Length <= length ? text : text[..(length - 1)] + Ellipsis;
+    public string Truncate(string text, int length) =>
+        IsFull || text.Length <= length ? text : text[..(length - 1)] + Ellipsis;
 }

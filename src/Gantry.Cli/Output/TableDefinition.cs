@@ -11,7 +11,8 @@ internal sealed record TableDefinition<T>(
     Func<T, string> Id,
     Func<T, string> Name,
     IReadOnlyList<ListTableColumn<T>> Columns,
-    IReadOnlyDictionary<string, FilterKeyDefinition<T>> Filters)
+    IReadOnlyDictionary<string, FilterKeyDefinition<T>> Filters
+)
     where T : class
 {
     /// <summary>Order of rows; null keeps the server's order.</summary>

@@ -11,7 +11,8 @@ internal static partial class Terminal
 
     private const int ApplyNow = 0;
 
-    // struct termios is 60 bytes with glibc on Linux and 72 on macOS. We restore it unchanged and only look at the echo flag.
+    // struct termios is 60 bytes with glibc on Linux and 72 on macOS. We restore it unchanged and only look at the echo
+    // flag.
     private const int TermiosBytes = 256;
 
     private static nuint WindowSizeRequest => OperatingSystem.IsMacOS() ? 0x40087468u : 0x5413u;
@@ -65,7 +66,9 @@ internal static partial class Terminal
         hidden[OperatingSystem.IsMacOS() ? 24 : 12] &= 0xff ^ 8;
         fixed (byte* changed = hidden)
         {
-            return SetAttributes(descriptor, ApplyNow, changed) == 0 ? new TerminalModeRestorer(descriptor, before) : null;
+            return SetAttributes(descriptor, ApplyNow, changed) == 0
+                ? new TerminalModeRestorer(descriptor, before)
+                : null;
         }
     }
 

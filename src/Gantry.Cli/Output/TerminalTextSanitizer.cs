@@ -32,7 +32,9 @@ internal static class TerminalTextSanitizer
         return plain.ToString();
     }
 
-    /// <summary>Returns the index of the last character of the sequence that starts at <paramref name="start"/>.</summary>
+    /// <summary>
+    /// Returns the index of the last character of the sequence that starts at <paramref name="start"/>.
+    /// </summary>
     private static int FindSequenceEnd(string text, int start)
     {
         var kind = text[start];
@@ -41,7 +43,12 @@ internal static class TerminalTextSanitizer
         {
             if (++i >= text.Length)
                 return start;
-            kind = text[i] switch { '[' => '\u009b', ']' or 'P' or '^' or '_' or 'X' => '\u009d', _ => Escape };
+            kind = text[i] switch
+            {
+                '[' => '\u009b',
+                ']' or 'P' or '^' or '_' or 'X' => '\u009d',
+                _ => Escape,
+            };
         }
 
         return kind switch

@@ -10,17 +10,32 @@ internal sealed record ProcessResult(int ExitCode, string Output, string Errors)
     /// <param name="input">Sent to the program completely; null sends nothing.</param>
     /// <exception cref="CliException">The program is not installed.</exception>
     /// <exception cref="TimeoutException">The program timed out and was killed.</exception>
-    public static async Task<ProcessResult> RunAsync(string program, IEnumerable<string> arguments, Stream? input, TimeSpan timeout, CancellationToken ct)
+    public static async Task<ProcessResult> RunAsync(
+        string program,
+        IEnumerable<string> arguments,
+        Stream? input,
+        TimeSpan timeout,
+        CancellationToken ct
+    )
     {
         using var process = new Process();
-        process.StartInfo = new ProcessStartInfo(program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+        process.StartInfo = new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         try
         {
             process.Start();
         }
         catch (Win32Exception)
         {
-            throw new CliException(Cli.Output.ExitCode.Error, $"Command {program} not found on this machine.", "Install the SSH client: apt-get install openssh-client (dnf install openssh-clients, apk add openssh-client).");
+            throw new CliException(
+                Cli.Output.ExitCode.Error,
+                $"Command {program} not found on this machine.",
+                "Install the SSH client: apt-get install openssh-client (dnf install openssh-clients, apk add openssh-client)."
+            );
         }
 
         using var timeoutCts = new CancellationTokenSource(timeout, TimeProvider.System);

@@ -11,7 +11,18 @@ namespace Gantry.Cli.Remote;
 /// <param name="BinaryHash">SHA-256 of the installed gantry; empty if none is installed.</param>
 /// <param name="Node">The node that this machine already is in some cluster; null if none.</param>
 internal sealed record RemoteMachine(
-    string Os, string Architecture, string System, string Root, string Installer, bool HasSystemd, bool HasTools, string EngineVersion, string BinaryHash, bool HasServer, NodeId? Node)
+    string Os,
+    string Architecture,
+    string System,
+    string Root,
+    string Installer,
+    bool HasSystemd,
+    bool HasTools,
+    string EngineVersion,
+    string BinaryHash,
+    bool HasServer,
+    NodeId? Node
+)
 {
     public bool ThroughSudo => Root == "sudo";
 
@@ -20,10 +31,24 @@ internal sealed record RemoteMachine(
     public static RemoteMachine Parse(string text)
     {
         // The user's shell may print greetings in between.
-        var found = text.Split('\n').Select(l => l.Trim().Split('=', 2)).Where(w => w.Length == 2).GroupBy(w => w[0]).ToDictionary(g => g.Key, g => g.Last()[1]);
+        var found = text.Split('\n')
+            .Select(l => l.Trim().Split('=', 2))
+            .Where(w => w.Length == 2)
+            .GroupBy(w => w[0])
+            .ToDictionary(g => g.Key, g => g.Last()[1]);
         return new RemoteMachine(
-            GetValue("os"), GetValue("arch"), GetValue("system"), GetValue("root"), GetValue("installer"), GetValue("systemd") == "yes", GetValue("tools") == "yes", GetValue("engine"), GetValue("gantry"), GetValue("server") == "yes",
-            GetValue("node") is { Length: > 0 } node ? NodeId.Parse(node) : null);
+            GetValue("os"),
+            GetValue("arch"),
+            GetValue("system"),
+            GetValue("root"),
+            GetValue("installer"),
+            GetValue("systemd") == "yes",
+            GetValue("tools") == "yes",
+            GetValue("engine"),
+            GetValue("gantry"),
+            GetValue("server") == "yes",
+            GetValue("node") is { Length: > 0 } node ? NodeId.Parse(node) : null
+        );
 
         string GetValue(string key) => found.GetValueOrDefault(key, "");
     }

@@ -9,10 +9,22 @@ namespace Gantry.Cli.Remote;
 internal sealed record RemoteScript(string Name, string Step, bool NeedsRoot)
 {
     public static readonly RemoteScript Inspect = new("inspect.sh", "inspect the machine", NeedsRoot: false);
-    public static readonly RemoteScript InstallDocker = new("install-docker.sh", "install and start Docker", NeedsRoot: true);
+    public static readonly RemoteScript InstallDocker = new(
+        "install-docker.sh",
+        "install and start Docker",
+        NeedsRoot: true
+    );
     public static readonly RemoteScript PutBinary = new("put-binary.sh", "copy the binary", NeedsRoot: true);
-    public static readonly RemoteScript StartWithSystemd = new("start-with-systemd.sh", "start the worker", NeedsRoot: true);
-    public static readonly RemoteScript StartWithoutSystemd = new("start-without-systemd.sh", "start the worker", NeedsRoot: true);
+    public static readonly RemoteScript StartWithSystemd = new(
+        "start-with-systemd.sh",
+        "start the worker",
+        NeedsRoot: true
+    );
+    public static readonly RemoteScript StartWithoutSystemd = new(
+        "start-without-systemd.sh",
+        "start the worker",
+        NeedsRoot: true
+    );
     public static readonly RemoteScript AwaitJoin = new("await-join.sh", "join the cluster", NeedsRoot: true);
 
     /// <summary>Reads a file that is embedded in the binary: a script or the systemd unit.</summary>

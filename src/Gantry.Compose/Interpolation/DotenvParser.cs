@@ -18,18 +18,33 @@ public sealed class DotenvParser
     private int _line = 1;
     private long _total;
 
-    private DotenvParser(string file, string text, Func<string, string?> find, IReadOnlyDictionary<string, string>? earlier = null)
+    private DotenvParser(
+        string file,
+        string text,
+        Func<string, string?> find,
+        IReadOnlyDictionary<string, string>? earlier = null
+    )
     {
         _file = file;
         _text = text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal);
         _find = find;
-        _template = new VariableInterpolator(name => find(name) ?? _values.GetValueOrDefault(name) ?? earlier?.GetValueOrDefault(name), static _ => { });
+        _template = new VariableInterpolator(
+            name => find(name) ?? _values.GetValueOrDefault(name) ?? earlier?.GetValueOrDefault(name),
+            static _ => { }
+        );
     }
 
     /// <param name="find">External variables: they override the file's own in <c>${NAME}</c>, and give a value to names
     /// without one.</param>
-    /// <param name="earlier">Values of previous env files: available to <c>${NAME}</c> until a line of this file overrides them.</param>
-    public static DotenvParseResult Parse(string file, string text, Func<string, string?> find, IReadOnlyDictionary<string, string>? earlier = null)
+    /// <param name="earlier">
+    /// Values of previous env files: available to <c>${NAME}</c> until a line of this file overrides them.
+    /// </param>
+    public static DotenvParseResult Parse(
+        string file,
+        string text,
+        Func<string, string?> find,
+        IReadOnlyDictionary<string, string>? earlier = null
+    )
     {
         var parser = new DotenvParser(file, text, find, earlier);
         parser.Run();
@@ -53,7 +68,9 @@ public sealed class DotenvParser
         return parser.ToResult();
     }
 
-    /// <summary>Lists the external variables that the file uses: in its values, and as names without a value. Sorted.</summary>
+    /// <summary>
+    /// Lists the external variables that the file uses: in its values, and as names without a value. Sorted.
+    /// </summary>
     public static IReadOnlyCollection<string> FindVariableNames(string text)
     {
         var names = new SortedSet<string>(StringComparer.Ordinal);
@@ -75,7 +92,12 @@ public sealed class DotenvParser
         var equals = line.IndexOf('=');
         var name = equals < 0 ? line : line[..equals];
         if (name.Length == 0 || name.Any(char.IsWhiteSpace))
-            _problems.AddError(new SourcePosition(_file, _line, 1), "dotenv_name", $"{ComposeProblemCollector.Quote(name)} is not a valid variable name.", "Write each line as NAME=value.");
+            _problems.AddError(
+                new SourcePosition(_file, _line, 1),
+                "dotenv_name",
+                $"{ComposeProblemCollector.Quote(name)} is not a valid variable name.",
+                "Write each line as NAME=value."
+            );
         else if (equals >= 0)
             _values[name] = line[(equals + 1)..];
         else
@@ -152,8 +174,16 @@ public sealed class DotenvParser
             return (name, IsLone: false);
         }
 
-        var hint = _index > start + name.Length ? "A variable name cannot contain a space." : "Variable names can contain letters, digits and _ . - [ ]";
-        _problems.AddError(GetPosition(start), "dotenv_name", $"Unexpected character {ComposeProblemCollector.Quote(_text[_index].ToString())} in a variable name.", hint);
+        var hint =
+            _index > start + name.Length
+                ? "A variable name cannot contain a space."
+                : "Variable names can contain letters, digits and _ . - [ ]";
+        _problems.AddError(
+            GetPosition(start),
+            "dotenv_name",
+            $"Unexpected character {ComposeProblemCollector.Quote(_text[_index].ToString())} in a variable name.",
+            hint
+        );
         return null;
     }
 
@@ -161,7 +191,11 @@ public sealed class DotenvParser
     {
         const string export = "export";
         var after = _index + export.Length;
-        if (string.CompareOrdinal(_text, _index, export, 0, export.Length) != 0 || after >= _text.Length || _text[after] is not (' ' or '\t'))
+        if (
+            string.CompareOrdinal(_text, _index, export, 0, export.Length) != 0
+            || after >= _text.Length
+            || _text[after] is not (' ' or '\t')
+        )
             return;
         _index = after;
         SkipBlanks();
@@ -181,7 +215,9 @@ public sealed class DotenvParser
     private string? ReadValue(string name)
     {
         SkipBlanks();
-        return _index < _text.Length && _text[_index] is '"' or '\'' ? ReadQuoted(name, _text[_index]) : ReadUnquoted(name);
+        return _index < _text.Length && _text[_index] is '"' or '\''
+            ? ReadQuoted(name, _text[_index])
+            : ReadUnquoted(name);
     }
 
     private string? ReadUnquoted(string name)
@@ -210,14 +246,20 @@ public sealed class DotenvParser
 
         if (_index >= _text.Length)
         {
-            _problems.AddError(new SourcePosition(_file, line, 1), "dotenv_quote", $"The value of {ComposeProblemCollector.Quote(name)} starts with {quote}, but the closing quote is missing.");
+            _problems.AddError(
+                new SourcePosition(_file, line, 1),
+                "dotenv_quote",
+                $"The value of {ComposeProblemCollector.Quote(name)} starts with {quote}, but the closing quote is missing."
+            );
             return null;
         }
 
         var inner = _text[(start + 1).._index];
         _index++;
         CheckRest(name);
-        return quote is '\'' ? inner.Replace("\\'", "'", StringComparison.Ordinal) : Expand(name, DotenvEscapeDecoder.Expand(inner), start);
+        return quote is '\''
+            ? inner.Replace("\\'", "'", StringComparison.Ordinal)
+            : Expand(name, DotenvEscapeDecoder.Expand(inner), start);
     }
 
     private void CheckRest(string name)
@@ -226,7 +268,11 @@ public sealed class DotenvParser
         SkipLine();
         var rest = _text.AsSpan(start, _index - start).Trim();
         if (!rest.IsEmpty && rest[0] is not '#')
-            _problems.AddError(GetPosition(start), "dotenv_rest", $"Only a comment may follow the closing quote of {ComposeProblemCollector.Quote(name)}.");
+            _problems.AddError(
+                GetPosition(start),
+                "dotenv_rest",
+                $"Only a comment may follow the closing quote of {ComposeProblemCollector.Quote(name)}."
+            );
     }
 
     private string? Expand(string name, string value, int start)
@@ -234,11 +280,19 @@ public sealed class DotenvParser
         var expanded = _template.Expand(value, out var error);
         _total += Math.Max(expanded?.Length ?? 0, _template.Spent);
         if (_total > MaxTotal)
-            _problems.AddError(GetPosition(start), "interpolation_too_large", $"After interpolation, the values are larger than {MaxTotal / (1024 * 1024)} MiB.");
+            _problems.AddError(
+                GetPosition(start),
+                "interpolation_too_large",
+                $"After interpolation, the values are larger than {MaxTotal / (1024 * 1024)} MiB."
+            );
         if (expanded is not null)
             return expanded;
 
-        _problems.AddError(GetPosition(start), error is { IsRequired: true } ? "variable_required" : "interpolation_syntax", $"{name}: {error?.Message}");
+        _problems.AddError(
+            GetPosition(start),
+            error is { IsRequired: true } ? "variable_required" : "interpolation_syntax",
+            $"{name}: {error?.Message}"
+        );
         return null;
     }
 
@@ -252,4 +306,7 @@ public sealed class DotenvParser
 /// <summary>The contents of a dotenv file.</summary>
 /// <param name="Values">In file order; if a name is repeated, the last line wins.</param>
 /// <param name="Problems">Empty if the file is valid.</param>
-public sealed record DotenvParseResult(IReadOnlyDictionary<string, string> Values, IReadOnlyList<ComposeProblem> Problems);
+public sealed record DotenvParseResult(
+    IReadOnlyDictionary<string, string> Values,
+    IReadOnlyList<ComposeProblem> Problems
+);

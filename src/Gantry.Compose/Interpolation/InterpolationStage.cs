@@ -14,7 +14,11 @@ internal sealed class InterpolationStage
     private SourcePosition _position;
 
     /// <param name="budget">Shared by everything that is read together.</param>
-    public InterpolationStage(IReadOnlyDictionary<string, string> variables, ComposeProblemCollector problems, ComposeExpansionLimits? budget = null)
+    public InterpolationStage(
+        IReadOnlyDictionary<string, string> variables,
+        ComposeProblemCollector problems,
+        ComposeExpansionLimits? budget = null
+    )
     {
         _budget = budget ?? new ComposeExpansionLimits();
         _variables = variables;
@@ -25,14 +29,15 @@ internal sealed class InterpolationStage
     /// <summary>Replaces variables only in references to other files, which could not be read otherwise.</summary>
     public bool IsOff { get; init; }
 
-    public YamlNode Expand(YamlNode node) => node switch
-    {
-        YamlNode.Mapping whole when IsOff && _path.Count == 0 => ExpandFileNames(whole),
-        YamlNode.Scalar scalar => Expand(scalar),
-        YamlNode.Sequence list => Expand(list),
-        YamlNode.Mapping map => Expand(map),
-        _ => node,
-    };
+    public YamlNode Expand(YamlNode node) =>
+        node switch
+        {
+            YamlNode.Mapping whole when IsOff && _path.Count == 0 => ExpandFileNames(whole),
+            YamlNode.Scalar scalar => Expand(scalar),
+            YamlNode.Sequence list => Expand(list),
+            YamlNode.Mapping map => Expand(map),
+            _ => node,
+        };
 
     private YamlNode.Mapping ExpandFileNames(YamlNode.Mapping document)
     {
@@ -40,14 +45,22 @@ internal sealed class InterpolationStage
         if (document.Find("include") is { } include)
             document = document.With("include", include.KeyPosition, Expand(include.Value));
         if (document.Find("services") is { Value: YamlNode.Mapping services } section)
-            document = document.With("services", section.KeyPosition, services with { Entries = [.. services.Entries.Select(e => e with { Value = ExpandExtends(e.Value) })] });
+            document = document.With(
+                "services",
+                section.KeyPosition,
+                services with
+                {
+                    Entries = [.. services.Entries.Select(e => e with { Value = ExpandExtends(e.Value) })],
+                }
+            );
         _path.Pop();
         return document;
     }
 
-    private YamlNode ExpandExtends(YamlNode service) => service is YamlNode.Mapping map && map.Find("extends") is { } extends
-        ? map.With("extends", extends.KeyPosition, Expand(extends.Value))
-        : service;
+    private YamlNode ExpandExtends(YamlNode service) =>
+        service is YamlNode.Mapping map && map.Find("extends") is { } extends
+            ? map.With("extends", extends.KeyPosition, Expand(extends.Value))
+            : service;
 
     private YamlNode.Mapping Expand(YamlNode.Mapping map)
     {
@@ -90,7 +103,11 @@ internal sealed class InterpolationStage
         _position = scalar.Position;
         var text = _template.Expand(scalar.Text, out var error);
         if (!_budget.TryAddCharacters(Math.Max(text?.Length ?? 0, _template.Spent)))
-            _problems.AddError(_position, "interpolation_too_large", $"After interpolation, the values are larger than {ComposeExpansionLimits.MaxCharacters / (1024 * 1024)} MiB.");
+            _problems.AddError(
+                _position,
+                "interpolation_too_large",
+                $"After interpolation, the values are larger than {ComposeExpansionLimits.MaxCharacters / (1024 * 1024)} MiB."
+            );
 
         // The value of a variable is always text; keys that need numbers and booleans parse them from text.
         if (text is not null)
@@ -98,15 +115,29 @@ internal sealed class InterpolationStage
 
         var path = string.Join('.', _path.Reverse());
         if (error is { IsRequired: true })
-            _problems.AddFatalError(_position, "variable_required", $"{error.Message} ({path})", "Set the variable in the environment or in .env.");
+            _problems.AddFatalError(
+                _position,
+                "variable_required",
+                $"{error.Message} ({path})",
+                "Set the variable in the environment or in .env."
+            );
         else
-            _problems.AddFatalError(_position, "interpolation_syntax", $"Invalid interpolation in {path}: {error?.Message}");
+            _problems.AddFatalError(
+                _position,
+                "interpolation_syntax",
+                $"Invalid interpolation in {path}: {error?.Message}"
+            );
         return scalar with { Text = "", Kind = ScalarKind.Text };
     }
 
     private void WarnOfMissing(string name)
     {
         if (_warned.Add(name))
-            _problems.Warn(_position, "variable_not_set", $"The variable {ComposeProblemCollector.Quote(name)} is not set. Defaulting to a blank string.", $"Set the variable in the environment or in .env, or use ${{{name}:-VALUE}} to set a default.");
+            _problems.Warn(
+                _position,
+                "variable_not_set",
+                $"The variable {ComposeProblemCollector.Quote(name)} is not set. Defaulting to a blank string.",
+                $"Set the variable in the environment or in .env, or use ${{{name}:-VALUE}} to set a default."
+            );
     }
 }

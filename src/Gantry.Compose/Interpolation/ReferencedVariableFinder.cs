@@ -42,7 +42,10 @@ internal static class ReferencedVariableFinder
     {
         var passed = environment switch
         {
-            YamlNode.Sequence list => list.Items.OfType<YamlNode.Scalar>().Select(i => i.Text).Where(t => t.Length > 0 && !t.Contains('=')),
+            YamlNode.Sequence list => list
+                .Items.OfType<YamlNode.Scalar>()
+                .Select(i => i.Text)
+                .Where(t => t.Length > 0 && !t.Contains('=')),
             YamlNode.Mapping map => map.Entries.Where(e => e.Value.IsNull).Select(e => e.Key),
             _ => [],
         };

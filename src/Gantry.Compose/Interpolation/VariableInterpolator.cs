@@ -51,7 +51,10 @@ internal sealed class VariableInterpolator(Func<string, string?> find, Action<st
 
     private string? Expand(string text, int depth, out InterpolationError? error)
     {
-        error = depth > MaxDepth ? new InterpolationError(false, $"Variable defaults are nested more than {MaxDepth} levels deep.") : null;
+        error =
+            depth > MaxDepth
+                ? new InterpolationError(false, $"Variable defaults are nested more than {MaxDepth} levels deep.")
+                : null;
         if (error is not null)
             return null;
 
@@ -85,7 +88,13 @@ internal sealed class VariableInterpolator(Func<string, string?> find, Action<st
     private bool TryReserveLength(string value, out InterpolationError? error)
     {
         Spent += value.Length;
-        error = Spent > MaxLength ? new InterpolationError(false, $"After interpolation, the value is larger than {MaxLength / (1024 * 1024)} MiB.") : null;
+        error =
+            Spent > MaxLength
+                ? new InterpolationError(
+                    false,
+                    $"After interpolation, the value is larger than {MaxLength / (1024 * 1024)} MiB."
+                )
+                : null;
         return error is null;
     }
 
@@ -102,7 +111,10 @@ internal sealed class VariableInterpolator(Func<string, string?> find, Action<st
                 return isMissing ? "" : Expand(reference.Argument, depth + 1, out error);
             case ":?" or "?" when isMissing:
                 var message = Expand(reference.Argument, depth + 1, out error);
-                error ??= new InterpolationError(true, $"The required variable {reference.Name} is missing a value{(message is "" or null ? "." : $": {message}")}");
+                error ??= new InterpolationError(
+                    true,
+                    $"The required variable {reference.Name} is missing a value{(message is "" or null ? "." : $": {message}")}"
+                );
                 return null;
             default:
                 if (value is null)

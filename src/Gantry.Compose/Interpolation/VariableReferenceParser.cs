@@ -53,7 +53,10 @@ internal static class VariableReferenceParser
     private static int FindNameEnd(string text, int start)
     {
         var end = start;
-        while (end < text.Length && (text[end] is '_' || char.IsAsciiLetter(text[end]) || (end > start && char.IsAsciiDigit(text[end]))))
+        while (
+            end < text.Length
+            && (text[end] is '_' || char.IsAsciiLetter(text[end]) || (end > start && char.IsAsciiDigit(text[end])))
+        )
             end++;
         return end;
     }
@@ -79,6 +82,9 @@ internal static class VariableReferenceParser
     private static InterpolationError CreateSyntaxError(string text, int start)
     {
         var displayText = text.Substring(start, Math.Min(40, text.Length - start));
-        return new InterpolationError(false, $"{ComposeProblemCollector.Quote(displayText)} is not a valid variable. Use ${{NAME}}, or $$ for a literal dollar sign.");
+        return new InterpolationError(
+            false,
+            $"{ComposeProblemCollector.Quote(displayText)} is not a valid variable. Use ${{NAME}}, or $$ for a literal dollar sign."
+        );
     }
 }

@@ -63,10 +63,13 @@ internal sealed class LongSyntaxStage(ComposeProblemCollector problems)
 
     private HashSet<string>? _above;
 
-    /// <summary>Leaves texts with variables unchanged, because their long form is unknown until the variables are replaced.</summary>
+    /// <summary>
+    /// Leaves texts with variables unchanged, because their long form is unknown until the variables are replaced.
+    /// </summary>
     public bool LeavesVariables { get; init; }
 
-    public YamlNode.Mapping Apply(YamlNode.Mapping root) => (YamlNode.Mapping)Apply(new YamlValue(root, "", problems), ComposeKeyPathPattern.Root);
+    public YamlNode.Mapping Apply(YamlNode.Mapping root) =>
+        (YamlNode.Mapping)Apply(new YamlValue(root, "", problems), ComposeKeyPathPattern.Root);
 
     private YamlNode Apply(YamlValue value, string pattern)
     {
@@ -74,8 +77,16 @@ internal sealed class LongSyntaxStage(ComposeProblemCollector problems)
             return value.Node;
         _above ??= ComposeKeyPathPattern.GetAncestors(_forms.Keys);
         if (_forms.TryGetValue(pattern, out var form))
-            value = value with { Node = (LeavesVariables ? NormalizeUninterpolated(value, form) : form(value)) with { Tag = value.Node.Tag } };
-        return _above.Contains(pattern) && value.Node is YamlNode.Mapping map ? ApplyToMembers(value, map, pattern) : value.Node;
+            value = value with
+            {
+                Node = (LeavesVariables ? NormalizeUninterpolated(value, form) : form(value)) with
+                {
+                    Tag = value.Node.Tag,
+                },
+            };
+        return _above.Contains(pattern) && value.Node is YamlNode.Mapping map
+            ? ApplyToMembers(value, map, pattern)
+            : value.Node;
     }
 
     private static YamlNode NormalizeUninterpolated(YamlValue value, Func<YamlValue, YamlNode> form)
@@ -88,7 +99,15 @@ internal sealed class LongSyntaxStage(ComposeProblemCollector problems)
         // If the list becomes a mapping, convert it as a whole or not at all; otherwise convert each item by itself.
         if (form(value with { Node = list with { Items = [] } }) is YamlNode.Mapping)
             return list.Items.All(HasOpenValue) ? form(value) : list;
-        return list with { Items = [.. list.Items.SelectMany(i => IsOpen(i) ? [i] : ((YamlNode.Sequence)form(value with { Node = list with { Items = [i] } })).Items)] };
+        return list with
+        {
+            Items =
+            [
+                .. list.Items.SelectMany(i =>
+                    IsOpen(i) ? [i] : ((YamlNode.Sequence)form(value with { Node = list with { Items = [i] } })).Items
+                ),
+            ],
+        };
     }
 
     // NAME=${VALUE}
@@ -111,6 +130,9 @@ internal sealed class LongSyntaxStage(ComposeProblemCollector problems)
             entries.Add(ReferenceEquals(formed, entry.Value) ? entry : entry with { Value = formed });
         }
 
-        return map with { Entries = entries };
+        return map with
+        {
+            Entries = entries,
+        };
     }
 }

@@ -25,7 +25,10 @@ internal sealed class PortNormalizer
                 ports.Add(item.Node);
             if (_count + ports.Count <= MaxPorts)
                 continue;
-            item.ReportError("bad_port", $"The file publishes too many ports: {item.Path} exceeds the limit of {MaxPorts}.");
+            item.ReportError(
+                "bad_port",
+                $"The file publishes too many ports: {item.Path} exceeds the limit of {MaxPorts}."
+            );
             return new YamlNode.Sequence(value.Position, []);
         }
 
@@ -44,32 +47,66 @@ internal sealed class PortNormalizer
         if (parts.Length > 2 && hostIp.Length == 0)
             OpenToAll(item);
         if (PortRange.Parse(parts[^1]) is not { } targets || targets.First == 0)
-            return ReportInvalidPort(item, $"{ComposeProblemCollector.Quote(parts[^1])} is not a port from 1 to 65535.");
+            return ReportInvalidPort(
+                item,
+                $"{ComposeProblemCollector.Quote(parts[^1])} is not a port from 1 to 65535."
+            );
         if (published.Length == 0)
-            return Enumerable.Range(targets.First, targets.Count).Select(t => CreatePortMapping(item, hostIp, "", t, protocol));
+            return Enumerable
+                .Range(targets.First, targets.Count)
+                .Select(t => CreatePortMapping(item, hostIp, "", t, protocol));
         if (PortRange.Parse(published) is not { } hosts)
-            return ReportInvalidPort(item, $"{ComposeProblemCollector.Quote(published)} is not a port from 0 to 65535.");
+            return ReportInvalidPort(
+                item,
+                $"{ComposeProblemCollector.Quote(published)} is not a port from 0 to 65535."
+            );
         if (hosts.Count == targets.Count)
-            return Enumerable.Range(0, targets.Count).Select(i => CreatePortMapping(item, hostIp, FormatPort(hosts.First + i), targets.First + i, protocol));
+            return Enumerable
+                .Range(0, targets.Count)
+                .Select(i => CreatePortMapping(item, hostIp, FormatPort(hosts.First + i), targets.First + i, protocol));
         return targets.Count == 1
             ? [CreatePortMapping(item, hostIp, published, targets.First, protocol)]
-            : ReportInvalidPort(item, "The range of host ports and the range of container ports must have the same length.");
+            : ReportInvalidPort(
+                item,
+                "The range of host ports and the range of container ports must have the same length."
+            );
     }
 
-    /// <summary>Warns that a variable left the port's address empty, so that the port is not silently opened on all addresses.</summary>
-    public static void OpenToAll(YamlValue item) => item.Log.Warn(
-        item.Position, "open_port", $"{item.Path} has an empty host IP, so the port is published on all IP addresses of the node.", "Set a host IP, for example 127.0.0.1, or leave it out completely.");
+    /// <summary>
+    /// Warns that a variable left the port's address empty, so that the port is not silently opened on all addresses.
+    /// </summary>
+    public static void OpenToAll(YamlValue item) =>
+        item.Log.Warn(
+            item.Position,
+            "open_port",
+            $"{item.Path} has an empty host IP, so the port is published on all IP addresses of the node.",
+            "Set a host IP, for example 127.0.0.1, or leave it out completely."
+        );
 
     private static IEnumerable<YamlNode> ReportInvalidPort(YamlValue item, string reason)
     {
-        item.ReportError("bad_port", $"{item.Path} {item.Shown} is not a valid port mapping: {reason}", "Use HOST:CONTAINER, for example \"8080:80\".");
+        item.ReportError(
+            "bad_port",
+            $"{item.Path} {item.Shown} is not a valid port mapping: {reason}",
+            "Use HOST:CONTAINER, for example \"8080:80\"."
+        );
         return [];
     }
 
-    private static YamlNode.Mapping CreatePortMapping(YamlValue item, string hostIp, string published, int target, string protocol)
+    private static YamlNode.Mapping CreatePortMapping(
+        YamlValue item,
+        string hostIp,
+        string published,
+        int target,
+        string protocol
+    )
     {
         var position = item.Position;
-        var members = new List<(string, YamlNode)> { ("target", YamlNode.CreateText(position, FormatPort(target))), ("protocol", YamlNode.CreateText(position, protocol)) };
+        var members = new List<(string, YamlNode)>
+        {
+            ("target", YamlNode.CreateText(position, FormatPort(target))),
+            ("protocol", YamlNode.CreateText(position, protocol)),
+        };
         if (published.Length > 0)
             members.Add(("published", YamlNode.CreateText(position, published)));
         if (hostIp.Length > 0)
@@ -91,9 +128,13 @@ internal readonly record struct PortRange(int First, int Last)
         var dash = text.IndexOf('-');
         if (dash < 0)
             return ParsePort(text) is { } port ? new PortRange(port, port) : null;
-        return ParsePort(text[..dash]) is { } first && ParsePort(text[(dash + 1)..]) is { } last && first <= last ? new PortRange(first, last) : null;
+        return ParsePort(text[..dash]) is { } first && ParsePort(text[(dash + 1)..]) is { } last && first <= last
+            ? new PortRange(first, last)
+            : null;
     }
 
     private static int? ParsePort(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port <= ushort.MaxValue ? port : null;
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port <= ushort.MaxValue
+            ? port
+            : null;
 }

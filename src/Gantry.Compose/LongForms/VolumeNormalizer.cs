@@ -23,20 +23,38 @@ internal static class VolumeNormalizer
     }
 
     /// <summary>Whether a source is a path on the host, as opposed to the name of a volume.</summary>
-    public static bool IsHostPath(string source) => source.StartsWith('.') || source.StartsWith('/') || source.StartsWith('~') || IsWindowsPath(source);
+    public static bool IsHostPath(string source) =>
+        source.StartsWith('.') || source.StartsWith('/') || source.StartsWith('~') || IsWindowsPath(source);
 
     private static YamlNode WithLabelMap(YamlValue item) =>
-        item.Node is YamlNode.Mapping map && map.Find("volume") is { Value: YamlNode.Mapping section } entry && section.Find("labels") is { Value: YamlNode.Sequence } labels
-            ? map.With("volume", entry.KeyPosition, section.With("labels", labels.KeyPosition, ListNormalizer.ToMap(item.GetMember(entry).GetMember(labels))))
+        item.Node is YamlNode.Mapping map
+        && map.Find("volume") is { Value: YamlNode.Mapping section } entry
+        && section.Find("labels") is { Value: YamlNode.Sequence } labels
+            ? map.With(
+                "volume",
+                entry.KeyPosition,
+                section.With(
+                    "labels",
+                    labels.KeyPosition,
+                    ListNormalizer.ToMap(item.GetMember(entry).GetMember(labels))
+                )
+            )
             : item.Node;
 
     private static YamlNode.Mapping? Expand(YamlValue item, string text)
     {
         var fields = SplitFields(text);
-        var reason = fields.Count > 3 ? "it has too many colons" : fields.Exists(f => f.Length == 0) ? "one of its fields is empty" : null;
+        var reason =
+            fields.Count > 3 ? "it has too many colons"
+            : fields.Exists(f => f.Length == 0) ? "one of its fields is empty"
+            : null;
         if (reason is not null)
         {
-            item.ReportError("bad_volume", $"{item.Path} {item.Shown} is not a valid volume: {reason}.", "Use SOURCE:TARGET, for example data:/var/lib/data.");
+            item.ReportError(
+                "bad_volume",
+                $"{item.Path} {item.Shown} is not a valid volume: {reason}.",
+                "Use SOURCE:TARGET, for example data:/var/lib/data."
+            );
             return null;
         }
 
@@ -66,7 +84,12 @@ internal static class VolumeNormalizer
         return ListNormalizer.CreateMapping(position, members);
     }
 
-    private static void AddOption(YamlValue item, string option, List<(string Key, YamlNode)> members, List<(string, YamlNode)> bind)
+    private static void AddOption(
+        YamlValue item,
+        string option,
+        List<(string Key, YamlNode)> members,
+        List<(string, YamlNode)> bind
+    )
     {
         var position = item.Position;
         switch (option)
@@ -76,7 +99,9 @@ internal static class VolumeNormalizer
                 members.Add(("read_only", YamlNode.CreateBool(position, option is "ro")));
                 break;
             case "nocopy":
-                members.Add(("volume", ListNormalizer.CreateMapping(position, ("nocopy", YamlNode.CreateBool(position, true)))));
+                members.Add(
+                    ("volume", ListNormalizer.CreateMapping(position, ("nocopy", YamlNode.CreateBool(position, true))))
+                );
                 break;
             case "z" or "Z":
                 bind.Add(("selinux", YamlNode.CreateText(position, option)));
@@ -88,7 +113,12 @@ internal static class VolumeNormalizer
                 // These options tune file sharing with a virtual machine on macOS and have no effect on Linux.
                 break;
             default:
-                item.Log.Warn(position, "volume_option", $"{item.Path}: the option {ComposeProblemCollector.Quote(option)} is unknown and has no effect.", "Valid options are ro, rw, nocopy, z, Z and the propagation modes.");
+                item.Log.Warn(
+                    position,
+                    "volume_option",
+                    $"{item.Path}: the option {ComposeProblemCollector.Quote(option)} is unknown and has no effect.",
+                    "Valid options are ro, rw, nocopy, z, Z and the propagation modes."
+                );
                 break;
         }
     }
@@ -111,12 +141,13 @@ internal static class VolumeNormalizer
     }
 
     // A colon between ${ and } belongs to a variable that is not replaced yet. source: compose-go format/volume.go
-    private static int UpdateBraceDepth(string text, int index, int open) => text[index] switch
-    {
-        '$' when index + 1 < text.Length && text[index + 1] is '{' => 1,
-        '}' when open > 0 => -1,
-        _ => 0,
-    };
+    private static int UpdateBraceDepth(string text, int index, int open) =>
+        text[index] switch
+        {
+            '$' when index + 1 < text.Length && text[index + 1] is '{' => 1,
+            '}' when open > 0 => -1,
+            _ => 0,
+        };
 
     private static bool IsDrive(string text, int start, int colon) =>
         colon - start == 1 && colon + 1 < text.Length && IsWindowsPath(text.AsSpan(start));

@@ -4,24 +4,36 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary>Maps the placement rules of a service that refer to other services, and checks them against each other.</summary>
+/// <summary>
+/// Maps the placement rules of a service that refer to other services, and checks them against each other.
+/// </summary>
 /// <param name="all">Every service of the file.</param>
 /// <param name="active">The services whose profiles are active.</param>
 internal sealed class AffinityResolver(
-    ServiceDeclaration declaration, IReadOnlyDictionary<string, ServiceDeclaration> all, IReadOnlyDictionary<string, ServiceDeclaration> active)
+    ServiceDeclaration declaration,
+    IReadOnlyDictionary<string, ServiceDeclaration> all,
+    IReadOnlyDictionary<string, ServiceDeclaration> active
+)
 {
     private const int MaxNamesShown = 8;
 
     private readonly ComposeProblemCollector _problems = declaration.Scope.Log;
 
-    /// <summary>Builds the placement with the affinities to active services. Affinities to inactive ones have no effect.</summary>
+    /// <summary>
+    /// Builds the placement with the affinities to active services. Affinities to inactive ones have no effect.
+    /// </summary>
     public Placement BuildPlacement()
     {
         if (declaration.Affinities.Count == 0 && declaration.Preferences is null)
             return declaration.Placement;
         CheckMode();
         foreach (var duplicate in declaration.Affinities.GroupBy(a => a.Affinity.Service).SelectMany(g => g.Skip(1)))
-            _problems.AddError(duplicate.At, "duplicate_affinity", $"{duplicate.Path} contains {ComposeProblemCollector.Quote(duplicate.Affinity.Service)} more than once.", "Keep one of them.");
+            _problems.AddError(
+                duplicate.At,
+                "duplicate_affinity",
+                $"{duplicate.Path} contains {ComposeProblemCollector.Quote(duplicate.Affinity.Service)} more than once.",
+                "Keep one of them."
+            );
         var known = declaration.Affinities.Where(IsKnown).ToList();
         return declaration.Placement with
         {
@@ -34,7 +46,9 @@ internal sealed class AffinityResolver(
     {
         var byName = services.ToDictionary(s => s.Name);
         var done = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var service in byName.Values.Where(s => s.Affinities.Count > 0).OrderBy(s => s.Name, StringComparer.Ordinal))
+        foreach (
+            var service in byName.Values.Where(s => s.Affinities.Count > 0).OrderBy(s => s.Name, StringComparer.Ordinal)
+        )
         {
             if (DependsOnResolver.FindCycle(service, byName, done, GetRequiredPeers) is not { } cycle)
                 continue;
@@ -42,13 +56,16 @@ internal sealed class AffinityResolver(
                 byName[cycle[0]].Affinities.First(a => a.Affinity.Service == cycle[1]).At,
                 "affinity_cycle",
                 $"Circular affinity: none of these services can be scheduled, because each one needs a node that already runs the next one: {string.Join(" -> ", cycle)}.",
-                "Give one of these affinities a weight to make it optional.");
+                "Give one of these affinities a weight to make it optional."
+            );
             return;
         }
     }
 
     private static IEnumerable<string> GetRequiredPeers(ServiceDeclaration service) =>
-        service.Affinities.Where(a => a is { IsApart: false, MustHold: true } && a.Affinity.Service != service.Name).Select(a => a.Affinity.Service);
+        service
+            .Affinities.Where(a => a is { IsApart: false, MustHold: true } && a.Affinity.Service != service.Name)
+            .Select(a => a.Affinity.Service);
 
     private void CheckMode()
     {
@@ -58,7 +75,12 @@ internal sealed class AffinityResolver(
         if (declaration.Preferences is { } preferences)
             written = written.Prepend((preferences.Path, preferences.Position));
         foreach (var (path, position) in written)
-            _problems.AddError(position, "conflict", $"{path} is not supported for global services: {declaration.Value.Path} runs on every node that matches its constraints.", "Remove it, or use deploy.placement.constraints instead.");
+            _problems.AddError(
+                position,
+                "conflict",
+                $"{path} is not supported for global services: {declaration.Value.Path} runs on every node that matches its constraints.",
+                "Remove it, or use deploy.placement.constraints instead."
+            );
     }
 
     private bool IsKnown(AffinityDeclaration affinity)
@@ -71,11 +93,26 @@ internal sealed class AffinityResolver(
         }
 
         if (name == declaration.Name)
-            _problems.AddError(affinity.At, "bad_affinity", $"{affinity.Path} refers to its own service.", "To run one task per node, use deploy.placement.max_replicas_per_node: 1; to fill one node after another, use x-gantry.strategy: binpack.");
+            _problems.AddError(
+                affinity.At,
+                "bad_affinity",
+                $"{affinity.Path} refers to its own service.",
+                "To run one task per node, use deploy.placement.max_replicas_per_node: 1; to fill one node after another, use x-gantry.strategy: binpack."
+            );
         else if (affinity is { IsApart: true, MustHold: true } && other.Mode.IsGlobal)
-            _problems.AddError(affinity.At, "conflict", $"{affinity.Path}: {ComposeProblemCollector.Quote(name)} is a global service and runs on every node, so this anti-affinity can never be met.", "Remove the anti-affinity, or give it a weight to make it optional.");
+            _problems.AddError(
+                affinity.At,
+                "conflict",
+                $"{affinity.Path}: {ComposeProblemCollector.Quote(name)} is a global service and runs on every node, so this anti-affinity can never be met.",
+                "Remove the anti-affinity, or give it a weight to make it optional."
+            );
         else if (affinity is { IsApart: false, MustHold: true } && !active.ContainsKey(name))
-            _problems.AddError(affinity.At, "inactive_dependency", $"{affinity.Path} refers to {ComposeProblemCollector.Quote(name)}, which is not enabled: it belongs to profile {string.Join(", ", other.Profiles)}.", "Enable the profile, or give the affinity a weight.");
+            _problems.AddError(
+                affinity.At,
+                "inactive_dependency",
+                $"{affinity.Path} refers to {ComposeProblemCollector.Quote(name)}, which is not enabled: it belongs to profile {string.Join(", ", other.Profiles)}.",
+                "Enable the profile, or give the affinity a weight."
+            );
         return active.ContainsKey(name);
     }
 
@@ -87,7 +124,10 @@ internal sealed class AffinityResolver(
             affinity.At,
             "undefined_dependency",
             $"{affinity.Path} refers to {ComposeProblemCollector.Quote(affinity.Affinity.Service)}, which is not a service of this stack.",
-            suggestion is null ? $"Services: {string.Join(", ", names.Take(MaxNamesShown))}." : $"Did you mean `{suggestion}`?");
+            suggestion is null
+                ? $"Services: {string.Join(", ", names.Take(MaxNamesShown))}."
+                : $"Did you mean `{suggestion}`?"
+        );
     }
 }
 

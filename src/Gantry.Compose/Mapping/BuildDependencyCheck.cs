@@ -14,7 +14,10 @@ internal static class BuildDependencyCheck
         {
             foreach (var (name, context) in service.Build?.AdditionalContexts ?? new Dictionary<string, string>())
             {
-                if (BuildSpec.GetContextService(context) is not { } other || active.GetValueOrDefault(other)?.Build is not null)
+                if (
+                    BuildSpec.GetContextService(context) is not { } other
+                    || active.GetValueOrDefault(other)?.Build is not null
+                )
                     continue;
                 problems.AddError(
                     service.Value.Position,
@@ -22,21 +25,25 @@ internal static class BuildDependencyCheck
                     $"{service.Value.Path}.build.additional_contexts.{name} refers to the image of {ComposeProblemCollector.Quote(other)}, {(active.ContainsKey(other) ? "which has no `build`" : "which is not an active service of this stack")}.",
                     active.GetValueOrDefault(other)?.Container.Image is { Length: > 0 } image
                         ? $"Use the image itself: `docker-image://{image}`."
-                        : "Use a service that has a `build`, or enable its profile.");
+                        : "Use a service that has a `build`, or enable its profile."
+                );
             }
         }
 
         if (FindCycle(active) is [var first, ..] cycle)
-            problems.AddError(active[first].Value.Position, "build_cycle", $"Circular dependency between the images of services: {string.Join(" -> ", cycle)}.", "Remove one of these services from additional_contexts.");
+            problems.AddError(
+                active[first].Value.Position,
+                "build_cycle",
+                $"Circular dependency between the images of services: {string.Join(" -> ", cycle)}.",
+                "Remove one of these services from additional_contexts."
+            );
     }
 
     private static List<string>? FindCycle(IReadOnlyDictionary<string, ServiceDeclaration> active)
     {
         var built = new HashSet<string>(StringComparer.Ordinal);
         var left = active.Values.Where(s => s.Build is not null).OrderBy(s => s.Name, StringComparer.Ordinal).ToList();
-        while (left.RemoveAll(s => GetDependencies(s).All(n => built.Contains(n)) && built.Add(s.Name)) > 0)
-        {
-        }
+        while (left.RemoveAll(s => GetDependencies(s).All(n => built.Contains(n)) && built.Add(s.Name)) > 0) { }
 
         if (left.Count == 0)
             return null;
@@ -52,6 +59,9 @@ internal static class BuildDependencyCheck
         }
 
         IEnumerable<string> GetDependencies(ServiceDeclaration service) =>
-            service.Build!.AdditionalContexts.Values.Select(BuildSpec.GetContextService).OfType<string>().Where(n => active.GetValueOrDefault(n)?.Build is not null);
+            service
+                .Build!.AdditionalContexts.Values.Select(BuildSpec.GetContextService)
+                .OfType<string>()
+                .Where(n => active.GetValueOrDefault(n)?.Build is not null);
     }
 }

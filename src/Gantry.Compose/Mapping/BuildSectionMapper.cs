@@ -14,26 +14,36 @@ internal static class BuildSectionMapper
             ["source"] = static (d, v) => d.Source = v.ReadNonEmptyString(),
             ["target"] = static (d, v) => d.Target = v.ReadNonEmptyString(),
         },
-        "gid", "mode", "uid");
+        "gid",
+        "mode",
+        "uid"
+    );
 
     public static readonly ComposeKeyTable<ServiceDeclaration> Table = new(
         "services.*.build",
         new Dictionary<string, Action<ServiceDeclaration, YamlValue>>
         {
-            ["additional_contexts"] = static (s, v) => s.Build = s.Build! with { AdditionalContexts = v.ReadStringMap() },
+            ["additional_contexts"] = static (s, v) =>
+                s.Build = s.Build! with { AdditionalContexts = v.ReadStringMap() },
             ["args"] = static (s, v) => s.Build = s.Build! with { Args = ReadArgs(v, s.Scope) },
             ["cache_from"] = static (s, v) => s.Build = s.Build! with { CacheFrom = v.ReadStringList() },
             ["cache_to"] = static (s, v) => s.Build = s.Build! with { CacheTo = v.ReadStringList() },
             ["context"] = static (s, v) => s.Build = s.Build! with { Context = v.ReadNonEmptyString() ?? "." },
             ["dockerfile"] = static (s, v) => s.Build = s.Build! with { Dockerfile = v.ReadOptionalString() },
-            ["dockerfile_inline"] = static (s, v) => s.Build = s.Build! with { DockerfileInline = v.ReadOptionalString() },
+            ["dockerfile_inline"] = static (s, v) =>
+                s.Build = s.Build! with { DockerfileInline = v.ReadOptionalString() },
             ["entitlements"] = static (s, v) => s.Build = s.Build! with { Entitlements = v.ReadStringList() },
-            ["extra_hosts"] = static (s, v) => s.Build = s.Build! with { ExtraHosts = ContainerSettingParser.ParseExtraHosts(v) },
+            ["extra_hosts"] = static (s, v) =>
+                s.Build = s.Build! with { ExtraHosts = ContainerSettingParser.ParseExtraHosts(v) },
             ["labels"] = static (s, v) => s.Build = s.Build! with { Labels = LabelMapper.Read(v) },
             ["network"] = static (s, v) => s.Build = s.Build! with { Network = v.ReadOptionalString() },
             ["no_cache"] = static (s, v) => s.Build = s.Build! with { NoCache = v.ReadBool() ?? false },
             ["no_cache_filter"] = static (s, v) => s.Build = s.Build! with { NoCacheFilter = v.ReadStringList() },
-            ["platforms"] = static (s, v) => s.Build = s.Build! with { Platforms = [.. v.ReadItems().Select(ContainerSettingParser.ParsePlatform).OfType<string>()] },
+            ["platforms"] = static (s, v) =>
+                s.Build = s.Build! with
+                {
+                    Platforms = [.. v.ReadItems().Select(ContainerSettingParser.ParsePlatform).OfType<string>()],
+                },
             ["privileged"] = static (s, v) => s.Build = s.Build! with { Privileged = v.ReadBool() ?? false },
             ["provenance"] = static (s, v) => s.Build = s.Build! with { Provenance = v.ReadScalar() },
             ["pull"] = static (s, v) => s.Build = s.Build! with { Pull = v.ReadBool() ?? false },
@@ -41,25 +51,36 @@ internal static class BuildSectionMapper
             ["secrets"] = static (s, v) => s.Build = s.Build! with { Secrets = ReadSecrets(v, s.Scope) },
             ["shm_size"] = static (s, v) => s.Build = s.Build! with { ShmSizeBytes = v.ReadByteSize() ?? 0 },
             ["ssh"] = static (s, v) => s.Build = s.Build! with { Ssh = ReadSsh(v) },
-            ["tags"] = static (s, v) => s.Build = s.Build! with { Tags = [.. v.ReadItems().Select(ContainerSettingParser.ParseImage).OfType<string>()] },
+            ["tags"] = static (s, v) =>
+                s.Build = s.Build! with
+                {
+                    Tags = [.. v.ReadItems().Select(ContainerSettingParser.ParseImage).OfType<string>()],
+                },
             ["target"] = static (s, v) => s.Build = s.Build! with { Target = v.ReadOptionalString() },
             ["ulimits"] = static (s, v) => s.Build = s.Build! with { Ulimits = UlimitMapper.Read(v) },
         },
-        "isolation");
+        "isolation"
+    );
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
         service.Build = new BuildSpec(".");
         Table.Read(value, service);
         if (service.Build is { Dockerfile: not null, DockerfileInline: not null })
-            value.ReportError("conflict", $"{value.Path} has both dockerfile and dockerfile_inline.", "Keep one of them.");
+            value.ReportError(
+                "conflict",
+                $"{value.Path} has both dockerfile and dockerfile_inline.",
+                "Keep one of them."
+            );
     }
 
     private static SortedDictionary<string, string?> ReadArgs(YamlValue value, DeclaredStackResources scope)
     {
         var args = new SortedDictionary<string, string?>(StringComparer.Ordinal);
         foreach (var (entry, member) in value.ReadMembers())
-            args[entry.Key] = entry.Value.IsNull ? scope.Bundle.Variables.GetValueOrDefault(entry.Key) : member.ReadScalar();
+            args[entry.Key] = entry.Value.IsNull
+                ? scope.Bundle.Variables.GetValueOrDefault(entry.Key)
+                : member.ReadScalar();
         return args;
     }
 
@@ -75,9 +96,17 @@ internal static class BuildSectionMapper
             if (!scope.DeclaredSecrets.TryGetValue(source, out var declared))
                 SecretMountMapper.ReportUndefined(item, "secret", source, scope.DeclaredSecrets.Keys);
             else if (declared.External)
-                item.ReportError("unsupported_value", $"{item.Path} refers to the external secret {ComposeProblemCollector.Quote(source)}. Images are built on the client, which cannot read the secrets of the cluster.", "Declare the secret with `file:` or `environment:` instead.");
+                item.ReportError(
+                    "unsupported_value",
+                    $"{item.Path} refers to the external secret {ComposeProblemCollector.Quote(source)}. Images are built on the client, which cannot read the secrets of the cluster.",
+                    "Declare the secret with `file:` or `environment:` instead."
+                );
             else if (declared.Driver is not null)
-                item.ReportError("unsupported_value", $"{item.Path} refers to the secret {ComposeProblemCollector.Quote(source)}, which has a driver. Images are built on the client, which cannot ask the plug-ins of the nodes.", "Declare the secret with `file:` or `environment:`.");
+                item.ReportError(
+                    "unsupported_value",
+                    $"{item.Path} refers to the secret {ComposeProblemCollector.Quote(source)}, which has a driver. Images are built on the client, which cannot ask the plug-ins of the nodes.",
+                    "Declare the secret with `file:` or `environment:`."
+                );
             else
                 secrets.Add(new BuildSecret(declared.Name, declaration.Target ?? source));
         }
@@ -86,7 +115,13 @@ internal static class BuildSectionMapper
     }
 
     // `default`, `id=path`, or a mapping of both.
-    private static List<string> ReadSsh(YamlValue value) => value.Node is YamlNode.Mapping
-        ? [.. value.ReadMembers().Select(m => m.Entry.Value.IsNull ? m.Entry.Key : $"{m.Entry.Key}={m.Value.ReadScalar()}")]
-        : [.. value.ReadStringList()];
+    private static List<string> ReadSsh(YamlValue value) =>
+        value.Node is YamlNode.Mapping
+            ?
+            [
+                .. value
+                    .ReadMembers()
+                    .Select(m => m.Entry.Value.IsNull ? m.Entry.Key : $"{m.Entry.Key}={m.Value.ReadScalar()}"),
+            ]
+            : [.. value.ReadStringList()];
 }

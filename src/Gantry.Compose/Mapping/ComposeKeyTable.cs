@@ -9,7 +9,11 @@ namespace Gantry.Compose.Mapping;
 /// </summary>
 /// <param name="keyPath">The mapping's place in the file: <c>services.*.healthcheck</c>.</param>
 /// <param name="later">Keys of the specification that Gantry does not support; the error message says so.</param>
-internal sealed class ComposeKeyTable<T>(string keyPath, IReadOnlyDictionary<string, Action<T, YamlValue>> keys, params string[] later) : IComposeKeyTable
+internal sealed class ComposeKeyTable<T>(
+    string keyPath,
+    IReadOnlyDictionary<string, Action<T, YamlValue>> keys,
+    params string[] later
+) : IComposeKeyTable
 {
     private const string GantryExtension = "x-gantry";
 
@@ -32,9 +36,18 @@ internal sealed class ComposeKeyTable<T>(string keyPath, IReadOnlyDictionary<str
                 if (!entry.Value.IsNull)
                     read(target, value);
             }
-            else if (!UnsupportedKeys.IsDefaultValue(keyPath, entry) && !map.Log.IsFull && (!entry.Key.StartsWith("x-", StringComparison.Ordinal) || entry.Key == GantryExtension))
+            else if (
+                !UnsupportedKeys.IsDefaultValue(keyPath, entry)
+                && !map.Log.IsFull
+                && (!entry.Key.StartsWith("x-", StringComparison.Ordinal) || entry.Key == GantryExtension)
+            )
             {
-                map.Log.AddError(entry.KeyPosition, GetProblemCode(entry.Key), FormatMessage(entry.Key, map.Path), FindHint(entry));
+                map.Log.AddError(
+                    entry.KeyPosition,
+                    GetProblemCode(entry.Key),
+                    FormatMessage(entry.Key, map.Path),
+                    FindHint(entry)
+                );
             }
         }
     }

@@ -17,9 +17,11 @@ internal static class ConfigSpecMapper
             ["external"] = static (d, v) => d.Value = d.Value with { External = v.ReadBool() ?? false },
             ["file"] = static (d, v) => d.Value = d.Value with { File = v.ReadNonEmptyString() },
             ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
-            ["name"] = static (d, v) => d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
+            ["name"] = static (d, v) =>
+                d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
             ["template_driver"] = static (d, v) => d.Value = d.Value with { TemplateDriver = v.ReadOptionalString() },
-        });
+        }
+    );
 
     public static ConfigSpec Read(YamlValue value)
     {

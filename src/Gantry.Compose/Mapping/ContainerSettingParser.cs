@@ -38,7 +38,8 @@ internal static partial class ContainerSettingParser
         ["on-failure"] = new RestartPolicy(RestartCondition.OnFailure),
     };
 
-    public static List<string> ParseStrings(YamlValue value) => [.. value.ReadItems().Select(i => i.ReadString()).OfType<string>()];
+    public static List<string> ParseStrings(YamlValue value) =>
+        [.. value.ReadItems().Select(i => i.ReadString()).OfType<string>()];
 
     public static string? ParseImage(YamlValue value)
     {
@@ -46,12 +47,21 @@ internal static partial class ContainerSettingParser
             return null;
         if (image.StartsWith('-') || image.Any(c => char.IsWhiteSpace(c) || char.IsControl(c)))
         {
-            value.ReportError("bad_image", $"{value.Path} {value.Shown} is not a valid image name.", "Use NAME, NAME:TAG or HOST/NAME:TAG.");
+            value.ReportError(
+                "bad_image",
+                $"{value.Path} {value.Shown} is not a valid image name.",
+                "Use NAME, NAME:TAG or HOST/NAME:TAG."
+            );
             return null;
         }
 
         if (image.Length > MaxImageLength || !ImageNameRegex().IsMatch(image))
-            value.Log.Warn(value.Position, "bad_image", $"{value.Path} {value.Shown} does not look like a valid image name; pulling it will fail.", "Image names must be lowercase, with a colon before the tag, for example nginx:1.27.");
+            value.Log.Warn(
+                value.Position,
+                "bad_image",
+                $"{value.Path} {value.Shown} does not look like a valid image name; pulling it will fail.",
+                "Image names must be lowercase, with a colon before the tag, for example nginx:1.27."
+            );
         return image;
     }
 
@@ -61,7 +71,11 @@ internal static partial class ContainerSettingParser
             return null;
         SwarmTemplateValidator.Check(hostname, value);
         if (hostname.Length > ContainerSpec.MaxHostnameLength && !hostname.Contains("{{", StringComparison.Ordinal))
-            value.ReportError("bad_hostname", $"{value.Path} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.MaxHostnameLength}.", "Use a shorter name.");
+            value.ReportError(
+                "bad_hostname",
+                $"{value.Path} has {hostname.Length} characters, but Linux allows at most {ContainerSpec.MaxHostnameLength}.",
+                "Use a shorter name."
+            );
         return hostname;
     }
 
@@ -71,7 +85,11 @@ internal static partial class ContainerSettingParser
             return null;
         if (ResourceNameValidator.IsPlatform(platform))
             return platform;
-        value.ReportError("bad_platform", $"{value.Path} {value.Shown} is not a valid platform.", "Use OS/ARCHITECTURE, for example linux/arm64.");
+        value.ReportError(
+            "bad_platform",
+            $"{value.Path} {value.Shown} is not a valid platform.",
+            "Use OS/ARCHITECTURE, for example linux/arm64."
+        );
         return null;
     }
 
@@ -93,15 +111,23 @@ internal static partial class ContainerSettingParser
             return null;
         if (DurationParser.Parse(text[EveryPrefix.Length..]) is { } interval && interval > TimeSpan.Zero)
             return interval;
-        value.ReportError("bad_duration", $"{value.Path} {value.Shown} has no valid duration after every_.", "For example every_12h or every_3d.");
+        value.ReportError(
+            "bad_duration",
+            $"{value.Path} {value.Shown} has no valid duration after every_.",
+            "For example every_12h or every_3d."
+        );
         return TimeSpan.Zero;
     }
 
     public static RestartPolicy? ParseRestart(YamlValue value)
     {
         const string onFailure = "on-failure:";
-        if (value.Node is YamlNode.Scalar { Kind: ScalarKind.Text } scalar && scalar.Text.StartsWith(onFailure, StringComparison.Ordinal) &&
-            NumberParser.TryInteger(scalar.Text[onFailure.Length..], out var attempts) && attempts is >= 0 and <= int.MaxValue)
+        if (
+            value.Node is YamlNode.Scalar { Kind: ScalarKind.Text } scalar
+            && scalar.Text.StartsWith(onFailure, StringComparison.Ordinal)
+            && NumberParser.TryInteger(scalar.Text[onFailure.Length..], out var attempts)
+            && attempts is >= 0 and <= int.MaxValue
+        )
         {
             return new RestartPolicy(RestartCondition.OnFailure, MaxAttempts: attempts == 0 ? null : (int)attempts);
         }
@@ -131,9 +157,16 @@ internal static partial class ContainerSettingParser
                 continue;
             var separator = text.Contains('=') ? text.IndexOf('=') : text.IndexOf(':');
             var name = separator > 0 ? text[..separator].Trim() : "";
-            var addresses = separator > 0 ? text[(separator + 1)..].Split(',').Select(a => ParseHostAddress(a.Trim())).ToList() : [null];
+            var addresses =
+                separator > 0
+                    ? text[(separator + 1)..].Split(',').Select(a => ParseHostAddress(a.Trim())).ToList()
+                    : [null];
             if (addresses.Contains(null) || name.Any(c => c is ':' || char.IsWhiteSpace(c)))
-                item.ReportError("bad_host", $"{item.Path} {item.Shown} is not a valid host-to-IP mapping.", "Use HOST=IP, for example db=10.0.0.5.");
+                item.ReportError(
+                    "bad_host",
+                    $"{item.Path} {item.Shown} is not a valid host-to-IP mapping.",
+                    "Use HOST=IP, for example db=10.0.0.5."
+                );
             else
                 hosts.AddRange(addresses.Select(a => $"{name}:{a}"));
         }
@@ -143,9 +176,16 @@ internal static partial class ContainerSettingParser
 
     // An IPv4 address may have brackets too. source: compose-go types/hostList.go
     private static string? ParseHostAddress(string text) =>
-        text is "host-gateway" ? text : IpAddressParser.Parse(text.StartsWith('[') && text.EndsWith(']') && IpAddressParser.IsV4(text[1..^1]) ? text[1..^1] : text);
+        text is "host-gateway"
+            ? text
+            : IpAddressParser.Parse(
+                text.StartsWith('[') && text.EndsWith(']') && IpAddressParser.IsV4(text[1..^1]) ? text[1..^1] : text
+            );
 
-    // source: distribution/reference. Not NonBacktracking, because that engine is built at run time, which costs a command 30 ms.
-    [GeneratedRegex(@"\A(?:[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?(?::[0-9]+)?/|\[[0-9a-fA-F:]+\](?::[0-9]+)?/)?[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*)*(?::[A-Za-z0-9_][A-Za-z0-9_.-]{0,127})?(?:@[a-z0-9]+(?:[.+_-][a-z0-9]+)*:[0-9a-fA-F]{32,})?\z")]
+    // source: distribution/reference. Not NonBacktracking, because that engine is built at run time, which costs a
+    // command 30 ms.
+    [GeneratedRegex(
+        @"\A(?:[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?(?::[0-9]+)?/|\[[0-9a-fA-F:]+\](?::[0-9]+)?/)?[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*)*(?::[A-Za-z0-9_][A-Za-z0-9_.-]{0,127})?(?:@[a-z0-9]+(?:[.+_-][a-z0-9]+)*:[0-9a-fA-F]{32,})?\z"
+    )]
     private static partial Regex ImageNameRegex();
 }

@@ -18,11 +18,14 @@ internal sealed record DeclaredStackResources(
     IReadOnlyDictionary<string, VolumeSpec> Volumes,
     IReadOnlyDictionary<string, SecretSpec> DeclaredSecrets,
     IReadOnlyDictionary<string, ConfigSpec> DeclaredConfigs,
-    ComposeProblemCollector Log)
+    ComposeProblemCollector Log
+)
 {
     public const string DefaultNetwork = "default";
 
-    /// <summary>Services whose IPC namespace others use: the engine shares that of a container only if it was created for it.</summary>
+    /// <summary>
+    /// Services whose IPC namespace others use: the engine shares that of a container only if it was created for it.
+    /// </summary>
     public HashSet<string> IpcHosts { get; } = [];
 
     public string GetFullName(string key) => $"{StackName}_{key}";

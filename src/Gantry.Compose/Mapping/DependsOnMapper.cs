@@ -18,10 +18,12 @@ internal static class DependsOnMapper
         "services.*.depends_on.*",
         new Dictionary<string, Action<ImmutableRecordBuilder<Dependency>, YamlValue>>
         {
-            ["condition"] = static (d, v) => d.Value = v.TryChoice(Conditions, out var condition) ? d.Value with { Condition = condition } : d.Value,
+            ["condition"] = static (d, v) =>
+                d.Value = v.TryChoice(Conditions, out var condition) ? d.Value with { Condition = condition } : d.Value,
             ["required"] = static (d, v) => d.Value = d.Value with { Required = v.ReadBool() ?? true },
             ["restart"] = static (d, v) => d.Value = d.Value with { Restart = v.ReadBool() ?? false },
-        });
+        }
+    );
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -29,7 +31,11 @@ internal static class DependsOnMapper
         {
             var builder = new ImmutableRecordBuilder<Dependency>(new Dependency(entry.Key));
             if (member.Node is YamlNode.Mapping map && map["condition"] is null)
-                member.ReportError("no_condition", $"{member.Path} has no condition.", $"Add one of {string.Join(", ", Conditions.Keys)}.");
+                member.ReportError(
+                    "no_condition",
+                    $"{member.Path} has no condition.",
+                    $"Add one of {string.Join(", ", Conditions.Keys)}."
+                );
             Table.Read(member, builder);
             service.DependsOn.Add((builder.Value, entry.KeyPosition));
         }

@@ -9,9 +9,14 @@ internal static class DependsOnResolver
 {
     private const int MaxNamesShown = 8;
 
-    /// <summary>Returns the service's dependencies on active services; an optional one on an inactive service is dropped.</summary>
+    /// <summary>
+    /// Returns the service's dependencies on active services; an optional one on an inactive service is dropped.
+    /// </summary>
     public static IReadOnlyList<Dependency> Resolve(
-        ServiceDeclaration service, IReadOnlyDictionary<string, ServiceDeclaration> all, IReadOnlyDictionary<string, ServiceDeclaration> active)
+        ServiceDeclaration service,
+        IReadOnlyDictionary<string, ServiceDeclaration> all,
+        IReadOnlyDictionary<string, ServiceDeclaration> active
+    )
     {
         var retained = new List<Dependency>();
         foreach (var (dependency, position) in service.DependsOn)
@@ -32,7 +37,8 @@ internal static class DependsOnResolver
                     position,
                     "inactive_dependency",
                     $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(dependency.Service)}, which is not enabled: it belongs to profile {string.Join(", ", other.Profiles)}.",
-                    "Enable the profile, or set `required: false`.");
+                    "Enable the profile, or set `required: false`."
+                );
             }
         }
 
@@ -51,7 +57,8 @@ internal static class DependsOnResolver
                 byName[cycle[0]].DependsOn.First(d => d.Dependency.Service == cycle[1]).At,
                 "dependency_cycle",
                 $"Circular dependency between services: {string.Join(" -> ", cycle)}.",
-                "Remove one of these services from depends_on.");
+                "Remove one of these services from depends_on."
+            );
             return;
         }
     }
@@ -59,7 +66,11 @@ internal static class DependsOnResolver
     /// <param name="done">Services that are not part of a cycle.</param>
     /// <returns>The names in the cycle, with the first repeated at the end; null if there is none.</returns>
     public static List<string>? FindCycle(
-        ServiceDeclaration start, Dictionary<string, ServiceDeclaration> byName, HashSet<string> done, Func<ServiceDeclaration, IEnumerable<string>> leadsTo)
+        ServiceDeclaration start,
+        Dictionary<string, ServiceDeclaration> byName,
+        HashSet<string> done,
+        Func<ServiceDeclaration, IEnumerable<string>> leadsTo
+    )
     {
         // Depth-first search with an explicit stack: a chain of ten thousand services must not overflow the call stack.
         var path = new List<string>();
@@ -89,13 +100,20 @@ internal static class DependsOnResolver
         return null;
     }
 
-    private static void ReportCronDependency(ServiceDeclaration service, string name, SourcePosition position) => service.Scope.Log.AddError(
-        position,
-        "conflict",
-        $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(name)}, which runs on a schedule, not when the stack is deployed.",
-        "Remove the dependency, or add a copy of the job without a schedule and depend on that one.");
+    private static void ReportCronDependency(ServiceDeclaration service, string name, SourcePosition position) =>
+        service.Scope.Log.AddError(
+            position,
+            "conflict",
+            $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(name)}, which runs on a schedule, not when the stack is deployed.",
+            "Remove the dependency, or add a copy of the job without a schedule and depend on that one."
+        );
 
-    private static void ReportUndefined(ServiceDeclaration service, string name, Reading.SourcePosition position, IEnumerable<string> known)
+    private static void ReportUndefined(
+        ServiceDeclaration service,
+        string name,
+        Reading.SourcePosition position,
+        IEnumerable<string> known
+    )
     {
         var names = known.Order(StringComparer.Ordinal).ToList();
         var suggestion = SpellingAdvisor.FindNearest(name, names);
@@ -103,6 +121,9 @@ internal static class DependsOnResolver
             position,
             "undefined_dependency",
             $"{service.Value.Path} depends on {ComposeProblemCollector.Quote(name)}, which is not a service of this stack.",
-            suggestion is null ? $"Services: {string.Join(", ", names.Take(MaxNamesShown))}." : $"Did you mean `{suggestion}`?");
+            suggestion is null
+                ? $"Services: {string.Join(", ", names.Take(MaxNamesShown))}."
+                : $"Did you mean `{suggestion}`?"
+        );
     }
 }

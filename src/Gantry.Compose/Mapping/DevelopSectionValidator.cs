@@ -6,12 +6,19 @@ namespace Gantry.Compose.Mapping;
 /// <summary><c>develop</c>, which only compose uses: it is checked for mistakes and then dropped.</summary>
 internal static class DevelopSectionValidator
 {
-    private static readonly Dictionary<string, bool> Actions =
-        new[] { "rebuild", "restart", "sync", "sync+exec", "sync+restart" }.ToDictionary(a => a, _ => true);
+    private static readonly Dictionary<string, bool> Actions = new[]
+    {
+        "rebuild",
+        "restart",
+        "sync",
+        "sync+exec",
+        "sync+restart",
+    }.ToDictionary(a => a, _ => true);
 
     public static readonly ComposeKeyTable<YamlValue> Table = new(
         "services.*.develop",
-        new Dictionary<string, Action<YamlValue, YamlValue>> { ["watch"] = static (_, v) => ReadTriggers(v) });
+        new Dictionary<string, Action<YamlValue, YamlValue>> { ["watch"] = static (_, v) => ReadTriggers(v) }
+    );
 
     public static readonly ComposeKeyTable<YamlValue> ExecTable = new(
         "services.*.develop.watch[].exec",
@@ -22,7 +29,8 @@ internal static class DevelopSectionValidator
             ["privileged"] = static (_, v) => v.ReadBool(),
             ["user"] = static (_, v) => v.ReadScalar(),
             ["working_dir"] = static (_, v) => v.ReadScalar(),
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<YamlValue> TriggerTable = new(
         "services.*.develop.watch[]",
@@ -35,7 +43,8 @@ internal static class DevelopSectionValidator
             ["initial_sync"] = static (_, v) => v.ReadBool(),
             ["path"] = static (_, v) => v.ReadNonEmptyString(),
             ["target"] = static (_, v) => v.ReadNonEmptyString(),
-        });
+        }
+    );
 
     private static void ReadTriggers(YamlValue value)
     {

@@ -16,11 +16,16 @@ internal static class DeviceAccessMapper
             ["permissions"] = static (d, v) => d.Value = d.Value with { Permissions = ReadPermissions(v) },
             ["source"] = static (d, v) => d.Value = d.Value with { Source = v.ReadNonEmptyString() ?? "" },
             ["target"] = static (d, v) => d.Value = d.Value with { Target = v.ReadOptionalString() ?? "" },
-        });
+        }
+    );
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> GpusTable = CreateRequestTable("services.*.gpus[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> GpusTable = CreateRequestTable(
+        "services.*.gpus[]"
+    );
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> ReservedTable = CreateRequestTable("services.*.deploy.resources.reservations.devices[]");
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> ReservedTable = CreateRequestTable(
+        "services.*.deploy.resources.reservations.devices[]"
+    );
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -31,9 +36,17 @@ internal static class DeviceAccessMapper
             Table.Read(item, builder);
             var device = builder.Value;
             if (item.Node is YamlNode.Mapping map && map["source"] is null or { IsNull: true })
-                item.ReportError("bad_device", $"{item.Path} has no source.", "Add `source:` with the path of the device on the host.");
+                item.ReportError(
+                    "bad_device",
+                    $"{item.Path} has no source.",
+                    "Add `source:` with the path of the device on the host."
+                );
             else if (device.Source.Contains('=') && !device.Source.StartsWith('/'))
-                item.ReportError("unsupported_value", $"{item.Path} is the CDI device {ComposeProblemCollector.Quote(device.Source)}, but this version of Gantry does not support CDI devices.", "Use the path of the device, for example /dev/dri.");
+                item.ReportError(
+                    "unsupported_value",
+                    $"{item.Path} is the CDI device {ComposeProblemCollector.Quote(device.Source)}, but this version of Gantry does not support CDI devices.",
+                    "Use the path of the device, for example /dev/dri."
+                );
             else if (device.Source.Length > 0)
                 devices.Add(device.Target.Length > 0 ? device : device with { Target = device.Source });
         }
@@ -41,26 +54,40 @@ internal static class DeviceAccessMapper
         Change(service, d => d with { Mapped = devices });
     }
 
-    public static void ReadRules(ServiceDeclaration service, YamlValue value) => Change(service, d => d with { CgroupRules = value.ReadStringList() });
+    public static void ReadRules(ServiceDeclaration service, YamlValue value) =>
+        Change(service, d => d with { CgroupRules = value.ReadStringList() });
 
     /// <summary>Adds the capability gpu to each request.</summary>
     public static void ReadGpus(ServiceDeclaration service, YamlValue value) =>
-        AddRequests(service, ReadRequests(value, GpusTable).Select(r => r.Capabilities.Contains(Gpu) ? r : r with { Capabilities = [.. r.Capabilities, Gpu] }));
+        AddRequests(
+            service,
+            ReadRequests(value, GpusTable)
+                .Select(r => r.Capabilities.Contains(Gpu) ? r : r with { Capabilities = [.. r.Capabilities, Gpu] })
+        );
 
-    public static void ReadReserved(ServiceDeclaration service, YamlValue value) => AddRequests(service, ReadRequests(value, ReservedTable, needsCapabilities: true));
+    public static void ReadReserved(ServiceDeclaration service, YamlValue value) =>
+        AddRequests(service, ReadRequests(value, ReservedTable, needsCapabilities: true));
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> CreateRequestTable(string keyPath) => new(
-        keyPath,
-        new Dictionary<string, Action<ImmutableRecordBuilder<DeviceRequest>, YamlValue>>
-        {
-            ["capabilities"] = static (d, v) => d.Value = d.Value with { Capabilities = ContainerSettingParser.ParseStrings(v) },
-            ["count"] = static (d, v) => d.Value = d.Value with { Count = ParseCount(v) },
-            ["device_ids"] = static (d, v) => d.Value = d.Value with { Ids = ContainerSettingParser.ParseStrings(v) },
-            ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.ReadOptionalString() },
-            ["options"] = static (d, v) => d.Value = d.Value with { Options = v.ReadStringMap() },
-        });
+    private static ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> CreateRequestTable(string keyPath) =>
+        new(
+            keyPath,
+            new Dictionary<string, Action<ImmutableRecordBuilder<DeviceRequest>, YamlValue>>
+            {
+                ["capabilities"] = static (d, v) =>
+                    d.Value = d.Value with { Capabilities = ContainerSettingParser.ParseStrings(v) },
+                ["count"] = static (d, v) => d.Value = d.Value with { Count = ParseCount(v) },
+                ["device_ids"] = static (d, v) =>
+                    d.Value = d.Value with { Ids = ContainerSettingParser.ParseStrings(v) },
+                ["driver"] = static (d, v) => d.Value = d.Value with { Driver = v.ReadOptionalString() },
+                ["options"] = static (d, v) => d.Value = d.Value with { Options = v.ReadStringMap() },
+            }
+        );
 
-    private static List<DeviceRequest> ReadRequests(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> table, bool needsCapabilities = false)
+    private static List<DeviceRequest> ReadRequests(
+        YamlValue value,
+        ComposeKeyTable<ImmutableRecordBuilder<DeviceRequest>> table,
+        bool needsCapabilities = false
+    )
     {
         var requests = new List<DeviceRequest>();
         foreach (var item in value.ReadItems())
@@ -69,7 +96,11 @@ internal static class DeviceAccessMapper
             table.Read(item, builder);
             var request = builder.Value;
             if (needsCapabilities && request.Capabilities.Count == 0 && item.Node is YamlNode.Mapping)
-                item.ReportError("bad_device", $"{item.Path} has no capabilities.", "For example `capabilities: [gpu]`.");
+                item.ReportError(
+                    "bad_device",
+                    $"{item.Path} has no capabilities.",
+                    "For example `capabilities: [gpu]`."
+                );
             if (request is { Count: not 0, Ids.Count: > 0 })
                 item.ReportError("conflict", $"{item.Path} has both count and device_ids.", "Keep one of them.");
             requests.Add(request is { Count: 0, Ids.Count: 0 } ? request with { Count = -1 } : request);
@@ -99,7 +130,10 @@ internal static class DeviceAccessMapper
     {
         var text = value.ReadOptionalString() ?? "rwm";
         if (text.Any(c => c is not ('r' or 'w' or 'm')))
-            value.ReportError("bad_device", $"{value.Path} must be a combination of r, w and m, but it is {value.Shown}.");
+            value.ReportError(
+                "bad_device",
+                $"{value.Path} must be a combination of r, w and m, but it is {value.Shown}."
+            );
         return text;
     }
 }

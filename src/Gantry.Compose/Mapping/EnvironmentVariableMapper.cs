@@ -14,7 +14,8 @@ internal static class EnvironmentVariableMapper
             ["format"] = static (d, v) => d.IsRaw = IsRaw(v),
             ["path"] = static (d, v) => d.Path = v.ReadNonEmptyString(),
             ["required"] = static (d, v) => d.IsRequired = v.ReadBool() ?? true,
-        });
+        }
+    );
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -22,7 +23,11 @@ internal static class EnvironmentVariableMapper
         {
             if (entry.Key.Length == 0 || entry.Key.Contains('=') || entry.Key.Contains('\0'))
             {
-                value.Log.AddError(entry.KeyPosition, "bad_variable", $"{ComposeProblemCollector.Quote(entry.Key)} in {value.Path} is not a valid variable name.");
+                value.Log.AddError(
+                    entry.KeyPosition,
+                    "bad_variable",
+                    $"{ComposeProblemCollector.Quote(entry.Key)} in {value.Path} is not a valid variable name."
+                );
             }
             else if (entry.Value.IsNull)
             {
@@ -49,31 +54,51 @@ internal static class EnvironmentVariableMapper
         }
     }
 
-    private static void ReadFile(ServiceDeclaration service, YamlValue item, string path, EnvFileDeclaration declaration)
+    private static void ReadFile(
+        ServiceDeclaration service,
+        YamlValue item,
+        string path,
+        EnvFileDeclaration declaration
+    )
     {
         if (service.Scope.Bundle.Find(path) is not { } file)
         {
             if (declaration.IsRequired)
-                item.ReportError("file_missing", $"Env file {ComposeProblemCollector.Quote(path)} not found.", "Create the file, or set `required: false` next to its path.");
+                item.ReportError(
+                    "file_missing",
+                    $"Env file {ComposeProblemCollector.Quote(path)} not found.",
+                    "Create the file, or set `required: false` next to its path."
+                );
             return;
         }
 
-        var parsed = declaration.IsRaw ? DotenvParser.ParseRaw(file.Path, file.Content, FindVariable) : DotenvParser.Parse(file.Path, file.Content, FindVariable, service.FileEnvironment);
+        var parsed = declaration.IsRaw
+            ? DotenvParser.ParseRaw(file.Path, file.Content, FindVariable)
+            : DotenvParser.Parse(file.Path, file.Content, FindVariable, service.FileEnvironment);
         item.Log.AddErrors(parsed.Problems);
         foreach (var (name, text) in parsed.Values)
             service.FileEnvironment[name] = text;
 
-        string? FindVariable(string name) => service.Scope.Bundle.Variables.GetValueOrDefault(name) ?? FindDeclaredValue(service, name);
+        string? FindVariable(string name) =>
+            service.Scope.Bundle.Variables.GetValueOrDefault(name) ?? FindDeclaredValue(service, name);
     }
 
     // The value in `environment`, even if that comes later in the service.
     private static string? FindDeclaredValue(ServiceDeclaration service, string name) =>
-        service.Value.Node is YamlNode.Mapping map && map["environment"] is YamlNode.Mapping environment && environment[name] is YamlNode.Scalar { IsNull: false } scalar ? scalar.Text : null;
+        service.Value.Node is YamlNode.Mapping map
+        && map["environment"] is YamlNode.Mapping environment
+        && environment[name] is YamlNode.Scalar { IsNull: false } scalar
+            ? scalar.Text
+            : null;
 
     private static bool IsRaw(YamlValue value)
     {
         if (value.ReadNonEmptyString() is { } format and not "raw")
-            value.ReportError("bad_choice", $"{value.Path} must be raw, but it is {ComposeProblemCollector.Quote(format)}.", "Remove `format` to use the default format.");
+            value.ReportError(
+                "bad_choice",
+                $"{value.Path} must be raw, but it is {ComposeProblemCollector.Quote(format)}.",
+                "Remove `format` to use the default format."
+            );
         return true;
     }
 }

@@ -2,7 +2,9 @@ using Gantry.Compose.Values;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary>Keys that include content from elsewhere. They are resolved and removed before services are mapped.</summary>
+/// <summary>
+/// Keys that include content from elsewhere. They are resolved and removed before services are mapped.
+/// </summary>
 internal static class ExtendsAndIncludeMapper
 {
     public static readonly ComposeKeyTable<ExtendsDeclaration> ExtendsTable = new(
@@ -11,7 +13,8 @@ internal static class ExtendsAndIncludeMapper
         {
             ["file"] = static (d, v) => d.File = v.ReadNonEmptyString(),
             ["service"] = static (d, v) => d.Service = v.ReadNonEmptyString(),
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<IncludeDeclaration> IncludeTable = new(
         "include[]",
@@ -20,5 +23,6 @@ internal static class ExtendsAndIncludeMapper
             ["env_file"] = static (d, v) => d.EnvFiles = v.ReadStringList(),
             ["path"] = static (d, v) => d.Paths = v.ReadStringList(),
             ["project_directory"] = static (d, v) => d.ProjectDirectory = v.ReadNonEmptyString(),
-        });
+        }
+    );
 }

@@ -13,23 +13,44 @@ internal static class ExternalResourceMapper
             return name;
         if (SwarmTemplateValidator.RejectTemplate(name, value))
             return null;
-        value.ReportError("bad_name", $"{value.Path} {value.Shown} is not a valid name: use letters, digits and _ . - and start with a letter or digit.");
+        value.ReportError(
+            "bad_name",
+            $"{value.Path} {value.Shown} is not a valid name: use letters, digits and _ . - and start with a letter or digit."
+        );
         return null;
     }
 
-    /// <summary>Reports settings beside <c>external</c>. An external object is created elsewhere, so they have no effect.</summary>
-    /// <param name="isRefused">As in compose-go: true for volumes, where this is an error; for others the settings are ignored.</param>
+    /// <summary>
+    /// Reports settings beside <c>external</c>. An external object is created elsewhere, so they have no effect.
+    /// </summary>
+    /// <param name="isRefused">
+    /// As in compose-go: true for volumes, where this is an error; for others the settings are ignored.
+    /// </param>
     public static void CheckNothingElse(YamlValue resource, bool isRefused)
     {
         foreach (var (entry, _) in resource.ReadMembers())
         {
-            if (entry.Key is "external" or "name" || entry.Value.IsNull || entry.Key.StartsWith("x-", StringComparison.Ordinal))
+            if (
+                entry.Key is "external" or "name"
+                || entry.Value.IsNull
+                || entry.Key.StartsWith("x-", StringComparison.Ordinal)
+            )
                 continue;
             var (position, hint) = (entry.KeyPosition, $"Remove '{entry.Key}', or remove 'external'.");
             if (isRefused)
-                resource.Log.AddError(position, "external_conflict", $"{resource.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} would have no effect.", hint);
+                resource.Log.AddError(
+                    position,
+                    "external_conflict",
+                    $"{resource.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} would have no effect.",
+                    hint
+                );
             else
-                resource.Log.Warn(position, "external_conflict", $"{resource.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} has no effect.", hint);
+                resource.Log.Warn(
+                    position,
+                    "external_conflict",
+                    $"{resource.Path} is external, so {ComposeProblemCollector.Quote(entry.Key)} has no effect.",
+                    hint
+                );
         }
     }
 }

@@ -12,14 +12,16 @@ internal static class GantryExtensionMapper
         {
             ["path"] = static (d, v) => d.Value = d.Value with { Path = ReadPath(v) },
             ["port"] = static (d, v) => d.Value = d.Value with { Port = ReadPort(v) },
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<HealthProbe>> TcpTable = new(
         "services.*.x-gantry.probe.tcp",
         new Dictionary<string, Action<ImmutableRecordBuilder<HealthProbe>, YamlValue>>
         {
             ["port"] = static (d, v) => d.Value = d.Value with { Port = ReadPort(v) },
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<HealthProbeDeclaration> ProbeTable = new(
         "services.*.x-gantry.probe",
@@ -32,7 +34,8 @@ internal static class GantryExtensionMapper
             ["start_period"] = static (p, v) => p.StartPeriod = v.ReadDuration() ?? default,
             ["tcp"] = static (p, v) => p.Set(v, ReadEndpoint(v, HealthProbeType.Tcp, TcpTable)),
             ["timeout"] = static (p, v) => p.Timeout = ReadPositiveDuration(v),
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<ServiceDeclaration> Table = new(
         "services.*.x-gantry",
@@ -52,8 +55,15 @@ internal static class GantryExtensionMapper
                     AddProbe(s, item);
             },
             ["release"] = RolloutPolicyMapper.Read,
-            ["strategy"] = static (s, v) => s.Placement = v.TryChoice(SchedulingStrategyNames.All, out var strategy) ? s.Placement with { Strategy = strategy } : s.Placement,
-        });
+            ["strategy"] = static (s, v) =>
+                s.Placement = v.TryChoice(SchedulingStrategyNames.All, out var strategy)
+                    ? s.Placement with
+                    {
+                        Strategy = strategy,
+                    }
+                    : s.Placement,
+        }
+    );
 
     private static void AddProbe(ServiceDeclaration service, YamlValue value)
     {
@@ -63,7 +73,11 @@ internal static class GantryExtensionMapper
             service.Container = service.Container with { Probes = [.. service.Container.Probes, probe] };
     }
 
-    private static HealthProbe ReadEndpoint(YamlValue value, HealthProbeType kind, ComposeKeyTable<ImmutableRecordBuilder<HealthProbe>> table)
+    private static HealthProbe ReadEndpoint(
+        YamlValue value,
+        HealthProbeType kind,
+        ComposeKeyTable<ImmutableRecordBuilder<HealthProbe>> table
+    )
     {
         var builder = new ImmutableRecordBuilder<HealthProbe>(new HealthProbe(kind));
         table.Read(value, builder);
@@ -92,15 +106,25 @@ internal static class GantryExtensionMapper
     {
         var path = value.ReadNonEmptyString() ?? "/";
         if (!path.StartsWith('/') || path.Any(c => char.IsControl(c) || c is ' '))
-            value.ReportError("bad_probe", $"{value.Path} must be a path that starts with '/', but it is {value.Shown}.");
+            value.ReportError(
+                "bad_probe",
+                $"{value.Path} must be a path that starts with '/', but it is {value.Shown}."
+            );
         return path;
     }
 
     public static IReadOnlyList<string> ReadCommand(YamlValue value)
     {
-        var words = value.Node is Reading.YamlNode.Scalar ? ShellWordSplitter.Split(value.ReadString() ?? "") : ContainerSettingParser.ParseStrings(value);
+        var words =
+            value.Node is Reading.YamlNode.Scalar
+                ? ShellWordSplitter.Split(value.ReadString() ?? "")
+                : ContainerSettingParser.ParseStrings(value);
         if (words is null or [])
-            value.ReportError("bad_command", $"{value.Path} is not a valid command.", "Write it as a list: [\"pg_isready\", \"-q\"].");
+            value.ReportError(
+                "bad_command",
+                $"{value.Path} is not a valid command.",
+                "Write it as a list: [\"pg_isready\", \"-q\"]."
+            );
         return words ?? [];
     }
 }

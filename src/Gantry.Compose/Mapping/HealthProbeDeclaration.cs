@@ -20,7 +20,11 @@ internal sealed class HealthProbeDeclaration
     public void Set(YamlValue value, HealthProbe probe)
     {
         if (_probe is not null)
-            value.ReportError("bad_probe", $"{value.Path}: a probe can only have one of http, tcp and command.", "For more than one check, use a list in `probes:`.");
+            value.ReportError(
+                "bad_probe",
+                $"{value.Path}: a probe can only have one of http, tcp and command.",
+                "For more than one check, use a list in `probes:`."
+            );
         _probe = probe;
     }
 
@@ -28,6 +32,14 @@ internal sealed class HealthProbeDeclaration
     {
         if (_probe is null)
             value.ReportError("bad_probe", $"{value.Path} has no check.", "Add one of http, tcp or command.");
-        return _probe is null ? null : _probe with { Interval = Interval, Timeout = Timeout, StartPeriod = StartPeriod, Retries = Retries };
+        return _probe is null
+            ? null
+            : _probe with
+            {
+                Interval = Interval,
+                Timeout = Timeout,
+                StartPeriod = StartPeriod,
+                Retries = Retries,
+            };
     }
 }

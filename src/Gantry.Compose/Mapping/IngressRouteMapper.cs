@@ -23,7 +23,12 @@ internal static class IngressRouteMapper
 
     private static readonly Dictionary<string, bool> Protocols = new() { ["http"] = false, ["h2c"] = true };
 
-    private static readonly Dictionary<char, TimeSpan> Periods = new() { ['s'] = TimeSpan.FromSeconds(1), ['m'] = TimeSpan.FromMinutes(1), ['h'] = TimeSpan.FromHours(1) };
+    private static readonly Dictionary<char, TimeSpan> Periods = new()
+    {
+        ['s'] = TimeSpan.FromSeconds(1),
+        ['m'] = TimeSpan.FromMinutes(1),
+        ['h'] = TimeSpan.FromHours(1),
+    };
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> HeadersTable = new(
         "services.*.x-gantry.ingress[].headers",
@@ -31,7 +36,8 @@ internal static class IngressRouteMapper
         {
             ["request"] = static (d, v) => d.Value = d.Value with { RequestHeaders = ReadHeaders(v) },
             ["response"] = static (d, v) => d.Value = d.Value with { ResponseHeaders = ReadHeaders(v) },
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<PathRewriteRule>> ReplaceTable = new(
         "services.*.x-gantry.ingress[].replace",
@@ -39,7 +45,8 @@ internal static class IngressRouteMapper
         {
             ["pattern"] = static (d, v) => d.Value = d.Value with { Pattern = ReadPattern(v) },
             ["with"] = static (d, v) => d.Value = d.Value with { With = v.ReadString() ?? "" },
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressHealthCheck>> HealthTable = new(
         "services.*.x-gantry.ingress[].health",
@@ -47,7 +54,8 @@ internal static class IngressRouteMapper
         {
             ["interval"] = static (d, v) => d.Value = d.Value with { Interval = v.ReadDuration() ?? d.Value.Interval },
             ["path"] = static (d, v) => d.Value = d.Value with { Path = v.ReadNonEmptyString() ?? d.Value.Path },
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<ForwardAuthPolicy>> ForwardAuthTable = new(
         "services.*.x-gantry.ingress[].forward_auth",
@@ -55,7 +63,8 @@ internal static class IngressRouteMapper
         {
             ["address"] = static (d, v) => d.Value = d.Value with { Address = v.ReadNonEmptyString() ?? "" },
             ["copy_headers"] = static (d, v) => d.Value = d.Value with { CopyHeaders = [.. v.ReadStringList()] },
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> TimeoutsTable = new(
         "services.*.x-gantry.ingress[].timeouts",
@@ -63,7 +72,8 @@ internal static class IngressRouteMapper
         {
             ["idle"] = static (d, v) => d.Value = d.Value with { IdleTimeout = v.ReadDuration() ?? default },
             ["response"] = static (d, v) => d.Value = d.Value with { ResponseTimeout = v.ReadDuration() ?? default },
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressRoute>> Table = new(
         "services.*.x-gantry.ingress[]",
@@ -83,19 +93,27 @@ internal static class IngressRouteMapper
             ["max_body_size"] = static (d, v) => d.Value = d.Value with { MaxBodyBytes = v.ReadByteSize() ?? 0 },
             ["path"] = static (d, v) => d.Value = d.Value with { Paths = [.. d.Value.Paths, .. ReadPaths(v)] },
             ["paths"] = static (d, v) => d.Value = d.Value with { Paths = [.. d.Value.Paths, .. ReadPaths(v)] },
-            ["policy"] = static (d, v) => d.Value = v.TryChoice(Policies, out var policy) ? d.Value with { Policy = policy } : d.Value,
+            ["policy"] = static (d, v) =>
+                d.Value = v.TryChoice(Policies, out var policy) ? d.Value with { Policy = policy } : d.Value,
             ["port"] = static (d, v) => d.Value = d.Value with { Port = GantryExtensionMapper.ReadPort(v) },
-            ["protocol"] = static (d, v) => d.Value = v.TryChoice(Protocols, out var isH2c) ? d.Value with { IsH2c = isH2c } : d.Value,
-            ["plain_http"] = static (d, v) => d.Value = v.TryChoice(PlainHttp, out var allows) ? d.Value with { AllowsHttp = allows } : d.Value,
+            ["protocol"] = static (d, v) =>
+                d.Value = v.TryChoice(Protocols, out var isH2c) ? d.Value with { IsH2c = isH2c } : d.Value,
+            ["plain_http"] = static (d, v) =>
+                d.Value = v.TryChoice(PlainHttp, out var allows) ? d.Value with { AllowsHttp = allows } : d.Value,
             ["rate_limit"] = static (d, v) => d.Value = d.Value with { RateLimit = ReadRate(v) },
             ["redirect"] = static (d, v) => d.Value = d.Value with { RedirectTo = ReadTarget(v) },
             ["redirect_permanent"] = static (d, v) => d.Value = d.Value with { IsPermanent = v.ReadBool() ?? false },
             ["replace"] = static (d, v) => d.Value = d.Value with { Replace = ReadReplacement(v) },
             ["sticky"] = static (d, v) => d.Value = d.Value with { IsSticky = v.ReadBool() ?? false },
             ["strip_prefix"] = static (d, v) => d.Value = d.Value with { StripsPrefix = v.ReadBool() ?? false },
-            ["tls"] = static (d, v) => d.Value = d.Value with { Tls = v.ReadNonEmptyString() is { } tls && tls != IngressTlsKeywords.Off ? tls : null },
+            ["tls"] = static (d, v) =>
+                d.Value = d.Value with
+                {
+                    Tls = v.ReadNonEmptyString() is { } tls && tls != IngressTlsKeywords.Off ? tls : null,
+                },
             ["timeouts"] = static (d, v) => TimeoutsTable.Read(v, d),
-        });
+        }
+    );
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -114,27 +132,54 @@ internal static class IngressRouteMapper
     /// <param name="labels">
     /// The labels of the service and its containers; used if there is no <c>x-gantry.ingress</c>.
     /// </param>
-    public static IReadOnlyList<IngressRoute> Complete(ServiceDeclaration service, IReadOnlyList<PublishedPort> published, IReadOnlyDictionary<string, string> labels)
+    public static IReadOnlyList<IngressRoute> Complete(
+        ServiceDeclaration service,
+        IReadOnlyList<PublishedPort> published,
+        IReadOnlyDictionary<string, string> labels
+    )
     {
         var ports = GetPorts(published, service.Container);
-        var routes = service.Ingress.Count > 0 ? service.Ingress : [.. new IngressLabelMapper(service, labels).ReadRoutes().Select(route => (route, service.Value))];
+        var routes =
+            service.Ingress.Count > 0
+                ? service.Ingress
+                : [.. new IngressLabelMapper(service, labels).ReadRoutes().Select(route => (route, service.Value))];
         foreach (var (_, value) in routes.Where(r => r.Route is { Port: 0, RedirectTo: null } && ports.Count != 1))
         {
-            var found = ports.Count == 0 ? "the service exposes no port" : $"the service has several ports: {string.Join(" and ", ports)}";
-            value.ReportError("bad_port", $"{value.Path} must set the container port for its ingress: {found}.", "Add `port:`, for example {host: app.example.com, port: 8080}.");
+            var found =
+                ports.Count == 0
+                    ? "the service exposes no port"
+                    : $"the service has several ports: {string.Join(" and ", ports)}";
+            value.ReportError(
+                "bad_port",
+                $"{value.Path} must set the container port for its ingress: {found}.",
+                "Add `port:`, for example {host: app.example.com, port: 8080}."
+            );
         }
 
-        foreach (var (_, value) in routes.Where(r => r.Route.Tls is IngressTlsKeywords.Auto or IngressTlsKeywords.Internal && (r.Route.Hosts.Count == 0 || r.Route.Hosts.Any(IngressHostNameNormalizer.IsWildcard))))
-            value.ReportError("bad_tls", $"{value.Path} needs fully qualified host names (such as app.example.com) to get a certificate.", "Set `host:` to names without a wildcard, or set `tls:` to the name of a stored certificate: gantry certificate create NAME --cert FILE --key FILE.");
+        foreach (
+            var (_, value) in routes.Where(r =>
+                r.Route.Tls is IngressTlsKeywords.Auto or IngressTlsKeywords.Internal
+                && (r.Route.Hosts.Count == 0 || r.Route.Hosts.Any(IngressHostNameNormalizer.IsWildcard))
+            )
+        )
+            value.ReportError(
+                "bad_tls",
+                $"{value.Path} needs fully qualified host names (such as app.example.com) to get a certificate.",
+                "Set `host:` to names without a wildcard, or set `tls:` to the name of a stored certificate: gantry certificate create NAME --cert FILE --key FILE."
+            );
         return [.. routes.Select(r => CompleteRoute(r.Route, service, ports.FirstOrDefault()))];
     }
 
     // Secrets of the stack are known by their names in the file.
-    private static IngressRoute CompleteRoute(IngressRoute route, ServiceDeclaration service, int port) => route with
-    {
-        Port = route.Port == 0 ? port : route.Port,
-        BasicAuth = route.BasicAuth is { } secret && service.Scope.DeclaredSecrets.TryGetValue(secret, out var declared) ? declared.Name : route.BasicAuth,
-    };
+    private static IngressRoute CompleteRoute(IngressRoute route, ServiceDeclaration service, int port) =>
+        route with
+        {
+            Port = route.Port == 0 ? port : route.Port,
+            BasicAuth =
+                route.BasicAuth is { } secret && service.Scope.DeclaredSecrets.TryGetValue(secret, out var declared)
+                    ? declared.Name
+                    : route.BasicAuth,
+        };
 
     private static IEnumerable<string> ReadHosts(YamlValue value)
     {
@@ -144,28 +189,47 @@ internal static class IngressRouteMapper
             if (IngressHostNameNormalizer.IsValid(host))
                 yield return host;
             else
-                value.ReportError("bad_host", $"{value.Path} must be a host name, but it is {ComposeProblemCollector.Quote(word)}.", "For example app.example.com, or *.example.com for all direct subdomains of example.com.");
+                value.ReportError(
+                    "bad_host",
+                    $"{value.Path} must be a host name, but it is {ComposeProblemCollector.Quote(word)}.",
+                    "For example app.example.com, or *.example.com for all direct subdomains of example.com."
+                );
         }
     }
 
-    public static bool IsPath(string text) => text.StartsWith('/') && !text.Any(c => char.IsControl(c) || c is ' ' or '?' or '#' or '*');
+    public static bool IsPath(string text) =>
+        text.StartsWith('/') && !text.Any(c => char.IsControl(c) || c is ' ' or '?' or '#' or '*');
 
-    public static bool IsHeader(string name, string value) => name.Length > 0 && !value.Any(char.IsControl)
+    public static bool IsHeader(string name, string value) =>
+        name.Length > 0
+        && !value.Any(char.IsControl)
         && name.All(c => char.IsAsciiLetterOrDigit(c) || "!#$%&'*+-.^_`|~".Contains(c, StringComparison.Ordinal));
 
     /// <summary>Returns the TCP ports of a container that its service publishes or exposes.</summary>
     public static List<int> GetPorts(IEnumerable<PublishedPort> published, ContainerSpec container) =>
-    [
-        .. published.Where(p => p.Protocol == "tcp").Select(p => p.Target).Union(container.Expose.Select(ContainerPort.ParseExposed)
-            .OfType<ContainerPort>().Where(p => !p.Protocol.Equals("udp", StringComparison.OrdinalIgnoreCase)).Select(p => p.Port)),
-    ];
+        [
+            .. published
+                .Where(p => p.Protocol == "tcp")
+                .Select(p => p.Target)
+                .Union(
+                    container
+                        .Expose.Select(ContainerPort.ParseExposed)
+                        .OfType<ContainerPort>()
+                        .Where(p => !p.Protocol.Equals("udp", StringComparison.OrdinalIgnoreCase))
+                        .Select(p => p.Port)
+                ),
+        ];
 
     private static ForwardAuthPolicy ReadForwardAuth(YamlValue value)
     {
         var builder = new ImmutableRecordBuilder<ForwardAuthPolicy>(new ForwardAuthPolicy(""));
         ForwardAuthTable.Read(value, builder);
         if (!ForwardAuthPolicy.IsAddress(builder.Value.Address))
-            value.ReportError("bad_url", $"{value.Path}.address must be a URL without a user name.", "For example http://authelia:9091/api/authz/forward-auth.");
+            value.ReportError(
+                "bad_url",
+                $"{value.Path}.address must be a URL without a user name.",
+                "For example http://authelia:9091/api/authz/forward-auth."
+            );
         return builder.Value;
     }
 
@@ -176,7 +240,11 @@ internal static class IngressRouteMapper
             if (IsPath(word.EndsWith('*') ? word[..^1] : word))
                 yield return word;
             else
-                value.ReportError("bad_path", $"{value.Path} must be a path prefix that starts with '/', but it is {ComposeProblemCollector.Quote(word)}.", "For example /api, which also matches /api/users.");
+                value.ReportError(
+                    "bad_path",
+                    $"{value.Path} must be a path prefix that starts with '/', but it is {ComposeProblemCollector.Quote(word)}.",
+                    "For example /api, which also matches /api/users."
+                );
         }
     }
 
@@ -185,7 +253,11 @@ internal static class IngressRouteMapper
         var builder = new ImmutableRecordBuilder<IngressHealthCheck>(IngressHealthCheck.Default);
         HealthTable.Read(value, builder);
         if (!IsPath(builder.Value.Path))
-            value.ReportError("bad_path", $"{value.Path}.path must be a path that starts with '/', but it is {ComposeProblemCollector.Quote(builder.Value.Path)}.", "For example /healthz.");
+            value.ReportError(
+                "bad_path",
+                $"{value.Path}.path must be a path that starts with '/', but it is {ComposeProblemCollector.Quote(builder.Value.Path)}.",
+                "For example /healthz."
+            );
         if (builder.Value.Interval < TimeSpan.FromSeconds(1) || builder.Value.Interval > TimeSpan.FromHours(1))
             value.ReportError("bad_duration", $"{value.Path}.interval must be from 1s to 1h.", "For example 10s.");
         return builder.Value;
@@ -198,7 +270,11 @@ internal static class IngressRouteMapper
             if (IpRangeNormalizer.Normalize(word) is { } range)
                 yield return range;
             else
-                value.ReportError("bad_address", $"{value.Path} must be an IP address or a CIDR range, but it is {ComposeProblemCollector.Quote(word)}.", "For example 192.0.2.0/24.");
+                value.ReportError(
+                    "bad_address",
+                    $"{value.Path} must be an IP address or a CIDR range, but it is {ComposeProblemCollector.Quote(word)}.",
+                    "For example 192.0.2.0/24."
+                );
         }
     }
 
@@ -210,7 +286,11 @@ internal static class IngressRouteMapper
             if (IsHeader(name, text))
                 headers[name] = text;
             else
-                value.ReportError("bad_header", $"{value.Path} has an invalid HTTP header: {ComposeProblemCollector.Quote(name)}.", "Use a name such as X-Frame-Options and a value without line breaks.");
+                value.ReportError(
+                    "bad_header",
+                    $"{value.Path} has an invalid HTTP header: {ComposeProblemCollector.Quote(name)}.",
+                    "Use a name such as X-Frame-Options and a value without line breaks."
+                );
         }
 
         return headers;
@@ -237,30 +317,57 @@ internal static class IngressRouteMapper
         ReplaceTable.Read(value, builder);
         if (builder.Value.Pattern.Length > 0)
             return builder.Value;
-        value.ReportError("bad_pattern", $"{value.Path} needs a pattern.", "For example {pattern: ^/old/, with: /new/}.");
+        value.ReportError(
+            "bad_pattern",
+            $"{value.Path} needs a pattern.",
+            "For example {pattern: ^/old/, with: /new/}."
+        );
         return null;
     }
 
     private static string? ReadTarget(YamlValue value)
     {
         var target = value.ReadNonEmptyString();
-        if (target is null || (Uri.TryCreate(target, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" && !target.Any(char.IsControl)))
+        if (
+            target is null
+            || (
+                Uri.TryCreate(target, UriKind.Absolute, out var url)
+                && url.Scheme is "http" or "https"
+                && !target.Any(char.IsControl)
+            )
+        )
             return target;
-        value.ReportError("bad_url", $"{value.Path} must be a URL, but it is {value.Shown}.", "For example https://www.example.com. If the URL has no path, the path of the request is kept.");
+        value.ReportError(
+            "bad_url",
+            $"{value.Path} must be a URL, but it is {value.Shown}.",
+            "For example https://www.example.com. If the URL has no path, the path of the request is kept."
+        );
         return null;
     }
 
-    private static string? ReadMaintenance(YamlValue value) => value.Node is YamlNode.Scalar { Kind: ScalarKind.Bool }
-        ? value.ReadBool() is true ? "This service is down for maintenance. Try again later." : null
-        : value.ReadNonEmptyString();
+    private static string? ReadMaintenance(YamlValue value) =>
+        value.Node is YamlNode.Scalar { Kind: ScalarKind.Bool }
+            ? value.ReadBool() is true
+                ? "This service is down for maintenance. Try again later."
+                : null
+            : value.ReadNonEmptyString();
 
     private static RateLimit? ReadRate(YamlValue value)
     {
         if (value.ReadNonEmptyString() is not { } text)
             return null;
-        if (text.Split('/') is [var count, [var unit]] && int.TryParse(count, out var requests) && requests > 0 && Periods.TryGetValue(unit, out var per))
+        if (
+            text.Split('/') is [var count, [var unit]]
+            && int.TryParse(count, out var requests)
+            && requests > 0
+            && Periods.TryGetValue(unit, out var per)
+        )
             return new RateLimit(requests, per);
-        value.ReportError("bad_rate", $"{value.Path} must be a number of requests per second, minute or hour, but it is {value.Shown}.", "For example 10/s, 100/m or 1000/h.");
+        value.ReportError(
+            "bad_rate",
+            $"{value.Path} must be a number of requests per second, minute or hour, but it is {value.Shown}.",
+            "For example 10/s, 100/m or 1000/h."
+        );
         return null;
     }
 }

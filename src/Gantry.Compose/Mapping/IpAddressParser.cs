@@ -18,8 +18,11 @@ internal static partial class IpAddressParser
         if (IsV4(text))
             return text;
         var inner = text.StartsWith('[') && text.EndsWith(']') ? text[1..^1] : text;
-        var isV6 = inner.Contains(':') && !inner.Contains('%') &&
-            IPAddress.TryParse(inner, out var address) && address.AddressFamily is AddressFamily.InterNetworkV6;
+        var isV6 =
+            inner.Contains(':')
+            && !inner.Contains('%')
+            && IPAddress.TryParse(inner, out var address)
+            && address.AddressFamily is AddressFamily.InterNetworkV6;
         return isV6 ? IPAddress.Parse(inner).ToString() : null;
     }
 

@@ -16,7 +16,8 @@ internal static class IpamMapper
             ["gateway"] = static (d, v) => d.Rules = d.Rules with { Gateway = ReadAddress(d, v) },
             ["ip_range"] = static (d, v) => d.Rules = d.Rules with { IpRange = ReadSubrange(d, v) },
             ["subnet"] = static (d, v) => d.Subnet = ReadRange(v),
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<NetworkSpec>> Table = new(
         "networks.*.ipam",
@@ -25,7 +26,8 @@ internal static class IpamMapper
             ["config"] = static (d, v) => ReadConfig(d, v),
             ["driver"] = static (_, v) => CheckDriver(v),
         },
-        "options");
+        "options"
+    );
 
     private static void ReadConfig(ImmutableRecordBuilder<NetworkSpec> network, YamlValue value)
     {
@@ -38,40 +40,80 @@ internal static class IpamMapper
             if (pool.Subnet is not { } subnet)
                 continue;
             if (!families.Add(subnet.BaseAddress.AddressFamily))
-                item.ReportError("unsupported_value", $"{value.Path} has more than one subnet of the same IP version; a network can have one IPv4 and one IPv6 subnet.", "Keep one of them.");
+                item.ReportError(
+                    "unsupported_value",
+                    $"{value.Path} has more than one subnet of the same IP version; a network can have one IPv4 and one IPv6 subnet.",
+                    "Keep one of them."
+                );
             else
-                network.Value = With(network.Value, subnet, IpamSpec.AreSame(pool.Rules, new IpamSpec()) ? null : pool.Rules);
+                network.Value = With(
+                    network.Value,
+                    subnet,
+                    IpamSpec.AreSame(pool.Rules, new IpamSpec()) ? null : pool.Rules
+                );
         }
     }
 
-    private static NetworkSpec With(NetworkSpec network, IPNetwork subnet, IpamSpec? ipam) => subnet.BaseAddress.AddressFamily is AddressFamily.InterNetworkV6
-        ? network with { Ipv6Subnet = subnet.ToString(), Ipv6Addresses = ipam }
-        : network with { Subnet = subnet.ToString(), Addresses = ipam };
+    private static NetworkSpec With(NetworkSpec network, IPNetwork subnet, IpamSpec? ipam) =>
+        subnet.BaseAddress.AddressFamily is AddressFamily.InterNetworkV6
+            ? network with
+            {
+                Ipv6Subnet = subnet.ToString(),
+                Ipv6Addresses = ipam,
+            }
+            : network with
+            {
+                Subnet = subnet.ToString(),
+                Addresses = ipam,
+            };
 
     private static void CheckInside(YamlValue item, IpamPoolDeclaration pool)
     {
         foreach (var (declared, address) in pool.Inside)
         {
-            if (pool.Subnet is null && item.Node is Reading.YamlNode.Mapping map && map["subnet"] is null or { IsNull: true })
-                declared.ReportError("no_subnet", $"{declared.Path} is {declared.Shown}, but the network has no subnet.", "Add `subnet:`.");
+            if (
+                pool.Subnet is null
+                && item.Node is Reading.YamlNode.Mapping map
+                && map["subnet"] is null or { IsNull: true }
+            )
+                declared.ReportError(
+                    "no_subnet",
+                    $"{declared.Path} is {declared.Shown}, but the network has no subnet.",
+                    "Add `subnet:`."
+                );
             else if (pool.Subnet?.Contains(address) is false)
-                declared.ReportError("bad_address", $"{declared.Path} {declared.Shown} is not in the subnet {pool.Subnet}.");
+                declared.ReportError(
+                    "bad_address",
+                    $"{declared.Path} {declared.Shown} is not in the subnet {pool.Subnet}."
+                );
         }
     }
 
     private static void CheckDriver(YamlValue value)
     {
         if (value.ReadNonEmptyString() is { } driver and not "default")
-            value.ReportError("unsupported_value", $"{value.Path} is {ComposeProblemCollector.Quote(driver)}, but Gantry assigns IP addresses itself and does not support IPAM drivers.", "Remove the driver, or set it to `default`.");
+            value.ReportError(
+                "unsupported_value",
+                $"{value.Path} is {ComposeProblemCollector.Quote(driver)}, but Gantry assigns IP addresses itself and does not support IPAM drivers.",
+                "Remove the driver, or set it to `default`."
+            );
     }
 
     private static IPNetwork? ReadRange(YamlValue value)
     {
         if (value.ReadNonEmptyString() is not { } text)
             return null;
-        if (IPNetwork.TryParse(text, out var network) && IpAddressParser.Parse(network.BaseAddress.ToString()) is not null && IpAddressParser.Parse(text[..text.IndexOf('/')]) is not null)
+        if (
+            IPNetwork.TryParse(text, out var network)
+            && IpAddressParser.Parse(network.BaseAddress.ToString()) is not null
+            && IpAddressParser.Parse(text[..text.IndexOf('/')]) is not null
+        )
             return network;
-        value.ReportError("bad_subnet", $"{value.Path} must be an IP range in CIDR notation, but it is {value.Shown}.", "For example 10.20.0.0/24.");
+        value.ReportError(
+            "bad_subnet",
+            $"{value.Path} must be an IP range in CIDR notation, but it is {value.Shown}.",
+            "For example 10.20.0.0/24."
+        );
         return null;
     }
 
@@ -93,7 +135,11 @@ internal static class IpamMapper
             return address;
         }
 
-        value.ReportError("bad_address", $"{value.Path} {value.Shown} is not a valid IP address.", "For example 10.20.0.1.");
+        value.ReportError(
+            "bad_address",
+            $"{value.Path} {value.Shown} is not a valid IP address.",
+            "For example 10.20.0.1."
+        );
         return null;
     }
 

@@ -22,13 +22,18 @@ internal static class KernelTuningMapper
     /// <summary>Parses a number of microseconds, or a duration.</summary>
     public static long ReadMicroseconds(YamlValue value, long min = 0)
     {
-        if (value.Node is YamlNode.Scalar scalar && !NumberParser.TryInteger(scalar.Text, out _) && DurationParser.Parse(scalar.Text) is { } duration)
+        if (
+            value.Node is YamlNode.Scalar scalar
+            && !NumberParser.TryInteger(scalar.Text, out _)
+            && DurationParser.Parse(scalar.Text) is { } duration
+        )
             return duration.Ticks / TimeSpan.TicksPerMicrosecond;
         return value.ReadLong(min) ?? 0;
     }
 
     /// <summary>Parses a size, or -1 for no limit.</summary>
-    public static long SwapBytes(YamlValue value) => value.Node is YamlNode.Scalar { Text: "-1" } ? -1 : value.ReadByteSize() ?? 0;
+    public static long SwapBytes(YamlValue value) =>
+        value.Node is YamlNode.Scalar { Text: "-1" } ? -1 : value.ReadByteSize() ?? 0;
 
     public static int? ReadSwappiness(YamlValue value) => ReadIntInRange(value, 0, 100);
 
@@ -39,18 +44,38 @@ internal static class KernelTuningMapper
     {
         var (path, cpu, memory) = (service.Value.Path, service.Container.Cpu, service.Container.Memory);
         if (limits.CpuNanos > 0 && cpu is { PeriodMicros: not 0 } or { QuotaMicros: not 0 })
-            service.Value.ReportError("conflict", $"{path} limits the CPU both with cpus and with cpu_quota or cpu_period.", "Keep one of them.");
+            service.Value.ReportError(
+                "conflict",
+                $"{path} limits the CPU both with cpus and with cpu_quota or cpu_period.",
+                "Keep one of them."
+            );
         if (memory is { WithSwapBytes: > 0 } && limits.MemoryBytes == 0)
-            service.Value.ReportError("conflict", $"{path}.memswap_limit is the total of memory and swap, but there is no mem_limit.", "Add mem_limit.");
+            service.Value.ReportError(
+                "conflict",
+                $"{path}.memswap_limit is the total of memory and swap, but there is no mem_limit.",
+                "Add mem_limit."
+            );
         else if (memory is { WithSwapBytes: > 0 } && memory.WithSwapBytes < limits.MemoryBytes)
-            service.Value.ReportError("conflict", $"{path}.memswap_limit is the total of memory and swap, so it cannot be less than mem_limit.", "Increase memswap_limit, or remove it.");
+            service.Value.ReportError(
+                "conflict",
+                $"{path}.memswap_limit is the total of memory and swap, so it cannot be less than mem_limit.",
+                "Increase memswap_limit, or remove it."
+            );
     }
 
     private static int? ReadIntInRange(YamlValue value, int min, int max)
     {
-        if (value.Node is YamlNode.Scalar scalar && NumberParser.TryInteger(scalar.Text, out var number) && number >= min && number <= max)
+        if (
+            value.Node is YamlNode.Scalar scalar
+            && NumberParser.TryInteger(scalar.Text, out var number)
+            && number >= min
+            && number <= max
+        )
             return (int)number;
-        value.ReportError("bad_number", $"{value.Path} must be a whole number from {min} to {max}, but it is {value.Shown}.");
+        value.ReportError(
+            "bad_number",
+            $"{value.Path} must be a whole number from {min} to {max}, but it is {value.Shown}."
+        );
         return null;
     }
 }

@@ -27,7 +27,11 @@ internal static class LabelMapper
                 continue;
             if (service.Scope.Bundle.Find(path) is not { } file)
             {
-                item.ReportError("file_missing", $"Label file {ComposeProblemCollector.Quote(path)} not found.", "Create the file, or correct the path.");
+                item.ReportError(
+                    "file_missing",
+                    $"Label file {ComposeProblemCollector.Quote(path)} not found.",
+                    "Create the file, or correct the path."
+                );
                 continue;
             }
 
@@ -42,6 +46,10 @@ internal static class LabelMapper
     private static void CheckNotReserved(YamlValue value, IEnumerable<string> names)
     {
         foreach (var label in names.Where(l => l.StartsWith(ReservedPrefix, StringComparison.Ordinal)))
-            value.ReportError("reserved_label", $"{value.Path} sets {ComposeProblemCollector.Quote(label)}, but labels starting with {ReservedPrefix} are reserved for Gantry.", "Use another name.");
+            value.ReportError(
+                "reserved_label",
+                $"{value.Path} sets {ComposeProblemCollector.Quote(label)}, but labels starting with {ReservedPrefix} are reserved for Gantry.",
+                "Use another name."
+            );
     }
 }

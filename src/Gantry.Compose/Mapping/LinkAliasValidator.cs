@@ -39,23 +39,33 @@ internal sealed class LinkAliasValidator(IReadOnlyList<ServiceSpec> services, Co
     {
         var shared = GetNetworks(service).Intersect(GetNetworks(target)).ToList();
         if (shared.Count == 0)
-            problems.Warn(position, "no_effect", $"services.{service.Name} links to {ComposeProblemCollector.Quote(link.Service)}, but they have no common network, so it cannot be reached.", "Add both services to the same network.");
+            problems.Warn(
+                position,
+                "no_effect",
+                $"services.{service.Name} links to {ComposeProblemCollector.Quote(link.Service)}, but they have no common network, so it cannot be reached.",
+                "Add both services to the same network."
+            );
         foreach (var network in shared)
         {
             var key = (network, NormalizeName(link.Alias));
-            if (_meanings.TryAdd(key, (target.Name, "another service links to by this name")) || _meanings[key].Service == target.Name)
+            if (
+                _meanings.TryAdd(key, (target.Name, "another service links to by this name"))
+                || _meanings[key].Service == target.Name
+            )
                 continue;
             var (other, reason) = _meanings[key];
             problems.AddError(
                 position,
                 "conflict",
                 $"services.{service.Name} links to {ComposeProblemCollector.Quote(target.Name)} as {ComposeProblemCollector.Quote(link.Alias)}, but on network {network} this name already refers to {ComposeProblemCollector.Quote(other)}, which {reason}.",
-                "Choose another alias for the link, or put the services on separate networks. An alias is visible to all services on a network.");
+                "Choose another alias for the link, or put the services on separate networks. An alias is visible to all services on a network."
+            );
             return;
         }
     }
 
-    private static IEnumerable<string> GetNetworks(ServiceSpec service) => service.Container.Networks.Select(n => n.Network);
+    private static IEnumerable<string> GetNetworks(ServiceSpec service) =>
+        service.Container.Networks.Select(n => n.Network);
 
     // As in DNS, names are case-insensitive.
     private static string NormalizeName(string name) => name.ToLowerInvariant();

@@ -4,7 +4,10 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary>Keys that name a namespace to share: <c>pid</c>, <c>ipc</c>, <c>uts</c>, <c>userns_mode</c>, <c>cgroup</c>, <c>network_mode</c>.</summary>
+/// <summary>
+/// Keys that name a namespace to share: <c>pid</c>, <c>ipc</c>, <c>uts</c>, <c>userns_mode</c>, <c>cgroup</c>,
+/// <c>network_mode</c>.
+/// </summary>
 internal static class LinuxNamespaceMapper
 {
     private const string ServicePrefix = "service:";
@@ -24,7 +27,10 @@ internal static class LinuxNamespaceMapper
             return null;
         if (choices.Contains(text))
             return text;
-        value.ReportError("bad_choice", $"{value.Path} must be {string.Join(" or ", choices)}, but it is {value.Shown}.");
+        value.ReportError(
+            "bad_choice",
+            $"{value.Path} must be {string.Join(" or ", choices)}, but it is {value.Shown}."
+        );
         return null;
     }
 
@@ -36,7 +42,12 @@ internal static class LinuxNamespaceMapper
     {
         var text = value.ReadOptionalString();
         if (text is not (null or "host" or "private"))
-            value.Log.Warn(value.Position, "no_effect", $"{value.Path} is {value.Shown}, which has no effect: Docker only supports `host` here, and ignores any other value.", "Remove it, or write `host`.");
+            value.Log.Warn(
+                value.Position,
+                "no_effect",
+                $"{value.Path} is {value.Shown}, which has no effect: Docker only supports `host` here, and ignores any other value.",
+                "Remove it, or write `host`."
+            );
         return text;
     }
 
@@ -48,7 +59,9 @@ internal static class LinuxNamespaceMapper
     }
 
     public static string? ReadPidMode(ServiceDeclaration service, YamlValue value) =>
-        value.Node is YamlNode.Scalar { Text: var text } && IsOther(text) ? ReadShared(service, value) : ReadHostOrDefault(value);
+        value.Node is YamlNode.Scalar { Text: var text } && IsOther(text)
+            ? ReadShared(service, value)
+            : ReadHostOrDefault(value);
 
     /// <summary>
     /// Like <see cref="Read"/>, but also accepts <c>service:NAME</c>, which adds a dependency, and
@@ -65,12 +78,21 @@ internal static class LinuxNamespaceMapper
 
     public static void ReadNetworkMode(ServiceDeclaration service, YamlValue value)
     {
-        if (value.Node is not YamlNode.Scalar { Text: var text } || text is "host" or "none" or "bridge" or "" || IsOther(text))
+        if (
+            value.Node is not YamlNode.Scalar { Text: var text }
+            || text is "host" or "none" or "bridge" or ""
+            || IsOther(text)
+        )
             Change(service, n => n with { Network = ReadShared(service, value, "host", "none", "bridge") });
         else
-            value.ReportError("unsupported_value", $"{value.Path} is {value.Shown}, but must be host, none or bridge.", "To connect the service to other networks, use `networks:`.");
+            value.ReportError(
+                "unsupported_value",
+                $"{value.Path} is {value.Shown}, but must be host, none or bridge.",
+                "To connect the service to other networks, use `networks:`."
+            );
         service.NetworkMode = value;
     }
 
-    private static bool IsOther(string text) => ReferencePrefixes.Any(o => text.StartsWith(o, StringComparison.Ordinal));
+    private static bool IsOther(string text) =>
+        ReferencePrefixes.Any(o => text.StartsWith(o, StringComparison.Ordinal));
 }

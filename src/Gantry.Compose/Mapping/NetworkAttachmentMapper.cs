@@ -12,14 +12,21 @@ internal static class NetworkAttachmentMapper
         {
             ["aliases"] = static (d, v) => d.Value = d.Value with { Aliases = v.ReadStringList() },
             ["driver_opts"] = static (d, v) => d.Value = d.Value with { DriverOptions = v.ReadStringMap() },
-            ["gw_priority"] = static (d, v) => d.Value = d.Value with { GatewayPriority = v.ReadInt(min: int.MinValue) },
+            ["gw_priority"] = static (d, v) =>
+                d.Value = d.Value with { GatewayPriority = v.ReadInt(min: int.MinValue) },
             ["interface_name"] = static (d, v) => d.Value = d.Value with { InterfaceName = ReadInterfaceName(v) },
             ["ipv4_address"] = static (d, v) => d.Value = d.Value with { Ipv4Address = ReadAddress(v) },
             ["ipv6_address"] = static (d, v) => d.Value = d.Value with { Ipv6Address = ReadIpv6Address(v) },
-            ["link_local_ips"] = static (d, v) => d.Value = d.Value with { LinkLocalIps = NetworkSettingsMapper.ReadAddresses(v, "For example 169.254.8.7.") },
-            ["mac_address"] = static (d, v) => d.Value = d.Value with { MacAddress = NetworkSettingsMapper.ReadMacAddress(v) },
+            ["link_local_ips"] = static (d, v) =>
+                d.Value = d.Value with
+                {
+                    LinkLocalIps = NetworkSettingsMapper.ReadAddresses(v, "For example 169.254.8.7."),
+                },
+            ["mac_address"] = static (d, v) =>
+                d.Value = d.Value with { MacAddress = NetworkSettingsMapper.ReadMacAddress(v) },
             ["priority"] = static (d, v) => d.Value = d.Value with { Priority = v.ReadInt(min: int.MinValue) ?? 0 },
-        });
+        }
+    );
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -36,8 +43,15 @@ internal static class NetworkAttachmentMapper
     private static string? ReadInterfaceName(YamlValue value)
     {
         var name = value.ReadOptionalString();
-        if (name is not null && (name.Length > 15 || name is "." or ".." or "lo" || name.Any(c => c is <= ' ' or > '~' or '/' or ':')))
-            value.ReportError("bad_name", $"{value.Path} {value.Shown} is not a valid name for a network interface.", "Use up to 15 letters and digits, for example eth1.");
+        if (
+            name is not null
+            && (name.Length > 15 || name is "." or ".." or "lo" || name.Any(c => c is <= ' ' or > '~' or '/' or ':'))
+        )
+            value.ReportError(
+                "bad_name",
+                $"{value.Path} {value.Shown} is not a valid name for a network interface.",
+                "Use up to 15 letters and digits, for example eth1."
+            );
         return name;
     }
 

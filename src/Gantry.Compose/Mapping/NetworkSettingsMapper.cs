@@ -24,7 +24,11 @@ internal static class NetworkSettingsMapper
             if (isProtocol && PortRange.Parse(slash < 0 ? text : text[..slash]) is { First: > 0 })
                 ports.Add(text);
             else
-                item.ReportError("bad_port", $"{item.Path} {item.Shown} is not a valid container port.", "Use PORT, FROM-TO or PORT/udp.");
+                item.ReportError(
+                    "bad_port",
+                    $"{item.Path} {item.Shown} is not a valid container port.",
+                    "Use PORT, FROM-TO or PORT/udp."
+                );
         }
 
         return ports;
@@ -36,7 +40,12 @@ internal static class NetworkSettingsMapper
             return null;
         if (!ResourceNameValidator.IsEngineName(name) || name.Length < 2)
         {
-            value.Log.Warn(value.Position, "bad_name", $"{value.Path} {value.Shown} is not a valid container name and has no effect.", "Use at least 2 characters: letters, digits, '_', '.' and '-'. Start with a letter or digit.");
+            value.Log.Warn(
+                value.Position,
+                "bad_name",
+                $"{value.Path} {value.Shown} is not a valid container name and has no effect.",
+                "Use at least 2 characters: letters, digits, '_', '.' and '-'. Start with a letter or digit."
+            );
             return null;
         }
 
@@ -44,7 +53,8 @@ internal static class NetworkSettingsMapper
             value.Position,
             "container_name",
             $"{value.Path}: other services can reach this service as {ComposeProblemCollector.Quote(name)}, but its container gets a generated name, so that it can be replaced without downtime.",
-            "In 'gantry logs' and 'gantry exec', use the name of the service.");
+            "In 'gantry logs' and 'gantry exec', use the name of the service."
+        );
         return name;
     }
 
@@ -55,7 +65,11 @@ internal static class NetworkSettingsMapper
         var octets = text.Split(':', '-');
         if (octets.Length == 6 && octets.All(o => o.Length == 2 && o.All(char.IsAsciiHexDigit)))
             return text;
-        value.ReportError("bad_address", $"{value.Path} {value.Shown} is not a valid MAC address.", "For example 02:42:ac:11:65:43, in quotes.");
+        value.ReportError(
+            "bad_address",
+            $"{value.Path} {value.Shown} is not a valid MAC address.",
+            "For example 02:42:ac:11:65:43, in quotes."
+        );
         return null;
     }
 
@@ -67,9 +81,11 @@ internal static class NetworkSettingsMapper
     }
 
     /// <summary>Skips empty texts, which come from unset variables.</summary>
-    public static List<string> ReadNonEmptyStrings(YamlValue value) => [.. value.ReadItems().Select(i => i.ReadOptionalString()).OfType<string>()];
+    public static List<string> ReadNonEmptyStrings(YamlValue value) =>
+        [.. value.ReadItems().Select(i => i.ReadOptionalString()).OfType<string>()];
 
-    public static List<string> ReadServers(YamlValue value) => ReadAddresses(value, "Use the IP address of a DNS server, for example 9.9.9.9.");
+    public static List<string> ReadServers(YamlValue value) =>
+        ReadAddresses(value, "Use the IP address of a DNS server, for example 9.9.9.9.");
 
     public static List<string> ReadAddresses(YamlValue value, string hint)
     {

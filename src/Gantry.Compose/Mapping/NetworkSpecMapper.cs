@@ -19,8 +19,10 @@ internal static class NetworkSpecMapper
             ["internal"] = static (d, v) => d.Value = d.Value with { Internal = v.ReadBool() ?? false },
             ["ipam"] = static (d, v) => IpamMapper.Table.Read(v, d),
             ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
-            ["name"] = static (d, v) => d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
-        });
+            ["name"] = static (d, v) =>
+                d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
+        }
+    );
 
     public static NetworkSpec Read(YamlValue value)
     {
@@ -30,27 +32,39 @@ internal static class NetworkSpecMapper
             WarnOfOverlayOptions(builder.Value, value);
         if (builder.Value is not { Ipv6Subnet: { } subnet, EnableIpv6: false, External: false } unused)
             return builder.Value;
-        value.Log.Warn(value.Position, "no_effect", $"{value.Path} has the IPv6 subnet {subnet}, which has no effect without enable_ipv6.", "Add `enable_ipv6: true`, or remove the subnet.");
+        value.Log.Warn(
+            value.Position,
+            "no_effect",
+            $"{value.Path} has the IPv6 subnet {subnet}, which has no effect without enable_ipv6.",
+            "Add `enable_ipv6: true`, or remove the subnet."
+        );
         return unused with { Ipv6Subnet = null, Ipv6Addresses = null };
     }
 
     // The bridge network that replaces the overlay ignores these options.
     private static void WarnOfOverlayOptions(NetworkSpec network, YamlValue value)
     {
-        var unused = network.Options.Keys.Where(key => key == "encrypted" || key.StartsWith("com.docker.network.driver.overlay.", StringComparison.Ordinal));
+        var unused = network.Options.Keys.Where(key =>
+            key == "encrypted" || key.StartsWith("com.docker.network.driver.overlay.", StringComparison.Ordinal)
+        );
         foreach (var key in unused)
         {
             value.Log.Warn(
                 value.Position,
                 "no_effect",
                 $"{value.Path} has the option {ComposeProblemCollector.Quote(key)} of Swarm's overlay driver, which has no effect.",
-                "Remove it. Gantry connects nodes with WireGuard, which encrypts all traffic between them unless the cluster has `--mesh off`.");
+                "Remove it. Gantry connects nodes with WireGuard, which encrypts all traffic between them unless the cluster has `--mesh off`."
+            );
         }
     }
 
     private static void CheckIpv4(YamlValue value)
     {
         if (value.ReadBool() is false)
-            value.ReportError("unsupported_value", $"{value.Path} is false, but DNS and published ports in Gantry's networks need IPv4.", "Remove `enable_ipv4: false`. With `enable_ipv6: true`, containers get both IPv4 and IPv6 addresses.");
+            value.ReportError(
+                "unsupported_value",
+                $"{value.Path} is false, but DNS and published ports in Gantry's networks need IPv4.",
+                "Remove `enable_ipv4: false`. With `enable_ipv6: true`, containers get both IPv4 and IPv6 addresses."
+            );
     }
 }

@@ -3,7 +3,9 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>x-gantry.node_loss</c> of a service: what happens to its tasks when their node is lost or disconnected.</summary>
+/// <summary>
+/// <c>x-gantry.node_loss</c> of a service: what happens to its tasks when their node is lost or disconnected.
+/// </summary>
 internal static class NodeLossPolicyMapper
 {
     private const string Never = "never";
@@ -12,11 +14,30 @@ internal static class NodeLossPolicyMapper
         "services.*.x-gantry.node_loss",
         new Dictionary<string, Action<ImmutableRecordBuilder<NodeLossPolicy>, YamlValue>>
         {
-            ["replace_after"] = static (d, v) => d.Value = v.ReadString() == Never
-                ? d.Value with { Keeps = true }
-                : d.Value with { ReplaceAfter = v.ReadDuration() ?? default },
-            ["stop_after"] = static (d, v) => d.Value = v.ReadString() == Never ? d.Value with { StopAfter = null } : d.Value with { StopAfter = v.ReadDuration() },
-        });
+            ["replace_after"] = static (d, v) =>
+                d.Value =
+                    v.ReadString() == Never
+                        ? d.Value with
+                        {
+                            Keeps = true,
+                        }
+                        : d.Value with
+                        {
+                            ReplaceAfter = v.ReadDuration() ?? default,
+                        },
+            ["stop_after"] = static (d, v) =>
+                d.Value =
+                    v.ReadString() == Never
+                        ? d.Value with
+                        {
+                            StopAfter = null,
+                        }
+                        : d.Value with
+                        {
+                            StopAfter = v.ReadDuration(),
+                        },
+        }
+    );
 
     public static NodeLossPolicy Read(YamlValue value)
     {

@@ -14,8 +14,10 @@ internal static class NodePreferenceMapper
         new Dictionary<string, Action<ImmutableRecordBuilder<NodePreference>, YamlValue>>
         {
             ["constraint"] = static (d, v) => d.Value = d.Value with { Constraint = v.ReadNonEmptyString() ?? "" },
-            ["weight"] = static (d, v) => d.Value = d.Value with { Weight = ReadWeight(v, min: -MaxWeight) ?? d.Value.Weight },
-        });
+            ["weight"] = static (d, v) =>
+                d.Value = d.Value with { Weight = ReadWeight(v, min: -MaxWeight) ?? d.Value.Weight },
+        }
+    );
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -25,7 +27,11 @@ internal static class NodePreferenceMapper
             var builder = new ImmutableRecordBuilder<NodePreference>(new NodePreference("", MaxWeight));
             Table.Read(item, builder);
             if (item.Node is YamlNode.Mapping map && map["constraint"] is null or { IsNull: true })
-                item.ReportError("bad_preference", $"{item.Path} has no constraint.", "For example `constraint: node.labels.disk == ssd`.");
+                item.ReportError(
+                    "bad_preference",
+                    $"{item.Path} has no constraint.",
+                    "For example `constraint: node.labels.disk == ssd`."
+                );
             preferences.Add(builder.Value);
         }
 
@@ -40,7 +46,10 @@ internal static class NodePreferenceMapper
             return null;
         if (weight is not 0 and <= MaxWeight)
             return weight;
-        value.ReportError("bad_number", $"{value.Path} must be from {min} to {MaxWeight}{(min < 0 ? ", and not 0" : "")}, but it is {weight}.");
+        value.ReportError(
+            "bad_number",
+            $"{value.Path} must be from {min} to {MaxWeight}{(min < 0 ? ", and not 0" : "")}, but it is {weight}."
+        );
         return null;
     }
 }

@@ -27,12 +27,15 @@ internal static class PublishedPortMapper
         {
             ["app_protocol"] = static (d, v) => d.Value = d.Value with { AppProtocol = v.ReadOptionalString() },
             ["host_ip"] = static (d, v) => d.Value = d.Value with { HostIp = ReadHostIp(v) },
-            ["mode"] = static (d, v) => d.Value = v.TryChoice(Modes, out var mode) ? d.Value with { Mode = mode } : d.Value,
+            ["mode"] = static (d, v) =>
+                d.Value = v.TryChoice(Modes, out var mode) ? d.Value with { Mode = mode } : d.Value,
             ["name"] = static (d, v) => d.Value = d.Value with { Name = v.ReadOptionalString() },
-            ["protocol"] = static (d, v) => d.Value = v.TryChoice(Protocols, out var protocol) ? d.Value with { Protocol = protocol } : d.Value,
+            ["protocol"] = static (d, v) =>
+                d.Value = v.TryChoice(Protocols, out var protocol) ? d.Value with { Protocol = protocol } : d.Value,
             ["published"] = static (d, v) => d.Value = WithPublished(d.Value, v),
             ["target"] = static (d, v) => d.Value = d.Value with { Target = ReadTarget(v) },
-        });
+        }
+    );
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -41,7 +44,11 @@ internal static class PublishedPortMapper
             var builder = new ImmutableRecordBuilder<PublishedPort>(new PublishedPort(0));
             Table.Read(item, builder);
             if (builder.Value is { ChosenFrom: { } range, Mode: PublishMode.Host })
-                item.ReportError("unsupported_value", $"{item.Path} cannot publish one port of the range {range} in host mode, because each node could choose a different port.", "Use a single port, or remove `mode` to publish the same port on every node.");
+                item.ReportError(
+                    "unsupported_value",
+                    $"{item.Path} cannot publish one port of the range {range} in host mode, because each node could choose a different port.",
+                    "Use a single port, or remove `mode` to publish the same port on every node."
+                );
             else if (builder.Value.Target > 0)
                 service.Ports.Add(builder.Value);
             else if (item.Node is YamlNode.Mapping map && map["target"] is null or { IsNull: true })
@@ -51,7 +58,8 @@ internal static class PublishedPortMapper
 
     private static int ReadTarget(YamlValue value)
     {
-        var target = value.ReadScalar() is { } text && PortRange.Parse(text) is { Count: 1, First: > 0 } range ? range.First : 0;
+        var target =
+            value.ReadScalar() is { } text && PortRange.Parse(text) is { Count: 1, First: > 0 } range ? range.First : 0;
         if (target == 0)
             value.ReportError("bad_port", $"{value.Path} must be a port from 1 to 65535, but it is {value.Shown}.");
         return target;
@@ -68,7 +76,10 @@ internal static class PublishedPortMapper
             case { First: > 0 } range:
                 return port with { ChosenFrom = new PublishedPortRange(range.First, range.Last) };
             default:
-                value.ReportError("bad_port", $"{value.Path} must be a port from 0 to 65535 or a port range, but it is {value.Shown}.");
+                value.ReportError(
+                    "bad_port",
+                    $"{value.Path} must be a port from 0 to 65535 or a port range, but it is {value.Shown}."
+                );
                 return port;
         }
     }
@@ -81,7 +92,11 @@ internal static class PublishedPortMapper
             return null;
         if (IpAddressParser.Parse(text) is { } address)
             return address;
-        value.ReportError("bad_address", $"{value.Path} {ComposeProblemCollector.Quote(text)} is not a valid IP address.", "Use a complete address, for example 127.0.0.1.");
+        value.ReportError(
+            "bad_address",
+            $"{value.Path} {ComposeProblemCollector.Quote(text)} is not a valid IP address.",
+            "Use a complete address, for example 127.0.0.1."
+        );
         return null;
     }
 }

@@ -14,8 +14,13 @@ internal static partial class ResourceNameValidator
     /// <returns>A valid name to suggest for the service.</returns>
     public static string SuggestValidName(string name)
     {
-        var fitting = string.Concat(name.Trim().Select(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' ? c : '-')).Trim('-', '.');
-        return fitting.Length is 0 ? "web" : fitting.Length > MaxNameLength ? fitting[..MaxNameLength] : fitting;
+        var fitting = string.Concat(
+                name.Trim().Select(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' ? c : '-')
+            )
+            .Trim('-', '.');
+        return fitting.Length is 0 ? "web"
+            : fitting.Length > MaxNameLength ? fitting[..MaxNameLength]
+            : fitting;
     }
 
     /// <summary>Whether the engine accepts it as the name of a network or volume.</summary>
@@ -26,7 +31,12 @@ internal static partial class ResourceNameValidator
     /// <summary>Converts a folder's name to a stack's name. source: compose-go NormalizeProjectName</summary>
     public static string FromFolder(string folder)
     {
-        var name = string.Concat(folder.ToLowerInvariant().Where(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '_' or '-')).TrimStart('_', '-');
+        var name = string.Concat(
+                folder
+                    .ToLowerInvariant()
+                    .Where(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '_' or '-')
+            )
+            .TrimStart('_', '-');
         return name.Length > MaxNameLength ? name[..MaxNameLength] : name;
     }
 

@@ -3,7 +3,9 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>x-gantry.release</c> of a service: how a new version goes into service, beyond <c>update_config</c>.</summary>
+/// <summary>
+/// <c>x-gantry.release</c> of a service: how a new version goes into service, beyond <c>update_config</c>.
+/// </summary>
 internal static class RolloutPolicyMapper
 {
     private static readonly Dictionary<string, ReleaseStrategy> Strategies = new()
@@ -25,7 +27,8 @@ internal static class RolloutPolicyMapper
         {
             ["pause"] = static (d, v) => d.Value = d.Value with { Pause = v.ReadDuration() },
             ["percent"] = static (d, v) => d.Value = d.Value with { Percent = ReadPercent(v) },
-        });
+        }
+    );
 
     public static readonly ComposeKeyTable<RolloutPolicyDeclaration> Table = new(
         "services.*.x-gantry.release",
@@ -35,10 +38,13 @@ internal static class RolloutPolicyMapper
             ["keep_old"] = static (d, v) => d.Value = d.Value with { KeepOld = v.ReadDuration() ?? default },
             ["pre_deploy"] = static (d, v) => d.PreDeploy = GantryExtensionMapper.ReadCommand(v),
             ["progress_deadline"] = static (d, v) => d.Value = d.Value with { ProgressDeadline = v.ReadDuration() },
-            ["rollback"] = static (d, v) => d.Value = v.TryChoice(RollbackScopes, out var scope) ? d.Value with { Rollback = scope } : d.Value,
+            ["rollback"] = static (d, v) =>
+                d.Value = v.TryChoice(RollbackScopes, out var scope) ? d.Value with { Rollback = scope } : d.Value,
             ["steps"] = static (d, v) => d.Value = d.Value with { Steps = [.. v.ReadItems().Select(ReadStep)] },
-            ["strategy"] = static (d, v) => d.Value = v.TryChoice(Strategies, out var strategy) ? d.Value with { Strategy = strategy } : d.Value,
-        });
+            ["strategy"] = static (d, v) =>
+                d.Value = v.TryChoice(Strategies, out var strategy) ? d.Value with { Strategy = strategy } : d.Value,
+        }
+    );
 
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
@@ -47,15 +53,28 @@ internal static class RolloutPolicyMapper
         var policy = declaration.Value;
         if (policy.Strategy == ReleaseStrategy.Canary != policy.Steps.Count > 0)
         {
-            value.ReportError("bad_release", $"{value.Path}: `strategy: canary` and `steps` must be used together.", "For example: {strategy: canary, steps: [{percent: 10, pause: 5m}, {percent: 50}]}.");
+            value.ReportError(
+                "bad_release",
+                $"{value.Path}: `strategy: canary` and `steps` must be used together.",
+                "For example: {strategy: canary, steps: [{percent: 10, pause: 5m}, {percent: 50}]}."
+            );
         }
         else if (policy.KeepOld > TimeSpan.Zero && policy.Strategy != ReleaseStrategy.BlueGreen)
         {
-            value.ReportError("bad_release", $"{value.Path}.keep_old only works with `strategy: blue-green`.", "Remove `keep_old`, or set `strategy: blue-green`.");
+            value.ReportError(
+                "bad_release",
+                $"{value.Path}.keep_old only works with `strategy: blue-green`.",
+                "Remove `keep_old`, or set `strategy: blue-green`."
+            );
         }
-        else if (!policy.Steps.Select(s => s.Percent).SequenceEqual(policy.Steps.Select(s => s.Percent).Distinct().Order()))
+        else if (
+            !policy.Steps.Select(s => s.Percent).SequenceEqual(policy.Steps.Select(s => s.Percent).Distinct().Order())
+        )
         {
-            value.ReportError("bad_release", $"{value.Path}.steps: each step must have a higher percentage than the one before.");
+            value.ReportError(
+                "bad_release",
+                $"{value.Path}.steps: each step must have a higher percentage than the one before."
+            );
         }
 
         // Alone, pre_deploy leaves the policy as it is by default.

@@ -7,29 +7,54 @@ namespace Gantry.Compose.Mapping;
 /// <summary><c>secrets</c> and <c>configs</c> of a service in long form.</summary>
 internal static class SecretMountMapper
 {
-    public static readonly ComposeKeyTable<SecretReferenceDeclaration> SecretsTable = CreateTable("services.*.secrets[]");
+    public static readonly ComposeKeyTable<SecretReferenceDeclaration> SecretsTable = CreateTable(
+        "services.*.secrets[]"
+    );
 
-    public static readonly ComposeKeyTable<SecretReferenceDeclaration> ConfigsTable = CreateTable("services.*.configs[]");
+    public static readonly ComposeKeyTable<SecretReferenceDeclaration> ConfigsTable = CreateTable(
+        "services.*.configs[]"
+    );
 
     public static void ReadSecrets(ServiceDeclaration service, YamlValue value) =>
-        service.Container = service.Container with { Secrets = Read(value, SecretsTable, "secret", SecretOrConfigMount.SecretFolder, service.Scope.DeclaredSecrets, static s => s.Name) };
+        service.Container = service.Container with
+        {
+            Secrets = Read(
+                value,
+                SecretsTable,
+                "secret",
+                SecretOrConfigMount.SecretFolder,
+                service.Scope.DeclaredSecrets,
+                static s => s.Name
+            ),
+        };
 
     public static void ReadConfigs(ServiceDeclaration service, YamlValue value) =>
-        service.Container = service.Container with { Configs = Read(value, ConfigsTable, "config", "/", service.Scope.DeclaredConfigs, static c => c.Name) };
-
-    private static ComposeKeyTable<SecretReferenceDeclaration> CreateTable(string keyPath) => new(
-        keyPath,
-        new Dictionary<string, Action<SecretReferenceDeclaration, YamlValue>>
+        service.Container = service.Container with
         {
-            ["gid"] = static (d, v) => d.Gid = v.ReadScalar(),
-            ["mode"] = static (d, v) => d.Mode = MountMapper.ReadMode(v),
-            ["source"] = static (d, v) => d.Source = v.ReadNonEmptyString(),
-            ["target"] = static (d, v) => d.Target = v.ReadNonEmptyString(),
-            ["uid"] = static (d, v) => d.Uid = v.ReadScalar(),
-        });
+            Configs = Read(value, ConfigsTable, "config", "/", service.Scope.DeclaredConfigs, static c => c.Name),
+        };
+
+    private static ComposeKeyTable<SecretReferenceDeclaration> CreateTable(string keyPath) =>
+        new(
+            keyPath,
+            new Dictionary<string, Action<SecretReferenceDeclaration, YamlValue>>
+            {
+                ["gid"] = static (d, v) => d.Gid = v.ReadScalar(),
+                ["mode"] = static (d, v) => d.Mode = MountMapper.ReadMode(v),
+                ["source"] = static (d, v) => d.Source = v.ReadNonEmptyString(),
+                ["target"] = static (d, v) => d.Target = v.ReadNonEmptyString(),
+                ["uid"] = static (d, v) => d.Uid = v.ReadScalar(),
+            }
+        );
 
     private static List<SecretOrConfigMount> Read<T>(
-        YamlValue value, ComposeKeyTable<SecretReferenceDeclaration> table, string description, string folder, IReadOnlyDictionary<string, T> declared, Func<T, string> getName)
+        YamlValue value,
+        ComposeKeyTable<SecretReferenceDeclaration> table,
+        string description,
+        string folder,
+        IReadOnlyDictionary<string, T> declared,
+        Func<T, string> getName
+    )
     {
         var mounts = new List<SecretOrConfigMount>();
         foreach (var item in value.ReadItems())
@@ -50,11 +75,25 @@ internal static class SecretMountMapper
             }
 
             var target = declaration.Target ?? source;
-            mounts.Add(new SecretOrConfigMount(getName(spec), PathNormalizer.Clean(target.StartsWith('/') ? target : folder + target)) { Uid = declaration.Uid, Gid = declaration.Gid, Mode = declaration.Mode });
+            mounts.Add(
+                new SecretOrConfigMount(
+                    getName(spec),
+                    PathNormalizer.Clean(target.StartsWith('/') ? target : folder + target)
+                )
+                {
+                    Uid = declaration.Uid,
+                    Gid = declaration.Gid,
+                    Mode = declaration.Mode,
+                }
+            );
         }
 
         foreach (var duplicate in mounts.GroupBy(g => g.Target).Where(g => g.Count() > 1))
-            value.ReportError("duplicate_target", $"{value.Path} mounts two files at {ComposeProblemCollector.Quote(duplicate.Key)}.", "Use a different `target` for one of the two files.");
+            value.ReportError(
+                "duplicate_target",
+                $"{value.Path} mounts two files at {ComposeProblemCollector.Quote(duplicate.Key)}.",
+                "Use a different `target` for one of the two files."
+            );
         return mounts;
     }
 
@@ -64,6 +103,9 @@ internal static class SecretMountMapper
         item.ReportError(
             $"undefined_{description}",
             $"{item.Path} refers to the {description} {ComposeProblemCollector.Quote(source)}, which is not declared.",
-            suggestion is null ? $"Declare it at the top level, under `{description}s:`." : $"Did you mean `{suggestion}`?");
+            suggestion is null
+                ? $"Declare it at the top level, under `{description}s:`."
+                : $"Did you mean `{suggestion}`?"
+        );
     }
 }

@@ -14,8 +14,16 @@ internal static class SecretSourceParser
             return;
         var specified = sources.Where(s => (resource.Node as YamlNode.Mapping)?[s] is { IsNull: false }).ToList();
         if (specified.Count == 0)
-            resource.ReportError("no_source", $"{resource.Path} has no source for its value.", $"Add one of {string.Join(", ", sources)}, or `external: true`.");
+            resource.ReportError(
+                "no_source",
+                $"{resource.Path} has no source for its value.",
+                $"Add one of {string.Join(", ", sources)}, or `external: true`."
+            );
         else if (specified.Count > 1)
-            resource.ReportError("conflict", $"{resource.Path} has {string.Join(" and ", specified)}, but can only have one source.", "Keep one of them.");
+            resource.ReportError(
+                "conflict",
+                $"{resource.Path} has {string.Join(" and ", specified)}, but can only have one source.",
+                "Keep one of them."
+            );
     }
 }

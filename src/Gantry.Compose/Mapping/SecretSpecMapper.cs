@@ -18,9 +18,11 @@ internal static class SecretSpecMapper
             ["external"] = static (d, v) => d.Value = d.Value with { External = v.ReadBool() ?? false },
             ["file"] = static (d, v) => d.Value = d.Value with { File = v.ReadNonEmptyString() },
             ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
-            ["name"] = static (d, v) => d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
+            ["name"] = static (d, v) =>
+                d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
             ["template_driver"] = static (d, v) => d.Value = d.Value with { TemplateDriver = v.ReadOptionalString() },
-        });
+        }
+    );
 
     public static SecretSpec Read(YamlValue value)
     {
@@ -29,9 +31,17 @@ internal static class SecretSpecMapper
         if (!builder.Value.External)
             SecretSourceParser.Check(value, Sources);
         else if (builder.Value.Driver is not null)
-            value.ReportError("external_conflict", $"{value.Path} is external, so 'driver' would have no effect.", "Remove 'driver', or remove 'external'.");
+            value.ReportError(
+                "external_conflict",
+                $"{value.Path} is external, so 'driver' would have no effect.",
+                "Remove 'driver', or remove 'external'."
+            );
         if (builder.Value is { Driver: null, DriverOptions.Count: > 0 })
-            value.ReportError("conflict", $"{value.Path} has driver_opts, but no driver.", "Add `driver`, or remove `driver_opts`.");
+            value.ReportError(
+                "conflict",
+                $"{value.Path} has driver_opts, but no driver.",
+                "Add `driver`, or remove `driver_opts`."
+            );
         return builder.Value;
     }
 }

@@ -21,7 +21,11 @@ internal static class SecurityOptionMapper
                 continue;
             var (name, message) = Split(text);
             if (message is null && name is not "no-new-privileges")
-                item.ReportError("bad_choice", $"{item.Path} {item.Shown} is not a valid security option.", "Use NAME=VALUE, for example apparmor=unconfined.");
+                item.ReportError(
+                    "bad_choice",
+                    $"{item.Path} {item.Shown} is not a valid security option.",
+                    "Use NAME=VALUE, for example apparmor=unconfined."
+                );
             else if (GetProfilePath(text) is { } path)
                 options.AddRange(ReadProfile(item, path, bundle));
             else
@@ -31,9 +35,16 @@ internal static class SecurityOptionMapper
         return options;
     }
 
-    /// <summary>Returns the file that an option refers to. As in compose, it is always relative to the project folder.</summary>
+    /// <summary>
+    /// Returns the file that an option refers to. As in compose, it is always relative to the project folder.
+    /// </summary>
     /// <returns>Null if it refers to no file.</returns>
-    public static string? GetProfilePath(string option) => Split(option) is ("seccomp", { Length: > 0 } message) && message is not ("unconfined" or "builtin") && !message.TrimStart().StartsWith('{') ? message : null;
+    public static string? GetProfilePath(string option) =>
+        Split(option) is ("seccomp", { Length: > 0 } message)
+        && message is not ("unconfined" or "builtin")
+        && !message.TrimStart().StartsWith('{')
+            ? message
+            : null;
 
     private static (string Name, string? Said) Split(string option)
     {
@@ -45,7 +56,11 @@ internal static class SecurityOptionMapper
     {
         if (bundle.Find(path) is not { } file)
         {
-            item.ReportError("file_missing", $"Seccomp profile {ComposeProblemCollector.Quote(path)} not found.", "Create it, or use `seccomp=unconfined` to run without one.");
+            item.ReportError(
+                "file_missing",
+                $"Seccomp profile {ComposeProblemCollector.Quote(path)} not found.",
+                "Create it, or use `seccomp=unconfined` to run without one."
+            );
             return [];
         }
 
@@ -53,11 +68,19 @@ internal static class SecurityOptionMapper
         {
             if (JsonNode.Parse(file.Content) is JsonObject profile)
                 return [$"seccomp={profile.ToJsonString()}"];
-            item.ReportError("bad_profile", $"The seccomp profile {ComposeProblemCollector.Quote(path)} is not a JSON object.", "A seccomp profile must contain `defaultAction` and `syscalls`.");
+            item.ReportError(
+                "bad_profile",
+                $"The seccomp profile {ComposeProblemCollector.Quote(path)} is not a JSON object.",
+                "A seccomp profile must contain `defaultAction` and `syscalls`."
+            );
         }
         catch (JsonException ex)
         {
-            item.Log.AddError(new(file.Path, (int)(ex.LineNumber ?? 0) + 1, (int)(ex.BytePositionInLine ?? 0) + 1), "bad_profile", "A seccomp profile must be valid JSON.");
+            item.Log.AddError(
+                new(file.Path, (int)(ex.LineNumber ?? 0) + 1, (int)(ex.BytePositionInLine ?? 0) + 1),
+                "bad_profile",
+                "A seccomp profile must be valid JSON."
+            );
         }
 
         return [];

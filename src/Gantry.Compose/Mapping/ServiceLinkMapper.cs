@@ -3,7 +3,9 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>links</c> and <c>volumes_from</c>: references to another service by name. The service starts after the other one.</summary>
+/// <summary>
+/// <c>links</c> and <c>volumes_from</c>: references to another service by name. The service starts after the other one.
+/// </summary>
 internal static class ServiceLinkMapper
 {
     private const string ContainerPrefix = "container:";
@@ -17,7 +19,11 @@ internal static class ServiceLinkMapper
                 continue;
             var parts = text.Split(':');
             if (parts.Length > 2 || parts.Any(p => p.Length == 0))
-                item.ReportError("bad_link", $"{item.Path} {item.Shown} is not a valid link.", "Use SERVICE or SERVICE:ALIAS.");
+                item.ReportError(
+                    "bad_link",
+                    $"{item.Path} {item.Shown} is not a valid link.",
+                    "Use SERVICE or SERVICE:ALIAS."
+                );
             else
                 service.Links.Add((new ServiceLink(parts[0], parts[^1]), item.Position));
         }
@@ -32,9 +38,17 @@ internal static class ServiceLinkMapper
                 continue;
             var parts = text.Split(':');
             if (text.StartsWith(ContainerPrefix, StringComparison.Ordinal))
-                item.ReportError("unsupported_value", $"{item.Path} is {item.Shown}, a container that Gantry does not manage and that may run on another node.", "Mount the same external volume in both containers instead.");
+                item.ReportError(
+                    "unsupported_value",
+                    $"{item.Path} is {item.Shown}, a container that Gantry does not manage and that may run on another node.",
+                    "Mount the same external volume in both containers instead."
+                );
             else if (parts is not ([_] or [_, "ro" or "rw"]))
-                item.ReportError("bad_volume", $"{item.Path} {item.Shown} is not a valid service to mount volumes from.", "Use SERVICE or SERVICE:ro.");
+                item.ReportError(
+                    "bad_volume",
+                    $"{item.Path} {item.Shown} is not a valid service to mount volumes from.",
+                    "Use SERVICE or SERVICE:ro."
+                );
             else
                 service.VolumesFrom.Add((parts[0], parts is [_, "ro"], item.Position));
         }

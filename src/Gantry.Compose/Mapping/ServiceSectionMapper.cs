@@ -17,18 +17,55 @@ internal static class ServiceSectionMapper
             ["build"] = BuildSectionMapper.Read,
             ["cap_add"] = static (s, v) => s.Container = s.Container with { CapAdd = v.ReadStringList() },
             ["cap_drop"] = static (s, v) => s.Container = s.Container with { CapDrop = v.ReadStringList() },
-            ["cgroup"] = static (s, v) => LinuxNamespaceMapper.Change(s, n => n with { Cgroup = LinuxNamespaceMapper.Read(v, "host", "private") }),
-            ["cgroup_parent"] = static (s, v) => s.Container = s.Container with { CgroupParent = v.ReadOptionalString() },
-            ["command"] = static (s, v) => s.Container = s.Container with { Command = ContainerSettingParser.ParseStrings(v) },
+            ["cgroup"] = static (s, v) =>
+                LinuxNamespaceMapper.Change(s, n =>
+                    n with
+                    {
+                        Cgroup = LinuxNamespaceMapper.Read(v, "host", "private"),
+                    }
+                ),
+            ["cgroup_parent"] = static (s, v) =>
+                s.Container = s.Container with { CgroupParent = v.ReadOptionalString() },
+            ["command"] = static (s, v) =>
+                s.Container = s.Container with { Command = ContainerSettingParser.ParseStrings(v) },
             ["configs"] = SecretMountMapper.ReadConfigs,
-            ["container_name"] = static (s, v) => s.ContainerName = NetworkSettingsMapper.ReadContainerName(v) is { } name ? new ValueWithPosition<string>(name, v.Position) : null,
-            ["cpu_period"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { PeriodMicros = KernelTuningMapper.ReadMicroseconds(v) }),
-            ["cpu_quota"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { QuotaMicros = KernelTuningMapper.ReadMicroseconds(v, min: -1) }),
-            ["cpu_rt_period"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { RealtimePeriodMicros = KernelTuningMapper.ReadMicroseconds(v) }),
-            ["cpu_rt_runtime"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { RealtimeRuntimeMicros = KernelTuningMapper.ReadMicroseconds(v) }),
-            ["cpu_shares"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { Shares = v.ReadLong() ?? 0 }),
+            ["container_name"] = static (s, v) =>
+                s.ContainerName = NetworkSettingsMapper.ReadContainerName(v) is { } name
+                    ? new ValueWithPosition<string>(name, v.Position)
+                    : null,
+            ["cpu_period"] = static (s, v) =>
+                KernelTuningMapper.Change(s, (CpuTuning c) =>
+                    c with
+                    {
+                        PeriodMicros = KernelTuningMapper.ReadMicroseconds(v),
+                    }
+                ),
+            ["cpu_quota"] = static (s, v) =>
+                KernelTuningMapper.Change(s, (CpuTuning c) =>
+                    c with
+                    {
+                        QuotaMicros = KernelTuningMapper.ReadMicroseconds(v, min: -1),
+                    }
+                ),
+            ["cpu_rt_period"] = static (s, v) =>
+                KernelTuningMapper.Change(s, (CpuTuning c) =>
+                    c with
+                    {
+                        RealtimePeriodMicros = KernelTuningMapper.ReadMicroseconds(v),
+                    }
+                ),
+            ["cpu_rt_runtime"] = static (s, v) =>
+                KernelTuningMapper.Change(s, (CpuTuning c) =>
+                    c with
+                    {
+                        RealtimeRuntimeMicros = KernelTuningMapper.ReadMicroseconds(v),
+                    }
+                ),
+            ["cpu_shares"] = static (s, v) =>
+                KernelTuningMapper.Change(s, (CpuTuning c) => c with { Shares = v.ReadLong() ?? 0 }),
             ["cpus"] = static (s, v) => s.ServiceResources.CpuLimit = ComputeResourceParser.ParseCpus(v),
-            ["cpuset"] = static (s, v) => KernelTuningMapper.Change(s, (CpuTuning c) => c with { Set = v.ReadOptionalString() }),
+            ["cpuset"] = static (s, v) =>
+                KernelTuningMapper.Change(s, (CpuTuning c) => c with { Set = v.ReadOptionalString() }),
             ["depends_on"] = DependsOnMapper.Read,
             ["deploy"] = static (s, v) => DeploySectionMapper.Table.Read(v, s),
             ["develop"] = static (_, v) =>
@@ -38,19 +75,30 @@ internal static class ServiceSectionMapper
             },
             ["device_cgroup_rules"] = DeviceAccessMapper.ReadRules,
             ["devices"] = DeviceAccessMapper.Read,
-            ["dns"] = static (s, v) => NetworkSettingsMapper.Change(s, n => n with { Servers = NetworkSettingsMapper.ReadServers(v) }),
-            ["dns_opt"] = static (s, v) => NetworkSettingsMapper.Change(s, n => n with { Options = NetworkSettingsMapper.ReadNonEmptyStrings(v) }),
-            ["dns_search"] = static (s, v) => NetworkSettingsMapper.Change(s, n => n with { Search = NetworkSettingsMapper.ReadNonEmptyStrings(v) }),
+            ["dns"] = static (s, v) =>
+                NetworkSettingsMapper.Change(s, n => n with { Servers = NetworkSettingsMapper.ReadServers(v) }),
+            ["dns_opt"] = static (s, v) =>
+                NetworkSettingsMapper.Change(s, n => n with { Options = NetworkSettingsMapper.ReadNonEmptyStrings(v) }),
+            ["dns_search"] = static (s, v) =>
+                NetworkSettingsMapper.Change(s, n => n with { Search = NetworkSettingsMapper.ReadNonEmptyStrings(v) }),
             ["domainname"] = static (s, v) => s.Container = s.Container with { Domainname = v.ReadOptionalString() },
-            ["entrypoint"] = static (s, v) => s.Container = s.Container with { Entrypoint = ContainerSettingParser.ParseStrings(v) },
+            ["entrypoint"] = static (s, v) =>
+                s.Container = s.Container with { Entrypoint = ContainerSettingParser.ParseStrings(v) },
             ["env_file"] = EnvironmentVariableMapper.ReadFiles,
             ["environment"] = EnvironmentVariableMapper.Read,
             ["expose"] = static (s, v) => s.Container = s.Container with { Expose = NetworkSettingsMapper.Expose(v) },
-            ["extra_hosts"] = static (s, v) => s.Container = s.Container with { ExtraHosts = ContainerSettingParser.ParseExtraHosts(v) },
+            ["extra_hosts"] = static (s, v) =>
+                s.Container = s.Container with { ExtraHosts = ContainerSettingParser.ParseExtraHosts(v) },
             ["gpus"] = DeviceAccessMapper.ReadGpus,
-            ["group_add"] = static (s, v) => s.Container = s.Container with { GroupAdd = [.. v.ReadItems().Select(i => i.ReadScalar()).OfType<string>()] },
-            ["healthcheck"] = static (s, v) => s.Container = s.Container with { HealthCheck = HealthCheckMapper.Read(v) },
-            ["hostname"] = static (s, v) => s.Container = s.Container with { Hostname = ContainerSettingParser.ParseHostname(v) },
+            ["group_add"] = static (s, v) =>
+                s.Container = s.Container with
+                {
+                    GroupAdd = [.. v.ReadItems().Select(i => i.ReadScalar()).OfType<string>()],
+                },
+            ["healthcheck"] = static (s, v) =>
+                s.Container = s.Container with { HealthCheck = HealthCheckMapper.Read(v) },
+            ["hostname"] = static (s, v) =>
+                s.Container = s.Container with { Hostname = ContainerSettingParser.ParseHostname(v) },
             ["image"] = ReadImage,
             ["init"] = static (s, v) => s.Container = s.Container with { Init = v.ReadBool() },
             ["ipc"] = LinuxNamespaceMapper.ReadIpcMode,
@@ -58,22 +106,53 @@ internal static class ServiceSectionMapper
             ["labels"] = static (s, v) => s.Container = s.Container with { Labels = LabelMapper.Read(v) },
             ["links"] = ServiceLinkMapper.Read,
             ["logging"] = static (s, v) => s.Container = s.Container with { Logging = LogDriverMapper.Read(v) },
-            ["mac_address"] = static (s, v) => s.Container = s.Container with { MacAddress = NetworkSettingsMapper.ReadMacAddress(v) },
+            ["mac_address"] = static (s, v) =>
+                s.Container = s.Container with { MacAddress = NetworkSettingsMapper.ReadMacAddress(v) },
             ["mem_limit"] = static (s, v) => s.ServiceResources.MemoryLimit = ComputeResourceParser.ParseMemory(v),
-            ["mem_reservation"] = static (s, v) => s.ServiceResources.MemoryReservation = ComputeResourceParser.ParseMemory(v),
-            ["mem_swappiness"] = static (s, v) => KernelTuningMapper.Change(s, (MemoryTuning m) => m with { Swappiness = KernelTuningMapper.ReadSwappiness(v) }),
-            ["memswap_limit"] = static (s, v) => KernelTuningMapper.Change(s, (MemoryTuning m) => m with { WithSwapBytes = KernelTuningMapper.SwapBytes(v) }),
+            ["mem_reservation"] = static (s, v) =>
+                s.ServiceResources.MemoryReservation = ComputeResourceParser.ParseMemory(v),
+            ["mem_swappiness"] = static (s, v) =>
+                KernelTuningMapper.Change(s, (MemoryTuning m) =>
+                    m with
+                    {
+                        Swappiness = KernelTuningMapper.ReadSwappiness(v),
+                    }
+                ),
+            ["memswap_limit"] = static (s, v) =>
+                KernelTuningMapper.Change(s, (MemoryTuning m) =>
+                    m with
+                    {
+                        WithSwapBytes = KernelTuningMapper.SwapBytes(v),
+                    }
+                ),
             ["network_mode"] = LinuxNamespaceMapper.ReadNetworkMode,
             ["networks"] = NetworkAttachmentMapper.Read,
-            ["oom_kill_disable"] = static (s, v) => KernelTuningMapper.Change(s, (MemoryTuning m) => m with { OomKillDisable = v.ReadBool() ?? false }),
-            ["oom_score_adj"] = static (s, v) => KernelTuningMapper.Change(s, (MemoryTuning m) => m with { OomScoreAdj = KernelTuningMapper.ReadOomScoreAdj(v) }),
-            ["pid"] = static (s, v) => LinuxNamespaceMapper.Change(s, n => n with { Pid = LinuxNamespaceMapper.ReadPidMode(s, v) }),
+            ["oom_kill_disable"] = static (s, v) =>
+                KernelTuningMapper.Change(s, (MemoryTuning m) => m with { OomKillDisable = v.ReadBool() ?? false }),
+            ["oom_score_adj"] = static (s, v) =>
+                KernelTuningMapper.Change(s, (MemoryTuning m) =>
+                    m with
+                    {
+                        OomScoreAdj = KernelTuningMapper.ReadOomScoreAdj(v),
+                    }
+                ),
+            ["pid"] = static (s, v) =>
+                LinuxNamespaceMapper.Change(s, n => n with { Pid = LinuxNamespaceMapper.ReadPidMode(s, v) }),
             ["pids_limit"] = static (s, v) => s.ServiceResources.PidsLimit = ComputeResourceParser.ParsePids(v),
-            ["platform"] = static (s, v) => s.Placement = s.Placement with { Platform = ContainerSettingParser.ParsePlatform(v) },
+            ["platform"] = static (s, v) =>
+                s.Placement = s.Placement with { Platform = ContainerSettingParser.ParsePlatform(v) },
             ["ports"] = PublishedPortMapper.Read,
-            ["post_start"] = static (s, v) => s.Container = s.Container with { PostStart = LifecycleHookMapper.Read(v, LifecycleHookMapper.PostStartTable) },
+            ["post_start"] = static (s, v) =>
+                s.Container = s.Container with
+                {
+                    PostStart = LifecycleHookMapper.Read(v, LifecycleHookMapper.PostStartTable),
+                },
             ["pre_start"] = static (s, v) => s.Container = s.Container with { PreStart = InitContainerMapper.Read(v) },
-            ["pre_stop"] = static (s, v) => s.Container = s.Container with { PreStop = LifecycleHookMapper.Read(v, LifecycleHookMapper.PreStopTable) },
+            ["pre_stop"] = static (s, v) =>
+                s.Container = s.Container with
+                {
+                    PreStop = LifecycleHookMapper.Read(v, LifecycleHookMapper.PreStopTable),
+                },
             ["privileged"] = static (s, v) => s.Container = s.Container with { Privileged = v.ReadBool() ?? false },
             ["profiles"] = static (s, v) => s.Profiles = v.ReadStringList(),
             ["pull_policy"] = static (s, v) => s.Container = ContainerSettingParser.WithPullPolicy(s.Container, v),
@@ -81,12 +160,15 @@ internal static class ServiceSectionMapper
             ["read_only"] = static (s, v) => s.Container = s.Container with { ReadOnly = v.ReadBool() ?? false },
             ["restart"] = static (s, v) => s.Restart = ContainerSettingParser.ParseRestart(v),
             ["runtime"] = static (s, v) => s.Container = s.Container with { Runtime = v.ReadOptionalString() },
-            ["scale"] = static (s, v) => s.Scale = v.ReadInt() is { } count ? new ValueWithPosition<int>(count, v.Position) : null,
+            ["scale"] = static (s, v) =>
+                s.Scale = v.ReadInt() is { } count ? new ValueWithPosition<int>(count, v.Position) : null,
             ["secrets"] = SecretMountMapper.ReadSecrets,
-            ["security_opt"] = static (s, v) => s.Container = s.Container with { SecurityOpt = SecurityOptionMapper.Read(v, s.Scope.Bundle) },
+            ["security_opt"] = static (s, v) =>
+                s.Container = s.Container with { SecurityOpt = SecurityOptionMapper.Read(v, s.Scope.Bundle) },
             ["shm_size"] = static (s, v) => s.Container = s.Container with { ShmSizeBytes = v.ReadByteSize() ?? 0 },
             ["stdin_open"] = static (s, v) => s.Container = s.Container with { StdinOpen = v.ReadBool() ?? false },
-            ["stop_grace_period"] = static (s, v) => s.Container = s.Container with { StopGracePeriod = v.ReadDuration() },
+            ["stop_grace_period"] = static (s, v) =>
+                s.Container = s.Container with { StopGracePeriod = v.ReadDuration() },
             ["stop_signal"] = static (s, v) => s.Container = s.Container with { StopSignal = v.ReadOptionalString() },
             ["storage_opt"] = static (s, v) => s.Container = s.Container with { StorageOptions = v.ReadStringMap() },
             ["sysctls"] = static (s, v) => s.Container = s.Container with { Sysctls = v.ReadStringMap() },
@@ -95,14 +177,23 @@ internal static class ServiceSectionMapper
             ["ulimits"] = static (s, v) => s.Container = s.Container with { Ulimits = UlimitMapper.Read(v) },
             ["use_api_socket"] = MountMapper.ReadApiSocket,
             ["user"] = static (s, v) => s.Container = s.Container with { User = v.ReadOptionalString() },
-            ["userns_mode"] = static (s, v) => LinuxNamespaceMapper.Change(s, n => n with { User = LinuxNamespaceMapper.ReadHostOrDefault(v) }),
-            ["uts"] = static (s, v) => LinuxNamespaceMapper.Change(s, n => n with { Uts = LinuxNamespaceMapper.ReadHostOrDefault(v) }),
+            ["userns_mode"] = static (s, v) =>
+                LinuxNamespaceMapper.Change(s, n => n with { User = LinuxNamespaceMapper.ReadHostOrDefault(v) }),
+            ["uts"] = static (s, v) =>
+                LinuxNamespaceMapper.Change(s, n => n with { Uts = LinuxNamespaceMapper.ReadHostOrDefault(v) }),
             ["volumes"] = MountMapper.Read,
             ["volumes_from"] = ServiceLinkMapper.ReadVolumesFrom,
             ["working_dir"] = static (s, v) => s.Container = s.Container with { WorkingDir = v.ReadOptionalString() },
             ["x-gantry"] = static (s, v) => GantryExtensionMapper.Table.Read(v, s),
         },
-        "cpu_count", "cpu_percent", "credential_spec", "external_links", "isolation", "models", "provider");
+        "cpu_count",
+        "cpu_percent",
+        "credential_spec",
+        "external_links",
+        "isolation",
+        "models",
+        "provider"
+    );
 
     // A service that is built needs no name for its image, so the variable that holds one may be unset.
     private static void ReadImage(ServiceDeclaration service, YamlValue value)
@@ -114,15 +205,27 @@ internal static class ServiceSectionMapper
     private static void ReadRefreshInterval(ServiceDeclaration service, YamlValue value)
     {
         if ((service.Value.Node as YamlNode.Mapping)?["pull_policy"] is YamlNode.Scalar { Text: "refresh" })
-            service.Container = service.Container with { PullAfter = GantryExtensionMapper.ReadPositiveDuration(value) };
+            service.Container = service.Container with
+            {
+                PullAfter = GantryExtensionMapper.ReadPositiveDuration(value),
+            };
         else
-            value.Log.Warn(value.Position, "no_effect", $"{value.Path} has no effect without `pull_policy: refresh`.", "Add this policy, or remove the key.");
+            value.Log.Warn(
+                value.Position,
+                "no_effect",
+                $"{value.Path} has no effect without `pull_policy: refresh`.",
+                "Add this policy, or remove the key."
+            );
     }
 
     private static void WarnComposeOnly(YamlValue value, string command, bool isRead)
     {
         if (isRead)
-            value.Log.Warn(value.Position, "no_effect", $"{value.Path} only applies to `{command}` and has no effect here.");
+            value.Log.Warn(
+                value.Position,
+                "no_effect",
+                $"{value.Path} only applies to `{command}` and has no effect here."
+            );
     }
 
     public static ServiceDeclaration Read(string name, YamlValue value, DeclaredStackResources scope)
@@ -130,12 +233,18 @@ internal static class ServiceSectionMapper
         var declaration = new ServiceDeclaration(name, value, scope);
         Table.Read(value, declaration);
         ServiceLinkMapper.AddDependencies(declaration);
-        if (value.Node is YamlNode.Mapping map && map["image"] is null or { IsNull: true } && map["provider"] is null && declaration.Build is null)
+        if (
+            value.Node is YamlNode.Mapping map
+            && map["image"] is null or { IsNull: true }
+            && map["provider"] is null
+            && declaration.Build is null
+        )
         {
             value.ReportError(
                 "no_image",
                 $"{value.Path} has no image.",
-                "Add `image:` with the image to run, or `build:` with the directory to build it from.");
+                "Add `image:` with the image to run, or `build:` with the directory to build it from."
+            );
         }
 
         return declaration;

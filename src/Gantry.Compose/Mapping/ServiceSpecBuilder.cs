@@ -7,11 +7,16 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary>Builds the service from its draft: resolves what depends on several keys, and checks keys against each other.</summary>
+/// <summary>
+/// Builds the service from its draft: resolves what depends on several keys, and checks keys against each other.
+/// </summary>
 /// <param name="all">Every service of the file.</param>
 /// <param name="active">The services whose profiles are active.</param>
 internal sealed class ServiceSpecBuilder(
-    ServiceDeclaration declaration, IReadOnlyDictionary<string, ServiceDeclaration> all, IReadOnlyDictionary<string, ServiceDeclaration> active)
+    ServiceDeclaration declaration,
+    IReadOnlyDictionary<string, ServiceDeclaration> all,
+    IReadOnlyDictionary<string, ServiceDeclaration> active
+)
 {
     private readonly ComposeProblemCollector _problems = declaration.Scope.Log;
 
@@ -31,7 +36,9 @@ internal sealed class ServiceSpecBuilder(
         var mounts = BuildMounts();
         var container = declaration.Container with
         {
-            Hostname = declaration.Container.Hostname is { } hostname ? SwarmTemplateValidator.FillLabels(hostname, declaration, $"{declaration.Value.Path}.hostname") : null,
+            Hostname = declaration.Container.Hostname is { } hostname
+                ? SwarmTemplateValidator.FillLabels(hostname, declaration, $"{declaration.Value.Path}.hostname")
+                : null,
             Environment = BuildEnvironment(),
             Labels = BuildLabels(),
             Dns = BuildDnsSettings(),
@@ -39,8 +46,14 @@ internal sealed class ServiceSpecBuilder(
             Mounts = mounts,
             VolumesFrom = _unnamedFrom?.From,
             Namespaces = new SidecarMapper(declaration, active).BuildNamespaces(),
-            Secrets = MarkTemplates([.. declaration.Container.Secrets.Select(WithDriver)], declaration.Scope.DeclaredSecrets.Values.Where(s => s.TemplateDriver is not null).Select(s => s.Name)),
-            Configs = MarkTemplates(declaration.Container.Configs, declaration.Scope.DeclaredConfigs.Values.Where(c => c.TemplateDriver is not null).Select(c => c.Name)),
+            Secrets = MarkTemplates(
+                [.. declaration.Container.Secrets.Select(WithDriver)],
+                declaration.Scope.DeclaredSecrets.Values.Where(s => s.TemplateDriver is not null).Select(s => s.Name)
+            ),
+            Configs = MarkTemplates(
+                declaration.Container.Configs,
+                declaration.Scope.DeclaredConfigs.Values.Where(c => c.TemplateDriver is not null).Select(c => c.Name)
+            ),
             Networks = BuildNetworks(),
             Limits = limits,
             Reservation = reservation,
@@ -57,7 +70,11 @@ internal sealed class ServiceSpecBuilder(
             Restart = ResolveRestartPolicy(),
             Placement = new AffinityResolver(declaration, all, active).BuildPlacement(),
             Ports = [.. BuildPorts().Where(p => p.Mode is not PublishMode.Host)],
-            Ingress = IngressRouteMapper.Complete(declaration, BuildPorts(), IngressLabelMapper.MergeLabels(container.Labels, declaration.DeployLabels)),
+            Ingress = IngressRouteMapper.Complete(
+                declaration,
+                BuildPorts(),
+                IngressLabelMapper.MergeLabels(container.Labels, declaration.DeployLabels)
+            ),
             DependsOn = DependsOnResolver.Resolve(declaration, all, active),
             GenericResources = declaration.GenericResources,
             NodeLoss = declaration.NodeLoss,
@@ -69,13 +86,21 @@ internal sealed class ServiceSpecBuilder(
         };
     }
 
-    private RestartPolicy ResolveRestartPolicy() => Mode.IsJob
-        ? JobPolicyMapper.ResolveRestartPolicy(declaration)
-        : declaration.DeployRestart ?? declaration.Restart ?? (declaration.IsAwaited ? new RestartPolicy(RestartCondition.OnFailure) : RestartPolicy.Default);
+    private RestartPolicy ResolveRestartPolicy() =>
+        Mode.IsJob
+            ? JobPolicyMapper.ResolveRestartPolicy(declaration)
+            : declaration.DeployRestart
+                ?? declaration.Restart
+                ?? (declaration.IsAwaited ? new RestartPolicy(RestartCondition.OnFailure) : RestartPolicy.Default);
 
     // Compose's default name for an image that the file does not name.
     private ContainerSpec WithDefaultImage(ContainerSpec container) =>
-        declaration.Build is not null && container.Image.Length == 0 ? container with { Image = $"{declaration.Scope.StackName}-{declaration.Name}".ToLowerInvariant() } : container;
+        declaration.Build is not null && container.Image.Length == 0
+            ? container with
+            {
+                Image = $"{declaration.Scope.StackName}-{declaration.Name}".ToLowerInvariant(),
+            }
+            : container;
 
     private SortedDictionary<string, string> BuildEnvironment()
     {
@@ -117,20 +142,38 @@ internal sealed class ServiceSpecBuilder(
         foreach (var (mount, position) in declaration.Mounts)
         {
             if (!targets.Add(mount.Target))
-                _problems.AddError(position, "duplicate_target", $"{declaration.Value.Path} has two mounts at {ComposeProblemCollector.Quote(mount.Target)}.", "Remove one of them.");
+                _problems.AddError(
+                    position,
+                    "duplicate_target",
+                    $"{declaration.Value.Path} has two mounts at {ComposeProblemCollector.Quote(mount.Target)}.",
+                    "Remove one of them."
+                );
         }
 
         List<Mount> taken = declaration.ApiSocket is { } socket ? [socket] : [];
         CollectMounts(declaration, readOnly: false, taken, [declaration.Name]);
-        return [.. declaration.Mounts.Select(m => m.Mount).Concat(taken.Where(m => targets.Add(m.Target))).Select(WithLabels)];
+        return
+        [
+            .. declaration
+                .Mounts.Select(m => m.Mount)
+                .Concat(taken.Where(m => targets.Add(m.Target)))
+                .Select(WithLabels),
+        ];
     }
 
-    private Mount WithLabels(Mount mount) => mount switch
-    {
-        { Type: MountType.Bind, Source: { } source } => mount with { Source = SwarmTemplateValidator.FillLabels(source, declaration, $"{declaration.Value.Path}.volumes") },
-        { Type: MountType.Volume, Source: { } source } => mount with { Source = VolumeNameMapper.Expand(source, declaration) },
-        _ => mount,
-    };
+    private Mount WithLabels(Mount mount) =>
+        mount switch
+        {
+            { Type: MountType.Bind, Source: { } source } => mount with
+            {
+                Source = SwarmTemplateValidator.FillLabels(source, declaration, $"{declaration.Value.Path}.volumes"),
+            },
+            { Type: MountType.Volume, Source: { } source } => mount with
+            {
+                Source = VolumeNameMapper.Expand(source, declaration),
+            },
+            _ => mount,
+        };
 
     // The service's own mounts take precedence, then those of the last service in the list. Cycles are reported as
     // cycles of depends_on.
@@ -154,7 +197,10 @@ internal sealed class ServiceSpecBuilder(
 
     private SecretOrConfigMount WithDriver(SecretOrConfigMount mount)
     {
-        if (declaration.Scope.DeclaredSecrets.Values.FirstOrDefault(s => s.Name == mount.Source) is not { Driver: { } driver } secret)
+        if (
+            declaration.Scope.DeclaredSecrets.Values.FirstOrDefault(s => s.Name == mount.Source)
+            is not { Driver: { } driver } secret
+        )
             return mount;
         var labels = new SortedDictionary<string, string>(secret.Labels.ToDictionary(), StringComparer.Ordinal);
         foreach (var (key, value) in secret.DriverOptions ?? ReadOnlyDictionary<string, string>.Empty)
@@ -162,27 +208,49 @@ internal sealed class ServiceSpecBuilder(
         return mount with { Driver = new SecretDriver(driver, labels, SwarmTemplateValidator.GetLabels(declaration)) };
     }
 
-    private List<SecretOrConfigMount> MarkTemplates(IReadOnlyList<SecretOrConfigMount> mounts, IEnumerable<string> templates)
+    private List<SecretOrConfigMount> MarkTemplates(
+        IReadOnlyList<SecretOrConfigMount> mounts,
+        IEnumerable<string> templates
+    )
     {
         var names = templates.ToHashSet();
-        return [.. mounts.Select(g => names.Contains(g.Source) ? g with { TemplateLabels = SwarmTemplateValidator.GetLabels(declaration) } : g)];
+        return
+        [
+            .. mounts.Select(g =>
+                names.Contains(g.Source) ? g with { TemplateLabels = SwarmTemplateValidator.GetLabels(declaration) } : g
+            ),
+        ];
     }
 
     private bool HasNetworkMode => declaration.NetworkMode is { IsEmptyText: false };
 
     private bool IsOffNetworks => declaration.Container.Namespaces?.Network is "host" or "none";
 
-    // In the host's network, the process itself chooses the ports on which it listens; without a network nobody can reach it.
+    // In the host's network, the process itself chooses the ports on which it listens; without a network nobody can
+    // reach it.
     private List<PublishedPort> BuildPorts() => IsOffNetworks ? [] : declaration.Ports;
 
     private void CheckNetworkMode(YamlValue mode)
     {
         if (declaration.Networks is { Count: > 0 })
-            mode.ReportError("conflict", $"{declaration.Value.Path} has both network_mode and networks.", "Keep one of them.");
+            mode.ReportError(
+                "conflict",
+                $"{declaration.Value.Path} has both network_mode and networks.",
+                "Keep one of them."
+            );
         if (IsOffNetworks && declaration.Ports.Count > 0)
-            _problems.Warn(mode.Position, "no_effect", $"{declaration.Value.Path}.ports has no effect with network_mode {mode.Shown}.", "Remove `ports`. With `network_mode: host`, the ports that the container listens on are reachable without it.");
+            _problems.Warn(
+                mode.Position,
+                "no_effect",
+                $"{declaration.Value.Path}.ports has no effect with network_mode {mode.Shown}.",
+                "Remove `ports`. With `network_mode: host`, the ports that the container listens on are reachable without it."
+            );
         if (IsOffNetworks && declaration.Container.MacAddress is not null)
-            mode.ReportError("conflict", $"{declaration.Value.Path} has a mac_address, but with network_mode {mode.Shown} it has no network interface.", "Remove one of them.");
+            mode.ReportError(
+                "conflict",
+                $"{declaration.Value.Path} has a mac_address, but with network_mode {mode.Shown} it has no network interface.",
+                "Remove one of them."
+            );
     }
 
     // On a cluster network, our DNS server on the node queries these servers for the container.
@@ -192,7 +260,12 @@ internal sealed class ServiceSpecBuilder(
             return declaration.Container.Dns;
         var own = dns.Servers.Where(s => NetworkSubnetCalculator.IsLoopback(IPAddress.Parse(s))).ToList();
         foreach (var server in own)
-            _problems.Warn(declaration.Value.Position, "no_effect", $"{declaration.Value.Path}.dns contains {server}, a loopback address: it refers to the container itself and is ignored.", "Use a DNS server that the node can reach, or remove the address.");
+            _problems.Warn(
+                declaration.Value.Position,
+                "no_effect",
+                $"{declaration.Value.Path}.dns contains {server}, a loopback address: it refers to the container itself and is ignored.",
+                "Use a DNS server that the node can reach, or remove the address."
+            );
         var rest = dns with { Servers = [.. dns.Servers.Except(own)] };
         return rest is { Servers.Count: 0, Search.Count: 0, Options.Count: 0 } ? null : rest;
     }
@@ -203,20 +276,50 @@ internal sealed class ServiceSpecBuilder(
             return;
         var path = $"{declaration.Value.Path}.x-gantry.release";
         if (declaration.Mode is not ServiceMode.Replicated)
-            declaration.Value.ReportError("bad_release", $"{path}: the strategy {RolloutPolicyMapper.FormatStrategy(strategy)} needs a replicated service.", "Remove the strategy.");
-        else if (strategy == ReleaseStrategy.BlueGreen && (declaration.Update?.Order == UpdateOrder.StopFirst || BuildPorts().Any(p => p.Mode is PublishMode.Host && p.Published > 0)))
-            declaration.Value.ReportError("bad_release", $"{path}: blue-green runs the old and the new tasks at the same time, which is not possible with a fixed host port or `order: stop-first`.", "Remove one of them.");
+            declaration.Value.ReportError(
+                "bad_release",
+                $"{path}: the strategy {RolloutPolicyMapper.FormatStrategy(strategy)} needs a replicated service.",
+                "Remove the strategy."
+            );
+        else if (
+            strategy == ReleaseStrategy.BlueGreen
+            && (
+                declaration.Update?.Order == UpdateOrder.StopFirst
+                || BuildPorts().Any(p => p.Mode is PublishMode.Host && p.Published > 0)
+            )
+        )
+            declaration.Value.ReportError(
+                "bad_release",
+                $"{path}: blue-green runs the old and the new tasks at the same time, which is not possible with a fixed host port or `order: stop-first`.",
+                "Remove one of them."
+            );
     }
 
     private void CheckSingular()
     {
-        if (declaration.Container is { Namespaces.Uts: "host" } container && (container.Hostname ?? container.Domainname) is not null)
-            declaration.Value.ReportError("conflict", $"{declaration.Value.Path} has a hostname or domainname, but with `uts: host` the container uses the names of the node.", "Remove one of them.");
+        if (
+            declaration.Container is { Namespaces.Uts: "host" } container
+            && (container.Hostname ?? container.Domainname) is not null
+        )
+            declaration.Value.ReportError(
+                "conflict",
+                $"{declaration.Value.Path} has a hostname or domainname, but with `uts: host` the container uses the names of the node.",
+                "Remove one of them."
+            );
         if (declaration.ContainerName is { } name && ResolveReplicas() > 1)
-            _problems.AddError(name.At, "conflict", $"{declaration.Value.Path} has a container_name and {ResolveReplicas()} replicas, but only one container can have the name.", "Remove container_name, or use one replica.");
+            _problems.AddError(
+                name.At,
+                "conflict",
+                $"{declaration.Value.Path} has a container_name and {ResolveReplicas()} replicas, but only one container can have the name.",
+                "Remove container_name, or use one replica."
+            );
         var first = declaration.Networks?.Select(n => n.Attachment).MaxBy(a => a.Priority);
         if (declaration.Container.MacAddress is { } mac && first?.MacAddress is { } other && mac != other)
-            declaration.Value.ReportError("conflict", $"{declaration.Value.Path} has two different values for mac_address: one on the service, and one on its first network.", "Keep one of them.");
+            declaration.Value.ReportError(
+                "conflict",
+                $"{declaration.Value.Path} has two different values for mac_address: one on the service, and one on its first network.",
+                "Keep one of them."
+            );
     }
 
     private List<NetworkAttachment> BuildNetworks()
@@ -226,7 +329,9 @@ internal sealed class ServiceSpecBuilder(
             return [];
         if (declaration.Networks is not { Count: > 0 } written)
         {
-            var name = scope.Networks.TryGetValue(DeclaredStackResources.DefaultNetwork, out var declared) ? declared.Name : scope.GetFullName(DeclaredStackResources.DefaultNetwork);
+            var name = scope.Networks.TryGetValue(DeclaredStackResources.DefaultNetwork, out var declared)
+                ? declared.Name
+                : scope.GetFullName(DeclaredStackResources.DefaultNetwork);
             return [new NetworkAttachment(name, [])];
         }
 
@@ -239,8 +344,16 @@ internal sealed class ServiceSpecBuilder(
                 attachments.Add(attachment with { Network = scope.GetFullName(key) });
             else
                 ReportUndefinedNetwork(key, position);
-            if ((attachment.Ipv4Address ?? attachment.Ipv6Address ?? attachment.MacAddress) is not null && ResolveReplicas() > 1)
-                _problems.AddError(position, "address_conflict", $"{declaration.Value.Path} has a fixed address on {ComposeProblemCollector.Quote(key)} and {ResolveReplicas()} replicas, but only one replica can have this address.", "Remove the address, or use one replica.");
+            if (
+                (attachment.Ipv4Address ?? attachment.Ipv6Address ?? attachment.MacAddress) is not null
+                && ResolveReplicas() > 1
+            )
+                _problems.AddError(
+                    position,
+                    "address_conflict",
+                    $"{declaration.Value.Path} has a fixed address on {ComposeProblemCollector.Quote(key)} and {ResolveReplicas()} replicas, but only one replica can have this address.",
+                    "Remove the address, or use one replica."
+                );
         }
 
         return [.. attachments.OrderByDescending(a => a.Priority).GroupBy(a => a.Network).Select(MergeAttachments)];
@@ -251,13 +364,31 @@ internal sealed class ServiceSpecBuilder(
     {
         if (group.Count() == 1)
             return group.First();
-        var configured = group.Where(a => a is not
-        {
-            Ipv4Address: null, Ipv6Address: null, MacAddress: null, InterfaceName: null, GatewayPriority: null, LinkLocalIps.Count: 0, DriverOptions.Count: 0,
-        }).ToList();
+        var configured = group
+            .Where(a =>
+                a
+                    is not {
+                        Ipv4Address: null,
+                        Ipv6Address: null,
+                        MacAddress: null,
+                        InterfaceName: null,
+                        GatewayPriority: null,
+                        LinkLocalIps.Count: 0,
+                        DriverOptions.Count: 0,
+                    }
+            )
+            .ToList();
         if (configured.Count > 1)
-            declaration.Value.ReportError("conflict", $"{declaration.Value.Path} joins the network {ComposeProblemCollector.Quote(group.Key)} twice, each time with settings of its own.", "Keep one of them.");
-        return (configured.FirstOrDefault() ?? group.First()) with { Aliases = [.. group.SelectMany(a => a.Aliases).Distinct()], Priority = group.First().Priority };
+            declaration.Value.ReportError(
+                "conflict",
+                $"{declaration.Value.Path} joins the network {ComposeProblemCollector.Quote(group.Key)} twice, each time with settings of its own.",
+                "Keep one of them."
+            );
+        return (configured.FirstOrDefault() ?? group.First()) with
+        {
+            Aliases = [.. group.SelectMany(a => a.Aliases).Distinct()],
+            Priority = group.First().Priority,
+        };
     }
 
     private void ReportUndefinedNetwork(string key, SourcePosition position)
@@ -267,26 +398,46 @@ internal sealed class ServiceSpecBuilder(
             position,
             "undefined_network",
             $"{declaration.Value.Path} uses the network {ComposeProblemCollector.Quote(key)}, which is not declared.",
-            suggestion is null ? $"Declare it at the top level: `networks: {{{key}: }}`." : $"Did you mean `{suggestion}`?");
+            suggestion is null
+                ? $"Declare it at the top level: `networks: {{{key}: }}`."
+                : $"Did you mean `{suggestion}`?"
+        );
     }
 
     private int ResolveReplicas()
     {
         var (replicas, scale) = (declaration.Replicas, declaration.Scale);
         if (replicas is not null && scale is not null && replicas.Value != scale.Value)
-            _problems.AddError(scale.At, "conflict", $"{declaration.Value.Path}.scale is {scale.Value}, but deploy.replicas is {replicas.Value}.", "Keep one of them.");
+            _problems.AddError(
+                scale.At,
+                "conflict",
+                $"{declaration.Value.Path}.scale is {scale.Value}, but deploy.replicas is {replicas.Value}.",
+                "Keep one of them."
+            );
         replicas = ResolveCompletions(replicas);
         var isGlobal = Mode.IsGlobal;
         if (isGlobal && (replicas ?? scale) is { } specified)
-            _problems.AddError(specified.At, "conflict", $"{declaration.Value.Path} is global: it runs one task on every node, so it cannot have a number of replicas.", "Remove the number of replicas, or change the mode.");
-        return isGlobal ? 1 : (replicas ?? scale)?.Value ?? new SidecarMapper(declaration, active).GetHostReplicas() ?? 1;
+            _problems.AddError(
+                specified.At,
+                "conflict",
+                $"{declaration.Value.Path} is global: it runs one task on every node, so it cannot have a number of replicas.",
+                "Remove the number of replicas, or change the mode."
+            );
+        return isGlobal
+            ? 1
+            : (replicas ?? scale)?.Value ?? new SidecarMapper(declaration, active).GetHostReplicas() ?? 1;
     }
 
     private ValueWithPosition<int>? ResolveCompletions(ValueWithPosition<int>? replicas)
     {
         var completions = declaration.Job?.Completions;
         if (replicas is not null && completions is not null && replicas.Value != completions.Value)
-            _problems.AddError(completions.At, "conflict", $"{declaration.Value.Path}.x-gantry.job.completions is {completions.Value}, but deploy.replicas is {replicas.Value}.", "Keep one of them.");
+            _problems.AddError(
+                completions.At,
+                "conflict",
+                $"{declaration.Value.Path}.x-gantry.job.completions is {completions.Value}, but deploy.replicas is {replicas.Value}.",
+                "Keep one of them."
+            );
         return completions ?? replicas;
     }
 
@@ -297,16 +448,24 @@ internal sealed class ServiceSpecBuilder(
             new ComputeResources(
                 ResolveAmount("cpus", service.CpuLimit, deploy.CpuLimit),
                 ResolveAmount("mem_limit", service.MemoryLimit, deploy.MemoryLimit),
-                ResolveAmount("pids_limit", service.PidsLimit, deploy.PidsLimit)),
+                ResolveAmount("pids_limit", service.PidsLimit, deploy.PidsLimit)
+            ),
             new ComputeResources(
                 ResolveAmount("cpus", service.CpuReservation, deploy.CpuReservation),
-                ResolveAmount("mem_reservation", service.MemoryReservation, deploy.MemoryReservation)));
+                ResolveAmount("mem_reservation", service.MemoryReservation, deploy.MemoryReservation)
+            )
+        );
     }
 
     private long ResolveAmount(string key, ValueWithPosition<long>? service, ValueWithPosition<long>? deploy)
     {
         if (service is not null && deploy is not null && service.Value != deploy.Value)
-            _problems.AddError(service.At, "conflict", $"{declaration.Value.Path}.{key} and deploy.resources have different values.", "Keep one of them.");
+            _problems.AddError(
+                service.At,
+                "conflict",
+                $"{declaration.Value.Path}.{key} and deploy.resources have different values.",
+                "Keep one of them."
+            );
         return (deploy ?? service)?.Value ?? 0;
     }
 }

@@ -4,19 +4,29 @@ using Gantry.Model.Services;
 namespace Gantry.Compose.Mapping;
 
 /// <summary>
-/// A service that uses the namespaces (<c>network_mode: service:vpn</c>) or unnamed volumes (<c>volumes_from</c>) of another one's
-/// containers: task by task, on the same node.
+/// A service that uses the namespaces (<c>network_mode: service:vpn</c>) or unnamed volumes (<c>volumes_from</c>) of
+/// another one's containers: task by task, on the same node.
 /// </summary>
 /// <param name="active">The services whose profiles are active.</param>
-internal sealed class SidecarMapper(ServiceDeclaration declaration, IReadOnlyDictionary<string, ServiceDeclaration> active)
+internal sealed class SidecarMapper(
+    ServiceDeclaration declaration,
+    IReadOnlyDictionary<string, ServiceDeclaration> active
+)
 {
     /// <summary>Null if it shares no namespace, or the other service has no number of replicas.</summary>
-    public int? GetHostReplicas() => declaration.Container.Namespaces?.OfService is { } name && active.TryGetValue(name, out var host) ? GetReplicas(host)?.Value : null;
+    public int? GetHostReplicas() =>
+        declaration.Container.Namespaces?.OfService is { } name && active.TryGetValue(name, out var host)
+            ? GetReplicas(host)?.Value
+            : null;
 
     /// <summary>Its own, or shareable if another service uses its IPC namespace.</summary>
-    public LinuxNamespaces? BuildNamespaces() => declaration.Container.Namespaces?.Ipc is null && declaration.Scope.IpcHosts.Contains(declaration.Name)
-        ? (declaration.Container.Namespaces ?? new LinuxNamespaces()) with { Ipc = "shareable" }
-        : declaration.Container.Namespaces;
+    public LinuxNamespaces? BuildNamespaces() =>
+        declaration.Container.Namespaces?.Ipc is null && declaration.Scope.IpcHosts.Contains(declaration.Name)
+            ? (declaration.Container.Namespaces ?? new LinuxNamespaces()) with
+            {
+                Ipc = "shareable",
+            }
+            : declaration.Container.Namespaces;
 
     private static ValueWithPosition<int>? GetReplicas(ServiceDeclaration service) => service.Replicas ?? service.Scale;
 
@@ -29,10 +39,28 @@ internal sealed class SidecarMapper(ServiceDeclaration declaration, IReadOnlyDic
         var problems = declaration.Scope.Log;
         var hosts = declaration.SharesWith.Select(s => s.Service).Append(name).Distinct().ToList();
         if (hosts.Count > 1)
-            problems.AddError(position, "conflict", $"{declaration.Value.Path} shares namespaces or volumes with the containers of {string.Join(" and ", hosts.Select(ComposeProblemCollector.Quote))}, but it can only share with one service.", "Keep one of them.");
+            problems.AddError(
+                position,
+                "conflict",
+                $"{declaration.Value.Path} shares namespaces or volumes with the containers of {string.Join(" and ", hosts.Select(ComposeProblemCollector.Quote))}, but it can only share with one service.",
+                "Keep one of them."
+            );
         else if (host.Container.Namespaces?.OfService is { } next)
-            problems.AddError(position, "conflict", $"{declaration.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, which itself uses the namespaces of {ComposeProblemCollector.Quote(next)}.", $"Use `service:{next}` directly.");
-        else if (host.Mode != declaration.Mode || (GetReplicas(declaration) is { } own && own.Value != (GetReplicas(host)?.Value ?? 1)))
-            problems.AddError(position, "conflict", $"{declaration.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, so both need the same mode and number of replicas.", "Remove `replicas` from this service, or set the same number for both services.");
+            problems.AddError(
+                position,
+                "conflict",
+                $"{declaration.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, which itself uses the namespaces of {ComposeProblemCollector.Quote(next)}.",
+                $"Use `service:{next}` directly."
+            );
+        else if (
+            host.Mode != declaration.Mode
+            || (GetReplicas(declaration) is { } own && own.Value != (GetReplicas(host)?.Value ?? 1))
+        )
+            problems.AddError(
+                position,
+                "conflict",
+                $"{declaration.Value.Path} shares namespaces or volumes with {ComposeProblemCollector.Quote(name)}, so both need the same mode and number of replicas.",
+                "Remove `replicas` from this service, or set the same number for both services."
+            );
     }
 }

@@ -18,18 +18,30 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         var top = new TopLevelSections();
         TopLevelSectionMapper.Table.Read(new YamlValue(root, "", problems), top);
 
-        var scope = new DeclaredStackResources(stackName, bundle, ReadNetworks(top.Networks), ReadVolumes(top.Volumes), ReadSecrets(top.Secrets), ReadConfigs(top.Configs), problems);
+        var scope = new DeclaredStackResources(
+            stackName,
+            bundle,
+            ReadNetworks(top.Networks),
+            ReadVolumes(top.Volumes),
+            ReadSecrets(top.Secrets),
+            ReadConfigs(top.Configs),
+            problems
+        );
         var all = ReadServices(top.Services, scope);
         var active = all.Values.Where(s => s.IsActive(bundle.Profiles)).ToDictionary(s => s.Name);
         CronJobLabelMapper.Apply(active.Values);
-        foreach (var waited in active.Values.SelectMany(s => s.DependsOn).Where(d => d.Dependency.Condition is DependencyCondition.CompletedSuccessfully))
+        foreach (
+            var waited in active
+                .Values.SelectMany(s => s.DependsOn)
+                .Where(d => d.Dependency.Condition is DependencyCondition.CompletedSuccessfully)
+        )
         {
             if (active.TryGetValue(waited.Dependency.Service, out var job))
                 job.IsAwaited = true;
         }
 
-        var services = all.Values
-            .Where(s => active.ContainsKey(s.Name))
+        var services = all
+            .Values.Where(s => active.ContainsKey(s.Name))
             .OrderBy(s => s.Name, StringComparer.Ordinal)
             .Select(s => new ServiceSpecBuilder(s, all, active).Build())
             .ToList();
@@ -41,38 +53,47 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         BuildDependencyCheck.Check(active, problems);
         new LinkAliasValidator(services, problems).Run(active);
         WarnOfUnused(top, scope, all.Values);
-        return new StackSpec(stackName, services, GetUsedNetworks(scope, services), GetUsedVolumes(scope, services, active.Values))
+        return new StackSpec(
+            stackName,
+            services,
+            GetUsedNetworks(scope, services),
+            GetUsedVolumes(scope, services, active.Values)
+        )
         {
             Secrets = FilterUsed(scope.DeclaredSecrets.Values, s => s.Name, GetSecretNames(services)),
-            Configs = FilterUsed(scope.DeclaredConfigs.Values, c => c.Name, services.SelectMany(s => s.Container.Configs).Select(c => c.Source)),
+            Configs = FilterUsed(
+                scope.DeclaredConfigs.Values,
+                c => c.Name,
+                services.SelectMany(s => s.Container.Configs).Select(c => c.Source)
+            ),
         };
     }
 
     private Dictionary<string, NetworkSpec> ReadNetworks(YamlValue? section) => ReadSection(section, (entry, value) =>
-    {
-        var spec = NetworkSpecMapper.Read(value);
-        return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: false) };
-    });
+        {
+            var spec = NetworkSpecMapper.Read(value);
+            return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: false) };
+        });
 
     private Dictionary<string, VolumeSpec> ReadVolumes(YamlValue? section) => ReadSection(section, (entry, value) =>
-    {
-        var builder = new ImmutableRecordBuilder<VolumeSpec>(new VolumeSpec(""));
-        VolumeSpecMapper.Table.Read(value, builder);
-        var spec = VolumeSpecMapper.WithHostPath(builder.Value, value, bundle);
-        return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: true) };
-    });
+        {
+            var builder = new ImmutableRecordBuilder<VolumeSpec>(new VolumeSpec(""));
+            VolumeSpecMapper.Table.Read(value, builder);
+            var spec = VolumeSpecMapper.WithHostPath(builder.Value, value, bundle);
+            return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: true) };
+        });
 
     private Dictionary<string, SecretSpec> ReadSecrets(YamlValue? section) => ReadSection(section, (entry, value) =>
-    {
-        var spec = SecretSpecMapper.Read(value);
-        return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: false) };
-    });
+        {
+            var spec = SecretSpecMapper.Read(value);
+            return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: false) };
+        });
 
     private Dictionary<string, ConfigSpec> ReadConfigs(YamlValue? section) => ReadSection(section, (entry, value) =>
-    {
-        var spec = ConfigSpecMapper.Read(value);
-        return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: false) };
-    });
+        {
+            var spec = ConfigSpecMapper.Read(value);
+            return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: false) };
+        });
 
     private static Dictionary<string, T> ReadSection<T>(YamlValue? section, Func<YamlMappingEntry, YamlValue, T> read)
     {
@@ -82,13 +103,25 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         return all;
     }
 
-    private string ResolveName(YamlMappingEntry entry, YamlValue value, string rawText, bool isExternal, bool isExclusive)
+    private string ResolveName(
+        YamlMappingEntry entry,
+        YamlValue value,
+        string rawText,
+        bool isExternal,
+        bool isExclusive
+    )
     {
         if (isExternal)
             ExternalResourceMapper.CheckNothingElse(value, isExclusive);
         if (!ResourceNameValidator.IsEngineName(entry.Key))
-            problems.AddError(entry.KeyPosition, "bad_name", $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid name: use letters, digits and _ . - and start with a letter or digit.");
-        return rawText.Length > 0 ? rawText : isExternal ? entry.Key : $"{stackName}_{entry.Key}";
+            problems.AddError(
+                entry.KeyPosition,
+                "bad_name",
+                $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid name: use letters, digits and _ . - and start with a letter or digit."
+            );
+        return rawText.Length > 0 ? rawText
+            : isExternal ? entry.Key
+            : $"{stackName}_{entry.Key}";
     }
 
     private Dictionary<string, ServiceDeclaration> ReadServices(YamlValue? section, DeclaredStackResources scope)
@@ -98,13 +131,30 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         {
             if (IsMisplacedKey(entry))
             {
-                problems.AddError(entry.KeyPosition, "wrong_indentation", $"{ComposeProblemCollector.Quote(entry.Key)} is read as the name of a service, because it is directly under `services`.", "It is a key of a service: indent it under its service.");
+                problems.AddError(
+                    entry.KeyPosition,
+                    "wrong_indentation",
+                    $"{ComposeProblemCollector.Quote(entry.Key)} is read as the name of a service, because it is directly under `services`.",
+                    "It is a key of a service: indent it under its service."
+                );
                 continue;
             }
 
             if (!ResourceNameValidator.IsServiceName(entry.Key))
-                problems.AddError(entry.KeyPosition, "bad_name", $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid service name: use up to 63 letters, digits and _ . -", $"For example {ResourceNameValidator.SuggestValidName(entry.Key)}.");
-            services[entry.Key] = ServiceSectionMapper.Read(entry.Key, value with { Node = value.Node.IsNull ? new YamlNode.Mapping(entry.KeyPosition, []) : value.Node }, scope);
+                problems.AddError(
+                    entry.KeyPosition,
+                    "bad_name",
+                    $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid service name: use up to 63 letters, digits and _ . -",
+                    $"For example {ResourceNameValidator.SuggestValidName(entry.Key)}."
+                );
+            services[entry.Key] = ServiceSectionMapper.Read(
+                entry.Key,
+                value with
+                {
+                    Node = value.Node.IsNull ? new YamlNode.Mapping(entry.KeyPosition, []) : value.Node,
+                },
+                scope
+            );
         }
 
         return services;
@@ -112,37 +162,76 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
 
     // A service may have the same name as a key, but then it contains keys of a service.
     private static bool IsMisplacedKey(YamlMappingEntry entry) =>
-        ServiceSectionMapper.Table.IsKnown(entry.Key) && entry.Value is not YamlNode.Mapping { Entries.Count: 0 } and not YamlNode.Scalar { IsNull: true }
+        ServiceSectionMapper.Table.IsKnown(entry.Key)
+        && entry.Value is not YamlNode.Mapping { Entries.Count: 0 } and not YamlNode.Scalar { IsNull: true }
         && !(entry.Value is YamlNode.Mapping map && map.Entries.Any(e => ServiceSectionMapper.Table.IsKnown(e.Key)));
 
     private static List<NetworkSpec> GetUsedNetworks(DeclaredStackResources scope, IReadOnlyList<ServiceSpec> services)
     {
-        var used = services.SelectMany(s => s.Container.Networks).Select(n => n.Network).ToHashSet(StringComparer.Ordinal);
-        var implied = scope.Networks.ContainsKey(DeclaredStackResources.DefaultNetwork) ? [] : new[] { new NetworkSpec(scope.GetFullName(DeclaredStackResources.DefaultNetwork)) };
-        return [.. scope.Networks.Values.Concat(implied).Where(n => used.Contains(n.Name)).DistinctBy(n => n.Name).OrderBy(n => n.Name, StringComparer.Ordinal)];
+        var used = services
+            .SelectMany(s => s.Container.Networks)
+            .Select(n => n.Network)
+            .ToHashSet(StringComparer.Ordinal);
+        var implied = scope.Networks.ContainsKey(DeclaredStackResources.DefaultNetwork)
+            ? []
+            : new[] { new NetworkSpec(scope.GetFullName(DeclaredStackResources.DefaultNetwork)) };
+        return
+        [
+            .. scope
+                .Networks.Values.Concat(implied)
+                .Where(n => used.Contains(n.Name))
+                .DistinctBy(n => n.Name)
+                .OrderBy(n => n.Name, StringComparer.Ordinal),
+        ];
     }
 
-    private static List<VolumeSpec> GetUsedVolumes(DeclaredStackResources scope, IReadOnlyList<ServiceSpec> services, IEnumerable<ServiceDeclaration> declared)
+    private static List<VolumeSpec> GetUsedVolumes(
+        DeclaredStackResources scope,
+        IReadOnlyList<ServiceSpec> services,
+        IEnumerable<ServiceDeclaration> declared
+    )
     {
         var used = services.SelectMany(s => s.Container.GetVolumeNames()).ToHashSet();
-        return [.. scope.Volumes.Values.SelectMany(v => VolumeNameMapper.ExpandAll(v, declared)).Where(v => used.Contains(v.Name)).DistinctBy(v => v.Name).OrderBy(v => v.Name, StringComparer.Ordinal)];
+        return
+        [
+            .. scope
+                .Volumes.Values.SelectMany(v => VolumeNameMapper.ExpandAll(v, declared))
+                .Where(v => used.Contains(v.Name))
+                .DistinctBy(v => v.Name)
+                .OrderBy(v => v.Name, StringComparer.Ordinal),
+        ];
     }
 
     private static IEnumerable<string> GetSecretNames(IReadOnlyList<ServiceSpec> services) =>
-        services.SelectMany(s => s.Container.Secrets.Select(g => g.Source).Concat(s.Build?.Secrets.Select(b => b.Source) ?? []).Concat(s.Ingress.Select(r => r.BasicAuth).OfType<string>()));
+        services.SelectMany(s =>
+            s.Container.Secrets.Select(g => g.Source)
+                .Concat(s.Build?.Secrets.Select(b => b.Source) ?? [])
+                .Concat(s.Ingress.Select(r => r.BasicAuth).OfType<string>())
+        );
 
     private static List<T> FilterUsed<T>(IEnumerable<T> declared, Func<T, string> getName, IEnumerable<string> sources)
     {
         var used = sources.ToHashSet(StringComparer.Ordinal);
-        return [.. declared.Where(d => used.Contains(getName(d))).DistinctBy(getName).OrderBy(getName, StringComparer.Ordinal)];
+        return
+        [
+            .. declared
+                .Where(d => used.Contains(getName(d)))
+                .DistinctBy(getName)
+                .OrderBy(getName, StringComparer.Ordinal),
+        ];
     }
 
     private static IEnumerable<string> GetNetworkNames(ServiceDeclaration service) =>
-        service.Networks?.Select(n => n.Network) ?? (service.NetworkMode is null ? [DeclaredStackResources.DefaultNetwork] : []);
+        service.Networks?.Select(n => n.Network)
+        ?? (service.NetworkMode is null ? [DeclaredStackResources.DefaultNetwork] : []);
 
     // As in compose, only networks and volumes that a service uses are created. Services of inactive profiles count as
     // users, so theirs are not reported.
-    private void WarnOfUnused(TopLevelSections top, DeclaredStackResources scope, IEnumerable<ServiceDeclaration> services)
+    private void WarnOfUnused(
+        TopLevelSections top,
+        DeclaredStackResources scope,
+        IEnumerable<ServiceDeclaration> services
+    )
     {
         var declarations = services.ToList();
         var networks = declarations.SelectMany(GetNetworkNames).ToHashSet(StringComparer.Ordinal);
@@ -150,13 +239,21 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         foreach (var (entry, _) in top.Networks?.ReadMembers() ?? [])
         {
             if (!networks.Contains(entry.Key))
-                problems.Warn(entry.KeyPosition, "unused", $"The network {ComposeProblemCollector.Quote(entry.Key)} is not used by any service and is not created.");
+                problems.Warn(
+                    entry.KeyPosition,
+                    "unused",
+                    $"The network {ComposeProblemCollector.Quote(entry.Key)} is not used by any service and is not created."
+                );
         }
 
         foreach (var (entry, _) in top.Volumes?.ReadMembers() ?? [])
         {
             if (scope.Volumes.TryGetValue(entry.Key, out var volume) && !volumes.Contains(volume.Name))
-                problems.Warn(entry.KeyPosition, "unused", $"The volume {ComposeProblemCollector.Quote(entry.Key)} is not used by any service and is not created.");
+                problems.Warn(
+                    entry.KeyPosition,
+                    "unused",
+                    $"The volume {ComposeProblemCollector.Quote(entry.Key)} is not used by any service and is not created."
+                );
         }
     }
 }

@@ -13,12 +13,19 @@ internal static class TopLevelSectionMapper
             ["name"] = static (_, _) => { },
             // Resolved before the files are merged.
             ["include"] = static (_, _) => { },
-            ["version"] = static (_, v) => v.Log.Warn(v.Position, "version_obsolete", "The key 'version' is obsolete and has no effect.", "Remove it."),
+            ["version"] = static (_, v) =>
+                v.Log.Warn(
+                    v.Position,
+                    "version_obsolete",
+                    "The key 'version' is obsolete and has no effect.",
+                    "Remove it."
+                ),
             ["services"] = static (d, v) => d.Services = v,
             ["networks"] = static (d, v) => d.Networks = v,
             ["secrets"] = static (d, v) => d.Secrets = v,
             ["configs"] = static (d, v) => d.Configs = v,
             ["volumes"] = static (d, v) => d.Volumes = v,
         },
-        "models");
+        "models"
+    );
 }

@@ -12,7 +12,8 @@ internal static class UlimitMapper
         {
             ["hard"] = static (d, v) => d.Value = d.Value with { Hard = v.ReadLong(min: -1) ?? 0 },
             ["soft"] = static (d, v) => d.Value = d.Value with { Soft = v.ReadLong(min: -1) ?? 0 },
-        });
+        }
+    );
 
     public static List<Ulimit> Read(YamlValue value)
     {

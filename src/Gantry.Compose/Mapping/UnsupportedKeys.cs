@@ -7,7 +7,8 @@ internal static class UnsupportedKeys
 {
     private static readonly Dictionary<string, string> Hints = new()
     {
-        [".models"] = "Run the AI model as a separate service, and pass its address to the other services with `environment`.",
+        [".models"] =
+            "Run the AI model as a separate service, and pass its address to the other services with `environment`.",
         ["networks.*.ipam.options"] = "Gantry assigns addresses itself: only use `config` with a `subnet`.",
         ["services.*.build.isolation"] = "Only supported for Windows containers: remove it.",
         ["services.*.build.secrets[].gid"] = "Set it in the Dockerfile: RUN --mount=type=secret,gid=…",
@@ -16,10 +17,12 @@ internal static class UnsupportedKeys
         ["services.*.cpu_count"] = "Only supported for Windows containers: use `cpus`.",
         ["services.*.cpu_percent"] = "Only supported for Windows containers: use `cpus`.",
         ["services.*.credential_spec"] = "Only supported for Windows containers: remove it.",
-        ["services.*.external_links"] = "Connect both services to an external network: they can reach each other by name there.",
+        ["services.*.external_links"] =
+            "Connect both services to an external network: they can reach each other by name there.",
         ["services.*.isolation"] = "Only supported for Windows containers: remove it.",
         ["services.*.models"] = "Run the AI model as a separate service, and pass its address with `environment`.",
-        ["services.*.provider"] = "A provider is a program that runs on the client. Run it before the deploy, and pass its output with `environment`.",
+        ["services.*.provider"] =
+            "A provider is a program that runs on the client. Run it before the deploy, and pass its output with `environment`.",
     };
 
     // Linux has only one isolation technology, "default". The engine compares without case.
@@ -29,7 +32,11 @@ internal static class UnsupportedKeys
     public static bool IsDefaultValue(string keyPath, YamlMappingEntry entry) =>
         entry.Value is YamlNode.Scalar scalar
         && DefaultOnlyKeys.Contains($"{keyPath}.{entry.Key}")
-        && (scalar.IsNull || scalar.Text.Length == 0 || scalar.Text.Equals("default", StringComparison.OrdinalIgnoreCase));
+        && (
+            scalar.IsNull
+            || scalar.Text.Length == 0
+            || scalar.Text.Equals("default", StringComparison.OrdinalIgnoreCase)
+        );
 
     public static string? FindHint(string keyPath, string key) => Hints.GetValueOrDefault($"{keyPath}.{key}");
 }

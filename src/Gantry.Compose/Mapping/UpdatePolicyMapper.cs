@@ -21,9 +21,15 @@ internal static class UpdatePolicyMapper
         ["stop-first"] = UpdateOrder.StopFirst,
     };
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> UpdateTable = CreateTable("services.*.deploy.update_config", isRollback: false);
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> UpdateTable = CreateTable(
+        "services.*.deploy.update_config",
+        isRollback: false
+    );
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> RollbackTable = CreateTable("services.*.deploy.rollback_config", isRollback: true);
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> RollbackTable = CreateTable(
+        "services.*.deploy.rollback_config",
+        isRollback: true
+    );
 
     public static UpdatePolicy Read(YamlValue value, ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> table)
     {
@@ -32,17 +38,20 @@ internal static class UpdatePolicyMapper
         return builder.Value;
     }
 
-    private static ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> CreateTable(string keyPath, bool isRollback) => new(
-        keyPath,
-        new Dictionary<string, Action<ImmutableRecordBuilder<UpdatePolicy>, YamlValue>>
-        {
-            ["delay"] = static (d, v) => d.Value = d.Value with { Delay = v.ReadDuration() ?? default },
-            ["failure_action"] = (d, v) => d.Value = d.Value with { FailureAction = ReadAction(v, isRollback) },
-            ["max_failure_ratio"] = static (d, v) => d.Value = d.Value with { MaxFailureRatio = ReadRatio(v) },
-            ["monitor"] = static (d, v) => d.Value = d.Value with { Monitor = v.ReadDuration() },
-            ["order"] = static (d, v) => d.Value = v.TryChoice(Orders, out var order) ? d.Value with { Order = order } : d.Value,
-            ["parallelism"] = static (d, v) => d.Value = d.Value with { Parallelism = v.ReadInt() ?? 1 },
-        });
+    private static ComposeKeyTable<ImmutableRecordBuilder<UpdatePolicy>> CreateTable(string keyPath, bool isRollback) =>
+        new(
+            keyPath,
+            new Dictionary<string, Action<ImmutableRecordBuilder<UpdatePolicy>, YamlValue>>
+            {
+                ["delay"] = static (d, v) => d.Value = d.Value with { Delay = v.ReadDuration() ?? default },
+                ["failure_action"] = (d, v) => d.Value = d.Value with { FailureAction = ReadAction(v, isRollback) },
+                ["max_failure_ratio"] = static (d, v) => d.Value = d.Value with { MaxFailureRatio = ReadRatio(v) },
+                ["monitor"] = static (d, v) => d.Value = d.Value with { Monitor = v.ReadDuration() },
+                ["order"] = static (d, v) =>
+                    d.Value = v.TryChoice(Orders, out var order) ? d.Value with { Order = order } : d.Value,
+                ["parallelism"] = static (d, v) => d.Value = d.Value with { Parallelism = v.ReadInt() ?? 1 },
+            }
+        );
 
     // source: swarmkit manager/orchestrator/update/updater.go
     private static UpdateFailureAction? ReadAction(YamlValue value, bool isRollback)
@@ -50,15 +59,28 @@ internal static class UpdatePolicyMapper
         if (!value.TryChoice(Actions, out var action))
             return null;
         if (isRollback && action is UpdateFailureAction.Rollback)
-            value.Log.Warn(value.Position, "no_effect", $"{value.Path}: a failed rollback cannot be rolled back; it is paused instead.", "Use pause.");
+            value.Log.Warn(
+                value.Position,
+                "no_effect",
+                $"{value.Path}: a failed rollback cannot be rolled back; it is paused instead.",
+                "Use pause."
+            );
         return action;
     }
 
     private static double ReadRatio(YamlValue value)
     {
-        if (value.Node is YamlNode.Scalar scalar && double.TryParse(scalar.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out var ratio) && ratio is >= 0 and <= 1)
+        if (
+            value.Node is YamlNode.Scalar scalar
+            && double.TryParse(scalar.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out var ratio)
+            && ratio is >= 0 and <= 1
+        )
             return ratio;
-        value.ReportError("bad_number", $"{value.Path} must be a number from 0 to 1, but it is {value.Shown}.", "For example 0.1.");
+        value.ReportError(
+            "bad_number",
+            $"{value.Path} must be a number from 0 to 1, but it is {value.Shown}.",
+            "For example 0.1."
+        );
         return 0;
     }
 }

@@ -16,7 +16,8 @@ internal static class VolumeSpecMapper
             ["external"] = static (d, v) => d.Value = d.Value with { External = v.ReadBool() ?? false },
             ["labels"] = static (d, v) => d.Value = d.Value with { Labels = LabelMapper.Read(v) },
             ["name"] = static (d, v) => d.Value = d.Value with { Name = VolumeNameMapper.Read(v) ?? d.Value.Name },
-        });
+        }
+    );
 
     /// <summary>
     /// Resolves the path of a local volume with <c>o: bind</c>. It is really a bind mount: its device is a host path
@@ -24,11 +25,29 @@ internal static class VolumeSpecMapper
     /// </summary>
     public static VolumeSpec WithHostPath(VolumeSpec volume, YamlValue value, Bundle bundle)
     {
-        if (!volume.Options.TryGetValue("device", out var device) || !volume.Options.TryGetValue("o", out var options) || !IsBind(options) || volume.Driver is not "local")
+        if (
+            !volume.Options.TryGetValue("device", out var device)
+            || !volume.Options.TryGetValue("o", out var options)
+            || !IsBind(options)
+            || volume.Driver is not "local"
+        )
             return volume;
-        if (PathNormalizer.Resolve(device, bundle.ProjectDirectory, bundle.Variables.GetValueOrDefault("HOME")) is { } path)
-            return volume with { Options = new SortedDictionary<string, string>(volume.Options.ToDictionary(), StringComparer.Ordinal) { ["device"] = path } };
-        value.ReportError("bad_volume", $"{value.Path}: cannot resolve the path {ComposeProblemCollector.Quote(device)}, because the project directory or HOME is unknown.", "Use an absolute path.");
+        if (
+            PathNormalizer.Resolve(device, bundle.ProjectDirectory, bundle.Variables.GetValueOrDefault("HOME")) is
+            { } path
+        )
+            return volume with
+            {
+                Options = new SortedDictionary<string, string>(volume.Options.ToDictionary(), StringComparer.Ordinal)
+                {
+                    ["device"] = path,
+                },
+            };
+        value.ReportError(
+            "bad_volume",
+            $"{value.Path}: cannot resolve the path {ComposeProblemCollector.Quote(device)}, because the project directory or HOME is unknown.",
+            "Use an absolute path."
+        );
         return volume;
     }
 

@@ -6,7 +6,9 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Compose.Merging;
 
-/// <summary>Merges a project's documents into one: interpolates each, resolves its includes and extends, and merges them.</summary>
+/// <summary>
+/// Merges a project's documents into one: interpolates each, resolves its includes and extends, and merges them.
+/// </summary>
 internal sealed class ComposeProjectMerger
 {
     private readonly Bundle _bundle;
@@ -26,7 +28,9 @@ internal sealed class ComposeProjectMerger
         _includes = new IncludeStage(bundle, _merge, _budget, ReadIncluded, problems);
     }
 
-    /// <returns>In long forms, with paths relative to the project folder; null if it grew too large, which is reported.</returns>
+    /// <returns>
+    /// In long forms, with paths relative to the project folder; null if it grew too large, which is reported.
+    /// </returns>
     public YamlNode.Mapping? Read(IReadOnlyList<YamlNode.Mapping> documents, ComposeReadSettings scope)
     {
         var interpolation = new InterpolationStage(scope.Variables, _problems, _budget) { IsOff = !_interpolates };
@@ -36,10 +40,15 @@ internal sealed class ComposeProjectMerger
         YamlNode.Mapping? merged = null;
         foreach (var document in documents)
         {
-            var whole = RelativePathRewriter.FromProject(_longForms.Apply((YamlNode.Mapping)interpolation.Expand(document)), scope.Folder);
+            var whole = RelativePathRewriter.FromProject(
+                _longForms.Apply((YamlNode.Mapping)interpolation.Expand(document)),
+                scope.Folder
+            );
 
             // Before extends, because a service may extend one from an included file.
-            whole = extends.Apply(_includes.Apply(whole, scope with { Chain = [.. scope.Chain, .. GetDisplayNames(document, scope)] }));
+            whole = extends.Apply(
+                _includes.Apply(whole, scope with { Chain = [.. scope.Chain, .. GetDisplayNames(document, scope)] })
+            );
             merged = merged is null ? _merge.NormalizeDocument(whole) : _merge.Merge(merged, whole);
         }
 
@@ -54,7 +63,9 @@ internal sealed class ComposeProjectMerger
         var folder = _bundle.ProjectDirectory?.TrimEnd('/') + "/";
         if (scope.IsIncluded)
             return [PathNormalizer.Clean(file)];
-        return file.StartsWith('/') ? [file.StartsWith(folder, StringComparison.Ordinal) ? file[folder.Length..] : file] : [];
+        return file.StartsWith('/')
+            ? [file.StartsWith(folder, StringComparison.Ordinal) ? file[folder.Length..] : file]
+            : [];
     }
 
     private YamlNode.Mapping? ReadIncluded(IReadOnlyList<YamlNode.Mapping> documents, ComposeReadSettings scope)
@@ -63,7 +74,11 @@ internal sealed class ComposeProjectMerger
             return null;
         if (!_budget.TryAddIncludedNodes(merged))
         {
-            _problems.AddError(merged.Position, "yaml_too_large", $"After resolving includes, the files have more than {ComposeExpansionLimits.MaxIncludedNodes:N0} values.");
+            _problems.AddError(
+                merged.Position,
+                "yaml_too_large",
+                $"After resolving includes, the files have more than {ComposeExpansionLimits.MaxIncludedNodes:N0} values."
+            );
             return null;
         }
 
@@ -73,16 +88,37 @@ internal sealed class ComposeProjectMerger
     // Passes through the values of variables that only the included project has.
     private YamlNode.Mapping PassThroughVariables(YamlNode.Mapping document, ComposeReadSettings scope)
     {
-        if (scope.OwnVariables.Count == 0 || !_interpolates || document.Find("services") is not { Value: YamlNode.Mapping services } section)
+        if (
+            scope.OwnVariables.Count == 0
+            || !_interpolates
+            || document.Find("services") is not { Value: YamlNode.Mapping services } section
+        )
             return document;
-        var changed = services.Entries.Select(e => e.Value is YamlNode.Mapping service && service.Find("environment") is { Value: YamlNode.Mapping environment } entry
-            ? e with { Value = service.With("environment", entry.KeyPosition, environment with { Entries = [.. environment.Entries.Select(FillValue)] }) }
-            : e);
+        var changed = services.Entries.Select(e =>
+            e.Value is YamlNode.Mapping service
+            && service.Find("environment") is { Value: YamlNode.Mapping environment } entry
+                ? e with
+                {
+                    Value = service.With(
+                        "environment",
+                        entry.KeyPosition,
+                        environment with
+                        {
+                            Entries = [.. environment.Entries.Select(FillValue)],
+                        }
+                    ),
+                }
+                : e
+        );
         return document.With("services", section.KeyPosition, services with { Entries = [.. changed] });
 
-        YamlMappingEntry FillValue(YamlMappingEntry variable) => variable.Value.IsNull && scope.OwnVariables.TryGetValue(variable.Key, out var value)
-            ? variable with { Value = YamlNode.CreateText(variable.Value.Position, value) }
-            : variable;
+        YamlMappingEntry FillValue(YamlMappingEntry variable) =>
+            variable.Value.IsNull && scope.OwnVariables.TryGetValue(variable.Key, out var value)
+                ? variable with
+                {
+                    Value = YamlNode.CreateText(variable.Value.Position, value),
+                }
+                : variable;
     }
 }
 
@@ -96,4 +132,5 @@ internal sealed record ComposeReadSettings(
     IReadOnlyDictionary<string, string> Variables,
     IReadOnlyDictionary<string, string> OwnVariables,
     IReadOnlyList<string> Chain,
-    bool IsIncluded);
+    bool IsIncluded
+);

@@ -12,7 +12,13 @@ namespace Gantry.Compose.Merging;
 /// <param name="load">Loads a file of the bundle, in long forms, by its path from the project folder; reports a problem
 /// and returns null if there is none.</param>
 /// <param name="folder">The folder to which paths of the documents refer, relative to the project folder.</param>
-internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> load, YamlDocumentMerger merge, string folder, ComposeExpansionLimits budget, ComposeProblemCollector problems)
+internal sealed class ExtendsStage(
+    Func<string, YamlValue, YamlNode.Mapping?> load,
+    YamlDocumentMerger merge,
+    string folder,
+    ComposeExpansionLimits budget,
+    ComposeProblemCollector problems
+)
 {
     private const int MaxNamesShown = 10;
 
@@ -27,9 +33,14 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
 
         // The previous document's services with the same names are different ones.
         _resolved.Clear();
-        var entries = services.Entries.Select(e => e.Value is YamlNode.Mapping service && service.Find("extends") is not null
-            ? e with { Value = Resolve(services, "", e.Key, service) ?? service.Without("extends") }
-            : e);
+        var entries = services.Entries.Select(e =>
+            e.Value is YamlNode.Mapping service && service.Find("extends") is not null
+                ? e with
+                {
+                    Value = Resolve(services, "", e.Key, service) ?? service.Without("extends"),
+                }
+                : e
+        );
         return document.With("services", section.KeyPosition, services with { Entries = [.. entries] });
     }
 
@@ -43,7 +54,10 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
         var declared = new YamlValue(entry.Value, $"services.{name}.extends", problems);
         if (_chain.Contains((file, name)))
         {
-            declared.ReportError("extends_cycle", $"Circular extends between services: {string.Join(" -> ", _chain.Select(c => c.Service).Append(name))}.");
+            declared.ReportError(
+                "extends_cycle",
+                $"Circular extends between services: {string.Join(" -> ", _chain.Select(c => c.Service).Append(name))}."
+            );
             return null;
         }
 
@@ -54,7 +68,13 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
         return extended;
     }
 
-    private YamlNode.Mapping? Extend(YamlNode.Mapping services, string file, string name, YamlNode.Mapping service, YamlValue declared)
+    private YamlNode.Mapping? Extend(
+        YamlNode.Mapping services,
+        string file,
+        string name,
+        YamlNode.Mapping service,
+        YamlValue declared
+    )
     {
         var declaration = new ExtendsDeclaration();
         ExtendsAndIncludeMapper.ExtendsTable.Read(declared, declaration);
@@ -68,21 +88,40 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
         if (!budget.HasNodes || ResolveBaseService(services, file, declaration, declared) is not { } below)
             return null;
 
-        var extended = merge.MergeServices(merge.NormalizeService(below), service.Without("extends"), $"services.{name}") with { Tag = service.Tag };
+        var extended = merge.MergeServices(
+            merge.NormalizeService(below),
+            service.Without("extends"),
+            $"services.{name}"
+        ) with
+        {
+            Tag = service.Tag,
+        };
 
         // One large base under many services can grow huge, like YAML aliases.
         if (budget.TryAddNodes(extended))
             return extended;
-        declared.ReportError("yaml_too_large", $"After resolving extends, the services have more than {ComposeExpansionLimits.MaxNodes:N0} values.");
+        declared.ReportError(
+            "yaml_too_large",
+            $"After resolving extends, the services have more than {ComposeExpansionLimits.MaxNodes:N0} values."
+        );
         return null;
     }
 
-    private YamlNode.Mapping? ResolveBaseService(YamlNode.Mapping services, string file, ExtendsDeclaration declaration, YamlValue declared)
+    private YamlNode.Mapping? ResolveBaseService(
+        YamlNode.Mapping services,
+        string file,
+        ExtendsDeclaration declaration,
+        YamlValue declared
+    )
     {
         var (from, others) = (file, services);
         if (declaration.File is not null)
         {
-            from = RemoteComposePathDetector.Is(declaration.File) ? declaration.File : PathNormalizer.Clean(PathNormalizer.Join(file.Length == 0 ? folder : PathNormalizer.GetFolder(file), declaration.File));
+            from = RemoteComposePathDetector.Is(declaration.File)
+                ? declaration.File
+                : PathNormalizer.Clean(
+                    PathNormalizer.Join(file.Length == 0 ? folder : PathNormalizer.GetFolder(file), declaration.File)
+                );
             if (load(from, declared) is not { } document)
                 return null;
             others = document["services"] as YamlNode.Mapping ?? new YamlNode.Mapping(document.Position, []);
@@ -97,7 +136,10 @@ internal sealed class ExtendsStage(Func<string, YamlValue, YamlNode.Mapping?> lo
             declared.ReportError(
                 "bad_extends",
                 $"{declared.Path} refers to {ComposeProblemCollector.Quote(declaration.Service!)}, which is not a service of {(from.Length == 0 ? "this file" : ComposeProblemCollector.Quote(from))}.",
-                suggestion is not null ? $"Did you mean `{suggestion}`?" : $"Services in that file: {(others.Entries.Count == 0 ? "none" : string.Join(", ", others.Entries.Take(MaxNamesShown).Select(e => e.Key)))}.");
+                suggestion is not null
+                    ? $"Did you mean `{suggestion}`?"
+                    : $"Services in that file: {(others.Entries.Count == 0 ? "none" : string.Join(", ", others.Entries.Take(MaxNamesShown).Select(e => e.Key)))}."
+            );
             return null;
         }
 

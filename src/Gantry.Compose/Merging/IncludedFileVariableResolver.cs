@@ -11,7 +11,10 @@ public static class IncludedFileVariableResolver
     /// <param name="problems">Errors in these files.</param>
     /// <returns>The variables that the env files add to the parent's.</returns>
     public static IReadOnlyDictionary<string, string> ResolveAdditional(
-        IReadOnlyDictionary<string, string> parent, IEnumerable<BundleFile> envFiles, out IReadOnlyList<ComposeProblem> problems)
+        IReadOnlyDictionary<string, string> parent,
+        IEnumerable<BundleFile> envFiles,
+        out IReadOnlyList<ComposeProblem> problems
+    )
     {
         var added = new Dictionary<string, string>(StringComparer.Ordinal);
         var found = new List<ComposeProblem>();
@@ -31,7 +34,10 @@ public static class IncludedFileVariableResolver
     }
 
     /// <summary>Combines both sets of variables.</summary>
-    public static IReadOnlyDictionary<string, string> Merge(this IReadOnlyDictionary<string, string> parent, IReadOnlyDictionary<string, string> added)
+    public static IReadOnlyDictionary<string, string> Merge(
+        this IReadOnlyDictionary<string, string> parent,
+        IReadOnlyDictionary<string, string> added
+    )
     {
         if (added.Count == 0)
             return parent;

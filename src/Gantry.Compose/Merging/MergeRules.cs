@@ -52,7 +52,8 @@ internal static class MergeRules
 
     private static string? GetText(YamlNode node) => (node as YamlNode.Scalar)?.Text;
 
-    private static string? GetMemberText(YamlNode node, string key) => node is YamlNode.Mapping map && map[key] is YamlNode.Scalar scalar ? scalar.Text : null;
+    private static string? GetMemberText(YamlNode node, string key) =>
+        node is YamlNode.Mapping map && map[key] is YamlNode.Scalar scalar ? scalar.Text : null;
 
     private static string? GetPortKey(YamlNode node)
     {
@@ -85,9 +86,7 @@ internal static class MergeRules
 /// </summary>
 internal abstract record MergeRule
 {
-    private MergeRule()
-    {
-    }
+    private MergeRule() { }
 
     /// <summary>The later value replaces the earlier one completely.</summary>
     internal sealed record Replace : MergeRule;
@@ -95,7 +94,9 @@ internal abstract record MergeRule
     /// <summary>Options are merged only if both files use the same driver.</summary>
     internal sealed record SameDriver : MergeRule;
 
-    /// <summary>A list of <c>NAME=value</c>, merged like a mapping: a name without a value replaces an earlier one with a value.</summary>
+    /// <summary>
+    /// A list of <c>NAME=value</c>, merged like a mapping: a name without a value replaces an earlier one with a value.
+    /// </summary>
     internal sealed record KeyValueList : MergeRule;
 
     /// <summary>A list whose items have a key: a later item replaces the earlier one with the same key.</summary>

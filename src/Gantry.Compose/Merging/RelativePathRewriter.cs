@@ -23,14 +23,18 @@ internal static class RelativePathRewriter
         {
             service = RebaseItems(service, "env_file", f => RebaseMember(f, "path", folder));
             service = RebaseItems(service, "label_file", f => Rebase(f, folder));
-            service = service.Find("build") is { Value: YamlNode.Mapping build } entry ? service.With("build", entry.KeyPosition, RebaseBuild(build, folder)) : service;
+            service = service.Find("build") is { Value: YamlNode.Mapping build } entry
+                ? service.With("build", entry.KeyPosition, RebaseBuild(build, folder))
+                : service;
             return RebaseItems(service, "volumes", m => IsBind(m) ? RebaseMember(m, "source", folder) : m);
         });
         document = RebaseSection(document, "secrets", s => (YamlNode.Mapping)RebaseMember(s, "file", folder));
         document = RebaseSection(document, "configs", c => (YamlNode.Mapping)RebaseMember(c, "file", folder));
-        return RebaseSection(document, "volumes", volume => volume.Find("driver_opts") is { Value: YamlNode.Mapping options } entry && IsBindOption(options)
-            ? volume.With("driver_opts", entry.KeyPosition, RebaseMember(options, "device", folder))
-            : volume);
+        return RebaseSection(document, "volumes", volume =>
+            volume.Find("driver_opts") is { Value: YamlNode.Mapping options } entry && IsBindOption(options)
+                ? volume.With("driver_opts", entry.KeyPosition, RebaseMember(options, "device", folder))
+                : volume
+        );
     }
 
     // source: compose-go paths/resolve.go; in a build, `dockerfile` is relative to its context.
@@ -39,24 +43,62 @@ internal static class RelativePathRewriter
         if (build.Find("context") is { } context)
             build = build.With("context", context.KeyPosition, RebaseContext(context.Value, folder));
         if (build.Find("additional_contexts") is { Value: YamlNode.Mapping contexts } additional)
-            build = build.With("additional_contexts", additional.KeyPosition, contexts with { Entries = [.. contexts.Entries.Select(e => e with { Value = RebaseContext(e.Value, folder) })] });
+            build = build.With(
+                "additional_contexts",
+                additional.KeyPosition,
+                contexts with
+                {
+                    Entries = [.. contexts.Entries.Select(e => e with { Value = RebaseContext(e.Value, folder) })],
+                }
+            );
         if (build.Find("ssh") is { Value: YamlNode.Mapping keys } ssh)
-            build = build.With("ssh", ssh.KeyPosition, keys with { Entries = [.. keys.Entries.Select(e => e with { Value = Rebase(e.Value, folder) })] });
+            build = build.With(
+                "ssh",
+                ssh.KeyPosition,
+                keys with
+                {
+                    Entries = [.. keys.Entries.Select(e => e with { Value = Rebase(e.Value, folder) })],
+                }
+            );
         return RebaseItems(build, "ssh", k => RebaseSshKey(k, folder));
     }
 
     private static YamlNode RebaseContext(YamlNode node, string folder) =>
-        node is YamlNode.Scalar { Text: var text } && (RemoteComposePathDetector.Is(text) || BuildSpec.GetContextService(text) is not null) ? node : Rebase(node, folder);
+        node is YamlNode.Scalar { Text: var text }
+        && (RemoteComposePathDetector.Is(text) || BuildSpec.GetContextService(text) is not null)
+            ? node
+            : Rebase(node, folder);
 
     // ID=PATH; without a path it refers to the SSH agent.
     private static YamlNode RebaseSshKey(YamlNode node, string folder) =>
-        node is YamlNode.Scalar { Text: var text } scalar && text.IndexOf('=') is > 0 and var sign && Rebase(scalar with { Text = text[(sign + 1)..] }, folder) is YamlNode.Scalar path
-            ? scalar with { Text = text[..(sign + 1)] + path.Text }
+        node is YamlNode.Scalar { Text: var text } scalar
+        && text.IndexOf('=') is > 0 and var sign
+        && Rebase(scalar with { Text = text[(sign + 1)..] }, folder) is YamlNode.Scalar path
+            ? scalar with
+            {
+                Text = text[..(sign + 1)] + path.Text,
+            }
             : node;
 
-    private static YamlNode.Mapping RebaseSection(YamlNode.Mapping document, string section, Func<YamlNode.Mapping, YamlNode.Mapping> move) =>
+    private static YamlNode.Mapping RebaseSection(
+        YamlNode.Mapping document,
+        string section,
+        Func<YamlNode.Mapping, YamlNode.Mapping> move
+    ) =>
         document.Find(section) is { Value: YamlNode.Mapping members } entry
-            ? document.With(section, entry.KeyPosition, members with { Entries = [.. members.Entries.Select(e => e.Value is YamlNode.Mapping map ? e with { Value = move(map) } : e)] })
+            ? document.With(
+                section,
+                entry.KeyPosition,
+                members with
+                {
+                    Entries =
+                    [
+                        .. members.Entries.Select(e =>
+                            e.Value is YamlNode.Mapping map ? e with { Value = move(map) } : e
+                        ),
+                    ],
+                }
+            )
             : document;
 
     private static YamlNode.Mapping RebaseItems(YamlNode.Mapping service, string key, Func<YamlNode, YamlNode> move) =>
@@ -64,20 +106,35 @@ internal static class RelativePathRewriter
             ? service.With(key, entry.KeyPosition, list with { Items = [.. list.Items.Select(move)] })
             : service;
 
-    private static bool IsBind(YamlNode mount) => mount is YamlNode.Mapping map && map["type"] is YamlNode.Scalar { Text: "bind" };
+    private static bool IsBind(YamlNode mount) =>
+        mount is YamlNode.Mapping map && map["type"] is YamlNode.Scalar { Text: "bind" };
 
     private static bool IsBindOption(YamlNode.Mapping options) =>
         options["o"] is YamlNode.Scalar { Text: var text } && VolumeSpecMapper.IsBind(text);
 
     private static YamlNode RebaseMember(YamlNode node, string key, string folder) =>
-        node is YamlNode.Mapping map && map.Find(key) is { } entry ? map.With(key, entry.KeyPosition, Rebase(entry.Value, folder)) : node;
+        node is YamlNode.Mapping map && map.Find(key) is { } entry
+            ? map.With(key, entry.KeyPosition, Rebase(entry.Value, folder))
+            : node;
 
     private static YamlNode Rebase(YamlNode node, string folder)
     {
         // A variable that is not replaced may contain an absolute path.
-        if (node is not YamlNode.Scalar { Text: { Length: > 0 } path } scalar || path.StartsWith('/') || path.StartsWith('$') || path.StartsWith('~') || path.Contains('\\'))
+        if (
+            node is not YamlNode.Scalar { Text: { Length: > 0 } path } scalar
+            || path.StartsWith('/')
+            || path.StartsWith('$')
+            || path.StartsWith('~')
+            || path.Contains('\\')
+        )
             return node;
         var moved = PathNormalizer.Join(folder, path);
-        return scalar with { Text = moved.Length == 0 ? "." : VolumeNormalizer.IsHostPath(moved) ? moved : "./" + moved };
+        return scalar with
+        {
+            Text =
+                moved.Length == 0 ? "."
+                : VolumeNormalizer.IsHostPath(moved) ? moved
+                : "./" + moved,
+        };
     }
 }

@@ -9,11 +9,13 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector problems)
     /// Applies the merge rules within one document: removes <c>!reset</c> members, and in lists with unique items a
     /// later duplicate replaces the earlier one.
     /// </summary>
-    public YamlNode.Mapping NormalizeDocument(YamlNode.Mapping document) => (YamlNode.Mapping)Normalize(document, ComposeKeyPathPattern.Root);
+    public YamlNode.Mapping NormalizeDocument(YamlNode.Mapping document) =>
+        (YamlNode.Mapping)Normalize(document, ComposeKeyPathPattern.Root);
 
     public YamlNode.Mapping NormalizeService(YamlNode.Mapping service) => NormalizeMapping(service, "services.*");
 
-    public YamlNode.Mapping Merge(YamlNode.Mapping earlier, YamlNode.Mapping later) => MergeMaps(earlier, later, ComposeKeyPathPattern.Root, "");
+    public YamlNode.Mapping Merge(YamlNode.Mapping earlier, YamlNode.Mapping later) =>
+        MergeMaps(earlier, later, ComposeKeyPathPattern.Root, "");
 
     /// <summary>Merges one service over another for <c>extends</c>.</summary>
     public YamlNode.Mapping MergeServices(YamlNode.Mapping earlier, YamlNode.Mapping later, string path) =>
@@ -38,7 +40,15 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector problems)
             else if (arePairs && entry.Value.IsNull)
                 entries[position] = entry with { Value = Normalize(entry.Value, child) };
             else
-                entries[position] = entry with { Value = MergeNodes(entries[position].Value, entry.Value, child, path.Length == 0 ? entry.Key : $"{path}.{entry.Key}") };
+                entries[position] = entry with
+                {
+                    Value = MergeNodes(
+                        entries[position].Value,
+                        entry.Value,
+                        child,
+                        path.Length == 0 ? entry.Key : $"{path}.{entry.Key}"
+                    ),
+                };
         }
 
         entries.RemoveAll(e => removed.Contains(e.Key));
@@ -56,7 +66,9 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector problems)
         switch (earlier, later)
         {
             case (YamlNode.Mapping from, YamlNode.Mapping to):
-                return rule is MergeRule.SameDriver && HaveOtherDrivers(from, to) ? Normalize(to, pattern) : MergeMaps(from, to, pattern, path);
+                return rule is MergeRule.SameDriver && HaveOtherDrivers(from, to)
+                    ? Normalize(to, pattern)
+                    : MergeMaps(from, to, pattern, path);
             case (YamlNode.Sequence from, YamlNode.Sequence to):
                 return Normalize(to with { Items = [.. from.Items, .. to.Items] }, pattern);
             case (YamlNode.Scalar, YamlNode.Scalar):
@@ -66,7 +78,8 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector problems)
                     later.Position,
                     "merge_conflict",
                     $"Cannot override {path}: it is {earlier.KindName} on line {earlier.Position.Line} of {earlier.Position.File}, and {later.KindName} here.",
-                    "Use the tag !override to replace the earlier value completely.");
+                    "Use the tag !override to replace the earlier value completely."
+                );
                 return earlier;
         }
     }
@@ -74,12 +87,13 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector problems)
     private static bool HaveOtherDrivers(YamlNode.Mapping earlier, YamlNode.Mapping later) =>
         earlier["driver"] is YamlNode.Scalar from && later["driver"] is YamlNode.Scalar to && from.Text != to.Text;
 
-    private YamlNode Normalize(YamlNode node, string pattern) => node switch
-    {
-        YamlNode.Mapping map => NormalizeMapping(map, pattern),
-        YamlNode.Sequence list => NormalizeList(list, pattern),
-        _ => node.Tag is MergeTag.None ? node : node with { Tag = MergeTag.None },
-    };
+    private YamlNode Normalize(YamlNode node, string pattern) =>
+        node switch
+        {
+            YamlNode.Mapping map => NormalizeMapping(map, pattern),
+            YamlNode.Sequence list => NormalizeList(list, pattern),
+            _ => node.Tag is MergeTag.None ? node : node with { Tag = MergeTag.None },
+        };
 
     private YamlNode.Mapping NormalizeMapping(YamlNode.Mapping map, string pattern)
     {
@@ -111,12 +125,17 @@ internal sealed class YamlDocumentMerger(ComposeProblemCollector problems)
             }
             else
             {
-                items[places[key]] = unique.MergesItems && items[places[key]] is YamlNode.Mapping from && item is YamlNode.Mapping to
-                    ? MergeMaps(from, to, pattern, pattern)
-                    : item;
+                items[places[key]] =
+                    unique.MergesItems && items[places[key]] is YamlNode.Mapping from && item is YamlNode.Mapping to
+                        ? MergeMaps(from, to, pattern, pattern)
+                        : item;
             }
         }
 
-        return list with { Items = items, Tag = MergeTag.None };
+        return list with
+        {
+            Items = items,
+            Tag = MergeTag.None,
+        };
     }
 }

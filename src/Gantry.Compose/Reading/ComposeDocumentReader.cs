@@ -10,13 +10,22 @@ internal static class ComposeDocumentReader
     /// mapping.
     /// </summary>
     /// <param name="yamlCache">Cache of parsed files.</param>
-    public static IReadOnlyList<YamlNode.Mapping>? Read(BundleFile file, ComposeProblemCollector problems, ParsedYamlCache? yamlCache = null)
+    public static IReadOnlyList<YamlNode.Mapping>? Read(
+        BundleFile file,
+        ComposeProblemCollector problems,
+        ParsedYamlCache? yamlCache = null
+    )
     {
         if ((yamlCache ?? new ParsedYamlCache()).Read(file, problems) is not { } read)
             return null;
         var others = read.Where(d => d is not YamlNode.Mapping && !d.IsNull).ToList();
         foreach (var other in others)
-            problems.AddError(other.Position, "wrong_type", $"A compose file must be a mapping, but this one is {other.KindName}.", "It must start with `services:`.");
+            problems.AddError(
+                other.Position,
+                "wrong_type",
+                $"A compose file must be a mapping, but this one is {other.KindName}.",
+                "It must start with `services:`."
+            );
         return others.Count == 0 ? [.. read.OfType<YamlNode.Mapping>()] : null;
     }
 }

@@ -1,6 +1,8 @@
 namespace Gantry.Compose.Reading;
 
-/// <summary>A YAML document as a tree with the source position of every part. Aliases are expanded: they share nodes.</summary>
+/// <summary>
+/// A YAML document as a tree with the source position of every part. Aliases are expanded: they share nodes.
+/// </summary>
 internal abstract record YamlNode
 {
     private YamlNode(SourcePosition position) => Position = position;
@@ -12,19 +14,21 @@ internal abstract record YamlNode
     public bool IsNull => this is Scalar { Kind: ScalarKind.Null };
 
     /// <summary>Name of this kind of node in messages.</summary>
-    public string KindName => this switch
-    {
-        Mapping => "a mapping",
-        Sequence => "a list",
-        Scalar { Kind: ScalarKind.Null } => "empty",
-        Scalar { Kind: ScalarKind.Bool } => "a boolean",
-        Scalar { Kind: ScalarKind.Integer or ScalarKind.Float } => "a number",
-        _ => "text",
-    };
+    public string KindName =>
+        this switch
+        {
+            Mapping => "a mapping",
+            Sequence => "a list",
+            Scalar { Kind: ScalarKind.Null } => "empty",
+            Scalar { Kind: ScalarKind.Bool } => "a boolean",
+            Scalar { Kind: ScalarKind.Integer or ScalarKind.Float } => "a number",
+            _ => "text",
+        };
 
     public static Scalar CreateText(SourcePosition position, string text) => new(position, text, ScalarKind.Text);
 
-    public static Scalar CreateBool(SourcePosition position, bool value) => new(position, value ? "true" : "false", ScalarKind.Bool);
+    public static Scalar CreateBool(SourcePosition position, bool value) =>
+        new(position, value ? "true" : "false", ScalarKind.Bool);
 
     public static Scalar CreateNull(SourcePosition position) => new(position, "", ScalarKind.Null);
 
@@ -33,7 +37,8 @@ internal abstract record YamlNode
 
     internal sealed record Sequence(SourcePosition Position, IReadOnlyList<YamlNode> Items) : YamlNode(Position);
 
-    internal sealed record Mapping(SourcePosition Position, IReadOnlyList<YamlMappingEntry> Entries) : YamlNode(Position)
+    internal sealed record Mapping(SourcePosition Position, IReadOnlyList<YamlMappingEntry> Entries)
+        : YamlNode(Position)
     {
         public YamlNode? this[string key] => Find(key)?.Value;
 

@@ -10,7 +10,9 @@ namespace Gantry.Compose.Reading;
 /// </summary>
 internal sealed class YamlParser
 {
-    /// <summary>Rejects unpaired surrogates, which JSON can contain: a file written from them could not be read again.</summary>
+    /// <summary>
+    /// Rejects unpaired surrogates, which JSON can contain: a file written from them could not be read again.
+    /// </summary>
     public static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private readonly string _file;
@@ -24,7 +26,9 @@ internal sealed class YamlParser
         _parser = new Parser(new StringReader(text));
     }
 
-    /// <summary>Returns the documents of the text in order; null if it was rejected, with the reason in the log.</summary>
+    /// <summary>
+    /// Returns the documents of the text in order; null if it was rejected, with the reason in the log.
+    /// </summary>
     public static IReadOnlyList<YamlNode>? Read(string file, string text, ComposeProblemCollector problems)
     {
         try
@@ -32,7 +36,10 @@ internal sealed class YamlParser
             if (Utf8.GetByteCount(text) > YamlSizeLimits.MaxFileBytes)
             {
                 throw new InvalidYamlException(
-                    new SourcePosition(file, 1, 1), "yaml_too_large", $"The file is larger than {YamlSizeLimits.MaxFileBytes / (1024 * 1024)} MiB.");
+                    new SourcePosition(file, 1, 1),
+                    "yaml_too_large",
+                    $"The file is larger than {YamlSizeLimits.MaxFileBytes / (1024 * 1024)} MiB."
+                );
             }
 
             return new YamlParser(file, text).ParseDocuments();
@@ -45,15 +52,31 @@ internal sealed class YamlParser
         {
             var position = new SourcePosition(file, (int)Math.Max(1, ex.Start.Line), (int)Math.Max(1, ex.Start.Column));
             if (YamlSyntaxAdvisor.FindTab(text, position) is { } tab)
-                problems.AddError(tab, "yaml_syntax", "Invalid YAML: the line starts with a tab.", "YAML does not allow tabs for indentation; use spaces.");
+                problems.AddError(
+                    tab,
+                    "yaml_syntax",
+                    "Invalid YAML: the line starts with a tab.",
+                    "YAML does not allow tabs for indentation; use spaces."
+                );
             else
-                problems.AddError(position, "yaml_syntax", $"Invalid YAML: {FormatMessage(ex)}", YamlSyntaxAdvisor.Suggest(text, position.Line, ex.Message));
+                problems.AddError(
+                    position,
+                    "yaml_syntax",
+                    $"Invalid YAML: {FormatMessage(ex)}",
+                    YamlSyntaxAdvisor.Suggest(text, position.Line, ex.Message)
+                );
         }
         catch (EncoderFallbackException ex)
         {
-            problems.AddError(GetPositionAt(file, text, ex.Index), "yaml_syntax", "Invalid YAML: incomplete Unicode character.", "Save the file as UTF-8.");
+            problems.AddError(
+                GetPositionAt(file, text, ex.Index),
+                "yaml_syntax",
+                "Invalid YAML: incomplete Unicode character.",
+                "Save the file as UTF-8."
+            );
         }
-        catch (Exception ex) when (ex is ArgumentException or InvalidOperationException or FormatException or OverflowException)
+        catch (Exception ex)
+            when (ex is ArgumentException or InvalidOperationException or FormatException or OverflowException)
         {
             // The YAML library throws these for some malformed texts, for example an escape beyond Unicode.
             problems.AddError(new SourcePosition(file, 1, 1), "yaml_syntax", $"Invalid YAML: {ex.Message}");
@@ -127,9 +150,17 @@ internal sealed class YamlParser
     private YamlNode Expand(AnchorAlias alias, SourcePosition position)
     {
         if (!_anchors.TryGetValue(alias.Value.Value, out var anchored))
-            throw new InvalidYamlException(position, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} has no anchor defined before it.");
+            throw new InvalidYamlException(
+                position,
+                "yaml_alias",
+                $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} has no anchor defined before it."
+            );
         if (anchored.Node is not { } node)
-            throw new InvalidYamlException(position, "yaml_alias", $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} is used inside its own anchor.");
+            throw new InvalidYamlException(
+                position,
+                "yaml_alias",
+                $"The alias {ComposeProblemCollector.Quote("*" + alias.Value.Value)} is used inside its own anchor."
+            );
 
         _budget.CountAlias(position);
         _budget.Consume(anchored.Nodes, anchored.Characters, position);
@@ -139,7 +170,11 @@ internal sealed class YamlParser
     private YamlNode.Scalar ReadScalar(Scalar scalar, SourcePosition position)
     {
         _budget.Consume(0, scalar.Value.Length, position);
-        return new YamlNode.Scalar(position, YamlTagParser.GetText(scalar, position), YamlTagParser.ResolveKind(scalar, position));
+        return new YamlNode.Scalar(
+            position,
+            YamlTagParser.GetText(scalar, position),
+            YamlTagParser.ResolveKind(scalar, position)
+        );
     }
 
     private YamlNode.Sequence ReadList(SourcePosition position, int depth)
@@ -166,7 +201,8 @@ internal sealed class YamlParser
                     keyAt,
                     "duplicate_key",
                     $"Duplicate key {ComposeProblemCollector.Quote(key.Text)}: it is already defined on line {keys[key.Text].Line}.",
-                    "Remove one of them, or merge their values.");
+                    "Remove one of them, or merge their values."
+                );
             }
 
             ReadNext();
@@ -181,31 +217,55 @@ internal sealed class YamlParser
         entries.EnsureCapacity(entries.Count + merged.Sum(m => m.Entries.Count));
         keys.EnsureCapacity(keys.Count + merged.SkipLast(1).Sum(m => m.Entries.Count));
 
-        // The map's own members take precedence, then those of the first merged map. Nothing looks up the keys of the last one.
+        // The map's own members take precedence, then those of the first merged map. Nothing looks up the keys of the
+        // last one.
         foreach (var (index, map) in merged.Index())
-            entries.AddRange(index == merged.Count - 1 ? map.Entries.Where(e => !keys.ContainsKey(e.Key)) : map.Entries.Where(e => keys.TryAdd(e.Key, e.KeyPosition)));
+            entries.AddRange(
+                index == merged.Count - 1
+                    ? map.Entries.Where(e => !keys.ContainsKey(e.Key))
+                    : map.Entries.Where(e => keys.TryAdd(e.Key, e.KeyPosition))
+            );
 
         return new YamlNode.Mapping(position, entries);
     }
 
-    private YamlNode.Scalar ReadKey(int depth, SourcePosition position) => ReadNode(depth + 1) switch
-    {
-        YamlNode.Scalar { Kind: ScalarKind.Text } key => key,
-        YamlNode.Scalar { Kind: not ScalarKind.Null } key => throw new InvalidYamlException(position, "yaml_key", $"Keys must be strings, but {key.Text} is {key.KindName}.", $"Write it in quotes: \"{key.Text}\"."),
-        var other => throw new InvalidYamlException(position, "yaml_key", $"Keys must be strings, but this one is {other.KindName}."),
-    };
+    private YamlNode.Scalar ReadKey(int depth, SourcePosition position) =>
+        ReadNode(depth + 1) switch
+        {
+            YamlNode.Scalar { Kind: ScalarKind.Text } key => key,
+            YamlNode.Scalar { Kind: not ScalarKind.Null } key => throw new InvalidYamlException(
+                position,
+                "yaml_key",
+                $"Keys must be strings, but {key.Text} is {key.KindName}.",
+                $"Write it in quotes: \"{key.Text}\"."
+            ),
+            var other => throw new InvalidYamlException(
+                position,
+                "yaml_key",
+                $"Keys must be strings, but this one is {other.KindName}."
+            ),
+        };
 
-    private static IEnumerable<YamlNode.Mapping> GetMergeSources(YamlNode value, SourcePosition position) => value switch
-    {
-        YamlNode.Mapping map => [map],
-        YamlNode.Sequence list when list.Items.All(i => i is YamlNode.Mapping) => list.Items.Cast<YamlNode.Mapping>(),
-        _ => throw new InvalidYamlException(position, "yaml_merge", $"'<<' takes a mapping or a list of mappings, but this is {value.KindName}."),
-    };
+    private static IEnumerable<YamlNode.Mapping> GetMergeSources(YamlNode value, SourcePosition position) =>
+        value switch
+        {
+            YamlNode.Mapping map => [map],
+            YamlNode.Sequence list when list.Items.All(i => i is YamlNode.Mapping) =>
+                list.Items.Cast<YamlNode.Mapping>(),
+            _ => throw new InvalidYamlException(
+                position,
+                "yaml_merge",
+                $"'<<' takes a mapping or a list of mappings, but this is {value.KindName}."
+            ),
+        };
 
     private ParsingEvent ReadNext() =>
-        _parser.MoveNext() && _parser.Current is { } parsed ? parsed : throw new InvalidOperationException("unexpected end of the file");
+        _parser.MoveNext() && _parser.Current is { } parsed
+            ? parsed
+            : throw new InvalidOperationException("unexpected end of the file");
 
-    private SourcePosition GetPosition(ParsingEvent parsed) => new(_file, (int)parsed.Start.Line, (int)parsed.Start.Column);
+    private SourcePosition GetPosition(ParsingEvent parsed) =>
+        new(_file, (int)parsed.Start.Line, (int)parsed.Start.Column);
 
     /// <param name="Node">Null while the anchored node is still being read.</param>
     private sealed record AnchoredNode(YamlNode? Node, int Nodes, long Characters)

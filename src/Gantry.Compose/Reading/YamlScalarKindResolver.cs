@@ -2,15 +2,18 @@ using System.Text.RegularExpressions;
 
 namespace Gantry.Compose.Reading;
 
-/// <summary>Determines the type of a plain scalar by YAML 1.2's core schema. source: yaml.org/spec/1.2.2 chapter 10.3</summary>
+/// <summary>
+/// Determines the type of a plain scalar by YAML 1.2's core schema. source: yaml.org/spec/1.2.2 chapter 10.3
+/// </summary>
 internal static partial class YamlScalarKindResolver
 {
-    public static ScalarKind Resolve(string text) => text switch
-    {
-        "" or "~" or "null" or "Null" or "NULL" => ScalarKind.Null,
-        "true" or "True" or "TRUE" or "false" or "False" or "FALSE" => ScalarKind.Bool,
-        _ => ResolveNumber(text),
-    };
+    public static ScalarKind Resolve(string text) =>
+        text switch
+        {
+            "" or "~" or "null" or "Null" or "NULL" => ScalarKind.Null,
+            "true" or "True" or "TRUE" or "false" or "False" or "FALSE" => ScalarKind.Bool,
+            _ => ResolveNumber(text),
+        };
 
     private static ScalarKind ResolveNumber(string text)
     {
@@ -27,6 +30,8 @@ internal static partial class YamlScalarKindResolver
     [GeneratedRegex(@"\A(?:[-+]?[0-9]+|0o[0-7]+|0x[0-9a-fA-F]+)\z")]
     private static partial Regex IntegerRegex();
 
-    [GeneratedRegex(@"\A(?:[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?|[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))\z")]
+    [GeneratedRegex(
+        @"\A(?:[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?|[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))\z"
+    )]
     private static partial Regex FloatRegex();
 }

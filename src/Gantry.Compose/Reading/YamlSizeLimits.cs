@@ -28,19 +28,31 @@ internal sealed class YamlSizeLimits
     public static void CheckDepth(int depth, SourcePosition position)
     {
         if (depth > MaxDepth)
-            throw new InvalidYamlException(position, "yaml_too_deep", $"Lists and mappings are nested more than {MaxDepth} deep.");
+            throw new InvalidYamlException(
+                position,
+                "yaml_too_deep",
+                $"Lists and mappings are nested more than {MaxDepth} deep."
+            );
     }
 
     public void CountAlias(SourcePosition position)
     {
         if (++_aliases > MaxAliases)
-            throw new InvalidYamlException(position, "yaml_too_large", $"The file has more than {MaxAliases:N0} YAML aliases (*name).");
+            throw new InvalidYamlException(
+                position,
+                "yaml_too_large",
+                $"The file has more than {MaxAliases:N0} YAML aliases (*name)."
+            );
     }
 
     public void CountDocument(SourcePosition position)
     {
         if (++_documents > MaxDocuments)
-            throw new InvalidYamlException(position, "yaml_too_large", $"The file has more than {MaxDocuments} documents.");
+            throw new InvalidYamlException(
+                position,
+                "yaml_too_large",
+                $"The file has more than {MaxDocuments} documents."
+            );
     }
 
     public void Consume(int nodes, long characters, SourcePosition position)
@@ -52,7 +64,8 @@ internal sealed class YamlSizeLimits
             throw new InvalidYamlException(
                 position,
                 "yaml_too_large",
-                $"The file is too large once its YAML aliases (*name) are expanded: the limit is {MaxNodes:N0} values or {MaxCharacters / (1024 * 1024)} MiB of text.");
+                $"The file is too large once its YAML aliases (*name) are expanded: the limit is {MaxNodes:N0} values or {MaxCharacters / (1024 * 1024)} MiB of text."
+            );
         }
     }
 }

@@ -26,7 +26,13 @@ internal static partial class YamlSyntaxAdvisor
             return "This looks like a web page: download the raw file instead.";
         if (message.Contains("expected '-' indicator", StringComparison.Ordinal))
             return "Do not mix lines with and without a dash: use either `- NAME=value` or `NAME: value` for all of them.";
-        if (message.Contains("quoted scalar", StringComparison.Ordinal) && (message.Contains("wrong indentation", StringComparison.Ordinal) || message.Contains("unexpected end", StringComparison.Ordinal)))
+        if (
+            message.Contains("quoted scalar", StringComparison.Ordinal)
+            && (
+                message.Contains("wrong indentation", StringComparison.Ordinal)
+                || message.Contains("unexpected end", StringComparison.Ordinal)
+            )
+        )
             return "Check for an unclosed quote.";
 
         var lines = GetNearbyLines(text, line).ToList();
@@ -38,13 +44,25 @@ internal static partial class YamlSyntaxAdvisor
             return "A space is missing after the dash.";
         if (message.Contains("expected key", StringComparison.Ordinal) && SuggestIndentation(text, line) is { } uneven)
             return uneven;
-        return message.Contains("invalid mapping", StringComparison.Ordinal) ? "Quote the value if it contains ': ', or check the indentation." : null;
+        return message.Contains("invalid mapping", StringComparison.Ordinal)
+            ? "Quote the value if it contains ': ', or check the indentation."
+            : null;
     }
 
     private static string? SuggestIndentation(string text, int line)
     {
-        var above = text.Split('\n').Take(line).Index().Where(l => l.Item.AsSpan().TrimStart() is { IsEmpty: false } rest && rest[0] is not '#').TakeLast(2).ToList();
-        return above is [var upper, var lower] && lower.Index == line - 1 && GetIndent(upper.Item) is var wide && GetIndent(lower.Item) is var narrow && narrow < wide
+        var above = text.Split('\n')
+            .Take(line)
+            .Index()
+            .Where(l => l.Item.AsSpan().TrimStart() is { IsEmpty: false } rest && rest[0] is not '#')
+            .TakeLast(2)
+            .ToList();
+        return
+            above is [var upper, var lower]
+            && lower.Index == line - 1
+            && GetIndent(upper.Item) is var wide
+            && GetIndent(lower.Item) is var narrow
+            && narrow < wide
             ? $"This line is indented by {narrow} spaces, but line {upper.Index + 1} by {wide}: keys of the same mapping must start in the same column."
             : null;
     }

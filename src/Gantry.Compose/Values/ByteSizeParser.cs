@@ -13,10 +13,19 @@ internal static class ByteSizeParser
         var digits = 0;
         while (digits < text.Length && (char.IsAsciiDigit(text[digits]) || text[digits] is '.'))
             digits++;
-        if (!decimal.TryParse(text.AsSpan(0, digits), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+        if (
+            !decimal.TryParse(
+                text.AsSpan(0, digits),
+                NumberStyles.AllowDecimalPoint,
+                CultureInfo.InvariantCulture,
+                out var number
+            )
+        )
             return null;
 
-        return GetMultiplier(text[digits..].TrimStart(' ').ToLowerInvariant()) is { } factor && number <= long.MaxValue / factor
+        return
+            GetMultiplier(text[digits..].TrimStart(' ').ToLowerInvariant()) is { } factor
+            && number <= long.MaxValue / factor
             ? (long)(number * factor)
             : null;
     }

@@ -8,7 +8,16 @@ internal static class DurationParser
     // Longest first, so that "ms" is not read as minutes.
     private static readonly (string Unit, double Seconds)[] Units =
     [
-        ("ns", 1e-9), ("us", 1e-6), ("µs", 1e-6), ("μs", 1e-6), ("ms", 1e-3), ("s", 1), ("m", 60), ("h", 3600), ("d", 86_400), ("w", 604_800),
+        ("ns", 1e-9),
+        ("us", 1e-6),
+        ("µs", 1e-6),
+        ("μs", 1e-6),
+        ("ms", 1e-3),
+        ("s", 1),
+        ("m", 60),
+        ("h", 3600),
+        ("d", 86_400),
+        ("w", 604_800),
     ];
 
     private static readonly double MaxSeconds = TimeSpan.FromDays(3650).TotalSeconds;
@@ -26,7 +35,14 @@ internal static class DurationParser
             var digits = 0;
             while (digits < rest.Length && (char.IsAsciiDigit(rest[digits]) || rest[digits] is '.'))
                 digits++;
-            if (!double.TryParse(rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
+            if (
+                !double.TryParse(
+                    rest[..digits],
+                    NumberStyles.AllowDecimalPoint,
+                    CultureInfo.InvariantCulture,
+                    out var number
+                )
+            )
                 return null;
 
             rest = rest[digits..];
@@ -36,7 +52,9 @@ internal static class DurationParser
             rest = rest[unit.Unit.Length..];
         }
 
-        return text.Length == 0 || seconds > MaxSeconds ? null : TimeSpan.FromTicks((long)Math.Round(seconds * TimeSpan.TicksPerSecond));
+        return text.Length == 0 || seconds > MaxSeconds
+            ? null
+            : TimeSpan.FromTicks((long)Math.Round(seconds * TimeSpan.TicksPerSecond));
     }
 
     /// <summary>Writes a duration in the form that <see cref="Parse"/> reads.</summary>
@@ -45,7 +63,9 @@ internal static class DurationParser
         if (value == TimeSpan.Zero)
             return "0s";
         var text = "";
-        foreach (var (amount, unit) in new[] { ((long)value.TotalHours, "h"), (value.Minutes, "m"), (value.Seconds, "s") })
+        foreach (
+            var (amount, unit) in new[] { ((long)value.TotalHours, "h"), (value.Minutes, "m"), (value.Seconds, "s") }
+        )
             text += amount > 0 ? $"{amount}{unit}" : "";
         var nanoseconds = value.Ticks % TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick;
         if (nanoseconds > 0)

@@ -6,21 +6,38 @@ namespace Gantry.Compose.Values;
 internal static partial class MisspelledUnitAdvisor
 {
     private static readonly (string Beginning, string Unit)[] Durations =
-        [("ms", "ms"), ("mil", "ms"), ("us", "us"), ("mic", "us"), ("s", "s"), ("m", "m"), ("h", "h"), ("d", "d"), ("w", "w")];
+    [
+        ("ms", "ms"),
+        ("mil", "ms"),
+        ("us", "us"),
+        ("mic", "us"),
+        ("s", "s"),
+        ("m", "m"),
+        ("h", "h"),
+        ("d", "d"),
+        ("w", "w"),
+    ];
 
     /// <returns>A sentence; null if there is no good guess.</returns>
     public static string? SuggestDuration(string text) =>
-        SuggestUnit(text, Durations) is { } suggestion && DurationParser.Parse(suggestion) is not null ? $"Did you mean {suggestion}?" : null;
+        SuggestUnit(text, Durations) is { } suggestion && DurationParser.Parse(suggestion) is not null
+            ? $"Did you mean {suggestion}?"
+            : null;
 
     /// <returns>A sentence; null if there is no good guess.</returns>
     public static string? SuggestSize(string text) =>
-        SuggestUnit(text, [("k", "k"), ("m", "m"), ("g", "g"), ("t", "t"), ("b", "b")]) is { } suggestion && ByteSizeParser.Parse(suggestion) is not null ? $"Did you mean {suggestion}?" : null;
+        SuggestUnit(text, [("k", "k"), ("m", "m"), ("g", "g"), ("t", "t"), ("b", "b")]) is { } suggestion
+        && ByteSizeParser.Parse(suggestion) is not null
+            ? $"Did you mean {suggestion}?"
+            : null;
 
     private static string? SuggestUnit(string text, (string Beginning, string Unit)[] units)
     {
         if (AmountRegex().Match(text) is not { Success: true } match)
             return null;
-        var unit = units.FirstOrDefault(u => match.Groups["unit"].Value.StartsWith(u.Beginning, StringComparison.OrdinalIgnoreCase)).Unit;
+        var unit = units
+            .FirstOrDefault(u => match.Groups["unit"].Value.StartsWith(u.Beginning, StringComparison.OrdinalIgnoreCase))
+            .Unit;
         return unit is null ? null : match.Groups["number"].Value.Replace(',', '.') + unit;
     }
 

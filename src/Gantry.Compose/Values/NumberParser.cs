@@ -14,7 +14,13 @@ internal static class NumberParser
     public static bool TryInteger(string text, out long number)
     {
         if (text.StartsWith("0x", StringComparison.Ordinal))
-            return long.TryParse(text.AsSpan(2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number) && number >= 0;
+            return long.TryParse(
+                    text.AsSpan(2),
+                    NumberStyles.AllowHexSpecifier,
+                    CultureInfo.InvariantCulture,
+                    out number
+                )
+                && number >= 0;
         if (text.StartsWith("0o", StringComparison.Ordinal))
             return TryOctal(text.AsSpan(2), out number);
         return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
@@ -33,7 +39,12 @@ internal static class NumberParser
 
     /// <returns>Null if it is not a number of CPUs.</returns>
     public static long? ParseCpuNanos(string text) =>
-        decimal.TryParse(text, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var cpus) && cpus is >= 0 and <= MaxCpus
+        decimal.TryParse(
+            text,
+            NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent,
+            CultureInfo.InvariantCulture,
+            out var cpus
+        ) && cpus is >= 0 and <= MaxCpus
             ? (long)Math.Round(cpus * NanosPerCpu)
             : null;
 

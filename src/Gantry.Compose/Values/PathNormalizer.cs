@@ -14,15 +14,17 @@ internal static class PathNormalizer
     }
 
     /// <summary>Joins a folder and a path in it. The result is relative to the same base as the folder.</summary>
-    public static string Join(string folder, string path) => folder == "." || path.StartsWith('/') ? path : Clean($"{folder}/{path}");
+    public static string Join(string folder, string path) =>
+        folder == "." || path.StartsWith('/') ? path : Clean($"{folder}/{path}");
 
     /// <summary>Returns the folder of a normalized path: <c>.</c> for a file in the project folder itself.</summary>
-    public static string GetFolder(string path) => path.LastIndexOf('/') switch
-    {
-        < 0 => ".",
-        0 => "/",
-        var slash => path[..slash],
-    };
+    public static string GetFolder(string path) =>
+        path.LastIndexOf('/') switch
+        {
+            < 0 => ".",
+            0 => "/",
+            var slash => path[..slash],
+        };
 
     /// <summary>Removes <c>.</c>, <c>..</c> and double slashes; an absolute path stays absolute.</summary>
     public static string Clean(string path)

@@ -2,7 +2,10 @@ using System.Text;
 
 namespace Gantry.Compose.Values;
 
-/// <summary>Splits a command as a POSIX shell would, without expanding anything. source: mattn/go-shellwords as compose-go uses it</summary>
+/// <summary>
+/// Splits a command as a POSIX shell would, without expanding anything. source: mattn/go-shellwords as compose-go uses
+/// it
+/// </summary>
 internal static class ShellWordSplitter
 {
     /// <returns>Null if a quote is not closed, or the text ends with a backslash.</returns>

@@ -24,7 +24,8 @@ internal static class SpellingAdvisor
             .FirstOrDefault();
     }
 
-    private static string Fold(string word) => word.ToLowerInvariant().Replace("_", "", StringComparison.Ordinal).Replace("-", "", StringComparison.Ordinal);
+    private static string Fold(string word) =>
+        word.ToLowerInvariant().Replace("_", "", StringComparison.Ordinal).Replace("-", "", StringComparison.Ordinal);
 
     // Optimal string alignment: two swapped letters count as one mistake.
     private static int GetEditDistance(string a, string b)

@@ -9,9 +9,11 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
 {
     public SourcePosition Position => Node.Position;
 
-    public void ReportError(string code, string message, string? hint = null) => Log.AddError(Position, code, message, hint);
+    public void ReportError(string code, string message, string? hint = null) =>
+        Log.AddError(Position, code, message, hint);
 
-    public YamlValue GetMember(YamlMappingEntry entry) => new(entry.Value, Path.Length == 0 ? entry.Key : $"{Path}.{entry.Key}", Log);
+    public YamlValue GetMember(YamlMappingEntry entry) =>
+        new(entry.Value, Path.Length == 0 ? entry.Key : $"{Path}.{entry.Key}", Log);
 
     /// <summary>Returns the members of a mapping; none, and a problem, if it is not a mapping.</summary>
     public IEnumerable<(YamlMappingEntry Entry, YamlValue Value)> ReadMembers()
@@ -35,12 +37,17 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
             yield break;
         if (Node is not YamlNode.Sequence list)
         {
-            ReportTypeMismatch("a list", Node switch
-            {
-                YamlNode.Mapping { Entries: [{ Value: YamlNode.Scalar only } first, ..] } when Key is "volumes" or "ports" or "extra_hosts" => $"Write each entry on its own line with a dash: - {first.Key}{(only.IsNull ? "" : ":" + only.Text)}",
-                YamlNode.Scalar { Text.Length: < 60 } text => $"Write it as a list: [\"{text.Text}\"]",
-                _ => null,
-            });
+            ReportTypeMismatch(
+                "a list",
+                Node switch
+                {
+                    YamlNode.Mapping { Entries: [{ Value: YamlNode.Scalar only } first, ..] }
+                        when Key is "volumes" or "ports" or "extra_hosts" =>
+                        $"Write each entry on its own line with a dash: - {first.Key}{(only.IsNull ? "" : ":" + only.Text)}",
+                    YamlNode.Scalar { Text.Length: < 60 } text => $"Write it as a list: [\"{text.Text}\"]",
+                    _ => null,
+                }
+            );
             yield break;
         }
 
@@ -53,16 +60,26 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
     // Some mappings may be written as lists of their keys; those were already converted to mappings.
     private void ReportExpectedMapping()
     {
-        var isAlsoList = Key is "networks" or "depends_on" or "labels" or "environment" or "sysctls" or "annotations" && Path.Contains('.');
-        ReportTypeMismatch(isAlsoList ? "a list or a mapping" : "a mapping", Node switch
-        {
-            YamlNode.Scalar { Text.Length: < 60 } text when isAlsoList => $"Write it as a list: [\"{text.Text}\"]",
-            YamlNode.Scalar { Kind: ScalarKind.Text, Text.Length: < 60 } text when Path.Split('.') is ["services", _] => $"To run this image: {{image: \"{text.Text}\"}}",
-            YamlNode.Scalar { Kind: ScalarKind.Text, Text.Length: < 60 } text when Path is "networks" or "volumes" => $"Write it on its own line below, followed by a colon: {text.Text}:",
-            YamlNode.Sequence { Items: [YamlNode.Mapping { Entries: [{ Key.Length: < 60 } first, ..] }, ..] } => $"Leave out the dash before each name: {first.Key}:",
-            YamlNode.Sequence { Items: [YamlNode.Scalar { Text.Length: < 60 } item, ..] } => $"Write each name with a colon instead of a dash: {item.Text}:",
-            _ => null,
-        });
+        var isAlsoList =
+            Key is "networks" or "depends_on" or "labels" or "environment" or "sysctls" or "annotations"
+            && Path.Contains('.');
+        ReportTypeMismatch(
+            isAlsoList ? "a list or a mapping" : "a mapping",
+            Node switch
+            {
+                YamlNode.Scalar { Text.Length: < 60 } text when isAlsoList => $"Write it as a list: [\"{text.Text}\"]",
+                YamlNode.Scalar { Kind: ScalarKind.Text, Text.Length: < 60 } text
+                    when Path.Split('.') is ["services", _] => $"To run this image: {{image: \"{text.Text}\"}}",
+                YamlNode.Scalar { Kind: ScalarKind.Text, Text.Length: < 60 } text
+                    when Path is "networks" or "volumes" =>
+                    $"Write it on its own line below, followed by a colon: {text.Text}:",
+                YamlNode.Sequence { Items: [YamlNode.Mapping { Entries: [{ Key.Length: < 60 } first, ..] }, ..] } =>
+                    $"Leave out the dash before each name: {first.Key}:",
+                YamlNode.Sequence { Items: [YamlNode.Scalar { Text.Length: < 60 } item, ..] } =>
+                    $"Write each name with a colon instead of a dash: {item.Text}:",
+                _ => null,
+            }
+        );
     }
 
     public void ReportTypeMismatch(string expected, string? hint = null) =>
@@ -73,7 +90,12 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
     {
         if (Node is YamlNode.Scalar { Kind: ScalarKind.Text } scalar)
             return scalar.Text;
-        ReportTypeMismatch("text", Node is YamlNode.Scalar { Kind: not ScalarKind.Null } other ? $"Write it in quotes: \"{other.Text}\"." : null);
+        ReportTypeMismatch(
+            "text",
+            Node is YamlNode.Scalar { Kind: not ScalarKind.Null } other
+                ? $"Write it in quotes: \"{other.Text}\"."
+                : null
+        );
         return null;
     }
 
@@ -118,13 +140,26 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
             case "false":
                 return false;
             case "y" or "yes" or "on":
-                Log.Warn(Position, "old_boolean", $"{Path}: {ComposeProblemCollector.Quote(scalar.Text)} is read as true.", "Write true.");
+                Log.Warn(
+                    Position,
+                    "old_boolean",
+                    $"{Path}: {ComposeProblemCollector.Quote(scalar.Text)} is read as true.",
+                    "Write true."
+                );
                 return true;
             case "n" or "no" or "off":
-                Log.Warn(Position, "old_boolean", $"{Path}: {ComposeProblemCollector.Quote(scalar.Text)} is read as false.", "Write false.");
+                Log.Warn(
+                    Position,
+                    "old_boolean",
+                    $"{Path}: {ComposeProblemCollector.Quote(scalar.Text)} is read as false.",
+                    "Write false."
+                );
                 return false;
             default:
-                ReportError("bad_boolean", $"{Path} must be true or false, but it is {ComposeProblemCollector.Quote(scalar.Text)}.");
+                ReportError(
+                    "bad_boolean",
+                    $"{Path} must be true or false, but it is {ComposeProblemCollector.Quote(scalar.Text)}."
+                );
                 return null;
         }
     }
@@ -164,7 +199,14 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
         }
 
         var isNumber = Node is YamlNode.Scalar { Kind: ScalarKind.Integer or ScalarKind.Float };
-        ReportError("bad_duration", $"{Path} must be a duration, but it is {Shown}.", isNumber ? $"Add a unit, for example {Shown.Trim('\'')}s." : (Node is YamlNode.Scalar other ? MisspelledUnitAdvisor.SuggestDuration(other.Text) : null) ?? "For example 30s, 1m30s or 500ms.");
+        ReportError(
+            "bad_duration",
+            $"{Path} must be a duration, but it is {Shown}.",
+            isNumber
+                ? $"Add a unit, for example {Shown.Trim('\'')}s."
+                : (Node is YamlNode.Scalar other ? MisspelledUnitAdvisor.SuggestDuration(other.Text) : null)
+                    ?? "For example 30s, 1m30s or 500ms."
+        );
         return null;
     }
 
@@ -172,7 +214,12 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
     {
         if (Node is YamlNode.Scalar scalar && ByteSizeParser.Parse(scalar.Text) is { } bytes)
             return bytes;
-        ReportError("bad_size", $"{Path} must be a size in bytes, but it is {Shown}.", (Node is YamlNode.Scalar other ? MisspelledUnitAdvisor.SuggestSize(other.Text) : null) ?? "For example 512m or 2gb.");
+        ReportError(
+            "bad_size",
+            $"{Path} must be a size in bytes, but it is {Shown}.",
+            (Node is YamlNode.Scalar other ? MisspelledUnitAdvisor.SuggestSize(other.Text) : null)
+                ?? "For example 512m or 2gb."
+        );
         return null;
     }
 
@@ -186,14 +233,25 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
 
     /// <summary>Reads one of several words, in lower case as in the specification.</summary>
     /// <param name="advice">Hint for a text that is similar to none of them.</param>
-    public bool TryChoice<T>(IReadOnlyDictionary<string, T> choices, [MaybeNullWhen(false)] out T chosen, string? advice = null)
+    public bool TryChoice<T>(
+        IReadOnlyDictionary<string, T> choices,
+        [MaybeNullWhen(false)] out T chosen,
+        string? advice = null
+    )
     {
         chosen = default;
-        if (Node is YamlNode.Scalar { Kind: not ScalarKind.Null } scalar && choices.TryGetValue(scalar.Text, out chosen))
+        if (
+            Node is YamlNode.Scalar { Kind: not ScalarKind.Null } scalar
+            && choices.TryGetValue(scalar.Text, out chosen)
+        )
             return true;
         var words = choices.Keys.Order(StringComparer.Ordinal).ToList();
         var suggestion = Node is YamlNode.Scalar { Text: var text } ? SpellingAdvisor.FindNearest(text, words) : null;
-        ReportError("bad_choice", $"{Path} must be one of {string.Join(", ", words)}, but it is {Shown}.", suggestion is null ? advice : $"Did you mean `{suggestion}`?");
+        ReportError(
+            "bad_choice",
+            $"{Path} must be one of {string.Join(", ", words)}, but it is {Shown}.",
+            suggestion is null ? advice : $"Did you mean `{suggestion}`?"
+        );
         return false;
     }
 
@@ -227,5 +285,8 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
         return texts;
     }
 
-    public string Shown => Node is YamlNode.Scalar { Kind: not ScalarKind.Null } scalar ? ComposeProblemCollector.Quote(scalar.Text) : Node.KindName;
+    public string Shown =>
+        Node is YamlNode.Scalar { Kind: not ScalarKind.Null } scalar
+            ? ComposeProblemCollector.Quote(scalar.Text)
+            : Node.KindName;
 }

@@ -8,49 +8,84 @@ namespace Gantry.Compose.Writing;
 /// <summary>Writes the <c>x-gantry</c> section of a service.</summary>
 internal static class GantryExtensionWriter
 {
-    public static JsonObject ToJson(ServiceSpec service, StackSpec stack) => new JsonObject()
-        .Add("affinity", service.Placement.Affinities.Count > 0, () => ToJson(service.Placement.Affinities))
-        .Add("anti_affinity", service.Placement.AntiAffinities.Count > 0, () => ToJson(service.Placement.AntiAffinities))
-        .Add("cron", service.Cron is not null, () => ToJson(service.Cron!))
-        .Add("ingress", service.Ingress.Count > 0, () => new JsonArray([.. service.Ingress.Select(r => IngressRouteWriter.ToJson(r, stack))]))
-        .Add("job", service.Job is not null, () => ToJson(service.Job!))
-        .Add("node_loss", service.NodeLoss is not null, () => ToJson(service.NodeLoss!))
-        .Add("prefer", service.Placement.Preferences.Count > 0, () => new JsonArray([.. service.Placement.Preferences.Select(ToJson)]))
-        .Add("probes", service.Container.Probes.Count > 0, () => new JsonArray([.. service.Container.Probes.Select(ToJson)]))
-        .Add("release", service.Release is not null, () => ToJson(service.Release!))
-        .Add("strategy", service.Placement.Strategy is not null, () => service.Placement.Strategy!.Value.ToString().ToLowerInvariant());
+    public static JsonObject ToJson(ServiceSpec service, StackSpec stack) =>
+        new JsonObject()
+            .Add("affinity", service.Placement.Affinities.Count > 0, () => ToJson(service.Placement.Affinities))
+            .Add("anti_affinity", service.Placement.AntiAffinities.Count > 0, () =>
+                ToJson(service.Placement.AntiAffinities)
+            )
+            .Add("cron", service.Cron is not null, () => ToJson(service.Cron!))
+            .Add("ingress", service.Ingress.Count > 0, () =>
+                new JsonArray([.. service.Ingress.Select(r => IngressRouteWriter.ToJson(r, stack))])
+            )
+            .Add("job", service.Job is not null, () => ToJson(service.Job!))
+            .Add("node_loss", service.NodeLoss is not null, () => ToJson(service.NodeLoss!))
+            .Add("prefer", service.Placement.Preferences.Count > 0, () =>
+                new JsonArray([.. service.Placement.Preferences.Select(ToJson)])
+            )
+            .Add("probes", service.Container.Probes.Count > 0, () =>
+                new JsonArray([.. service.Container.Probes.Select(ToJson)])
+            )
+            .Add("release", service.Release is not null, () => ToJson(service.Release!))
+            .Add("strategy", service.Placement.Strategy is not null, () =>
+                service.Placement.Strategy!.Value.ToString().ToLowerInvariant()
+            );
 
-    private static JsonArray ToJson(IReadOnlyList<ServiceAffinity> affinities) => new(
-    [
-        .. affinities.Select(a => new JsonObject { ["service"] = WriteText(a.Service) }.Add("weight", a.Weight is not null, () => a.Weight)),
-    ]);
+    private static JsonArray ToJson(IReadOnlyList<ServiceAffinity> affinities) =>
+        new([
+            .. affinities.Select(a =>
+                new JsonObject { ["service"] = WriteText(a.Service) }.Add("weight", a.Weight is not null, () =>
+                    a.Weight
+                )
+            ),
+        ]);
 
     private static JsonObject ToJson(NodePreference preference) =>
         new() { ["constraint"] = WriteText(preference.Constraint), ["weight"] = preference.Weight };
 
-    private static JsonObject ToJson(CronPolicy cron) => new JsonObject { ["schedule"] = WriteText(cron.Schedule) }
-        .Add("history", cron.History is not null, () => cron.History)
-        .Add("jitter", cron.Jitter > TimeSpan.Zero, () => WriteDuration(cron.Jitter))
-        .Add("missed", cron.Missed is CronMissedRunPolicy.Skip, () => "skip")
-        .Add("overlap", cron.Overlap is not CronOverlapPolicy.Allow, () => cron.Overlap is CronOverlapPolicy.Forbid ? "forbid" : "replace")
-        .Add("timezone", cron.TimeZone is not null, () => WriteText(cron.TimeZone!));
+    private static JsonObject ToJson(CronPolicy cron) =>
+        new JsonObject { ["schedule"] = WriteText(cron.Schedule) }
+            .Add("history", cron.History is not null, () => cron.History)
+            .Add("jitter", cron.Jitter > TimeSpan.Zero, () => WriteDuration(cron.Jitter))
+            .Add("missed", cron.Missed is CronMissedRunPolicy.Skip, () => "skip")
+            .Add("overlap", cron.Overlap is not CronOverlapPolicy.Allow, () =>
+                cron.Overlap is CronOverlapPolicy.Forbid ? "forbid" : "replace"
+            )
+            .Add("timezone", cron.TimeZone is not null, () => WriteText(cron.TimeZone!));
 
     // The completions, retries and the back-off are in "deploy".
-    private static JsonObject ToJson(JobPolicy job) => new JsonObject()
-        .Add("deadline", job.Deadline is not null, () => WriteDuration(job.Deadline!.Value))
-        .Add("parallelism", job.Parallelism is not null, () => job.Parallelism);
+    private static JsonObject ToJson(JobPolicy job) =>
+        new JsonObject()
+            .Add("deadline", job.Deadline is not null, () => WriteDuration(job.Deadline!.Value))
+            .Add("parallelism", job.Parallelism is not null, () => job.Parallelism);
 
-    private static JsonObject ToJson(NodeLossPolicy policy) => new JsonObject()
-        .Add("replace_after", policy.Keeps || policy.ReplaceAfter > TimeSpan.Zero, () => policy.Keeps ? "never" : WriteDuration(policy.ReplaceAfter))
-        .Add("stop_after", policy.StopAfter is not null, () => WriteDuration(policy.StopAfter!.Value));
+    private static JsonObject ToJson(NodeLossPolicy policy) =>
+        new JsonObject()
+            .Add("replace_after", policy.Keeps || policy.ReplaceAfter > TimeSpan.Zero, () =>
+                policy.Keeps ? "never" : WriteDuration(policy.ReplaceAfter)
+            )
+            .Add("stop_after", policy.StopAfter is not null, () => WriteDuration(policy.StopAfter!.Value));
 
-    private static JsonObject ToJson(RolloutPolicy policy) => new JsonObject()
-        .Add("drain", policy.Drain is not null, () => WriteDuration(policy.Drain!.Value))
-        .Add("keep_old", policy.KeepOld > TimeSpan.Zero, () => WriteDuration(policy.KeepOld))
-        .Add("progress_deadline", policy.ProgressDeadline is not null, () => WriteDuration(policy.ProgressDeadline!.Value))
-        .Add("rollback", policy.Rollback == RollbackScope.Service, () => "service")
-        .Add("steps", policy.Steps.Count > 0, () => new JsonArray([.. policy.Steps.Select(s => new JsonObject { ["percent"] = s.Percent }.Add("pause", s.Pause is not null, () => WriteDuration(s.Pause!.Value)))]))
-        .Add("strategy", policy.Strategy != ReleaseStrategy.Rolling, () => policy.Strategy is ReleaseStrategy.Canary ? "canary" : "blue-green");
+    private static JsonObject ToJson(RolloutPolicy policy) =>
+        new JsonObject()
+            .Add("drain", policy.Drain is not null, () => WriteDuration(policy.Drain!.Value))
+            .Add("keep_old", policy.KeepOld > TimeSpan.Zero, () => WriteDuration(policy.KeepOld))
+            .Add("progress_deadline", policy.ProgressDeadline is not null, () =>
+                WriteDuration(policy.ProgressDeadline!.Value)
+            )
+            .Add("rollback", policy.Rollback == RollbackScope.Service, () => "service")
+            .Add("steps", policy.Steps.Count > 0, () =>
+                new JsonArray([
+                    .. policy.Steps.Select(s =>
+                        new JsonObject { ["percent"] = s.Percent }.Add("pause", s.Pause is not null, () =>
+                            WriteDuration(s.Pause!.Value)
+                        )
+                    ),
+                ])
+            )
+            .Add("strategy", policy.Strategy != ReleaseStrategy.Rolling, () =>
+                policy.Strategy is ReleaseStrategy.Canary ? "canary" : "blue-green"
+            );
 
     private static JsonObject ToJson(HealthProbe probe)
     {
@@ -58,9 +93,10 @@ internal static class GantryExtensionWriter
         tree.Add("interval", probe.Interval is not null, () => WriteDuration(probe.Interval!.Value));
         tree.Add("start_period", probe.StartPeriod > TimeSpan.Zero, () => WriteDuration(probe.StartPeriod));
         tree.Add("timeout", probe.Timeout is not null, () => WriteDuration(probe.Timeout!.Value));
-        return tree
-            .Add("command", probe.Kind is HealthProbeType.Command, () => WriteTexts(probe.Command ?? []))
-            .Add("http", probe.Kind is HealthProbeType.Http, () => new JsonObject { ["path"] = WriteText(probe.Path), ["port"] = probe.Port })
+        return tree.Add("command", probe.Kind is HealthProbeType.Command, () => WriteTexts(probe.Command ?? []))
+            .Add("http", probe.Kind is HealthProbeType.Http, () =>
+                new JsonObject { ["path"] = WriteText(probe.Path), ["port"] = probe.Port }
+            )
             .Add("tcp", probe.Kind is HealthProbeType.Tcp, () => new JsonObject { ["port"] = probe.Port });
     }
 }

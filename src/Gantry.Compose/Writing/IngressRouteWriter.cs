@@ -9,22 +9,35 @@ namespace Gantry.Compose.Writing;
 /// <summary>Writes a route of <c>x-gantry.ingress</c>.</summary>
 internal static class IngressRouteWriter
 {
-    public static JsonObject ToJson(IngressRoute route, StackSpec stack) => AddForwardingRules(AddAccessRules(new JsonObject { ["port"] = route.Port }, route, stack), route)
-        .Add("hosts", route.Hosts.Count > 0, () => WriteTexts(route.Hosts))
-        .Add("paths", route.Paths.Count > 0, () => WriteTexts(route.Paths))
-        .Add("plain_http", route.AllowsHttp, () => "serve")
-        .Add("tls", route.Tls is not null, () => WriteText(route.Tls!));
+    public static JsonObject ToJson(IngressRoute route, StackSpec stack) =>
+        AddForwardingRules(AddAccessRules(new JsonObject { ["port"] = route.Port }, route, stack), route)
+            .Add("hosts", route.Hosts.Count > 0, () => WriteTexts(route.Hosts))
+            .Add("paths", route.Paths.Count > 0, () => WriteTexts(route.Paths))
+            .Add("plain_http", route.AllowsHttp, () => "serve")
+            .Add("tls", route.Tls is not null, () => WriteText(route.Tls!));
 
-    private static JsonObject AddAccessRules(JsonObject tree, IngressRoute route, StackSpec stack) => tree
-        .Add("allow", route.Allow.Count > 0, () => WriteTexts(route.Allow))
-        .Add("basic_auth", route.BasicAuth is not null, () => WriteText(stack.Secrets.Any(s => s.Name == route.BasicAuth) ? GetSecretKey(route.BasicAuth!, stack) : route.BasicAuth!))
-        .Add("compress", route.Compresses, () => true)
-        .Add("cors_origins", route.CorsOrigins.Count > 0, () => WriteTexts(route.CorsOrigins))
-        .Add("forward_auth", route.ForwardAuth is not null, () => new JsonObject { ["address"] = WriteText(route.ForwardAuth!.Address), ["copy_headers"] = WriteTexts(route.ForwardAuth.CopyHeaders) })
-        .Add("deny", route.Deny.Count > 0, () => WriteTexts(route.Deny))
-        .Add("maintenance", route.Maintenance is not null, () => WriteText(route.Maintenance!))
-        .Add("max_body_size", route.MaxBodyBytes > 0, () => WriteBytes(route.MaxBodyBytes))
-        .Add("rate_limit", route.RateLimit is not null, () => FormatRate(route.RateLimit!));
+    private static JsonObject AddAccessRules(JsonObject tree, IngressRoute route, StackSpec stack) =>
+        tree.Add("allow", route.Allow.Count > 0, () => WriteTexts(route.Allow))
+            .Add("basic_auth", route.BasicAuth is not null, () =>
+                WriteText(
+                    stack.Secrets.Any(s => s.Name == route.BasicAuth)
+                        ? GetSecretKey(route.BasicAuth!, stack)
+                        : route.BasicAuth!
+                )
+            )
+            .Add("compress", route.Compresses, () => true)
+            .Add("cors_origins", route.CorsOrigins.Count > 0, () => WriteTexts(route.CorsOrigins))
+            .Add("forward_auth", route.ForwardAuth is not null, () =>
+                new JsonObject
+                {
+                    ["address"] = WriteText(route.ForwardAuth!.Address),
+                    ["copy_headers"] = WriteTexts(route.ForwardAuth.CopyHeaders),
+                }
+            )
+            .Add("deny", route.Deny.Count > 0, () => WriteTexts(route.Deny))
+            .Add("maintenance", route.Maintenance is not null, () => WriteText(route.Maintenance!))
+            .Add("max_body_size", route.MaxBodyBytes > 0, () => WriteBytes(route.MaxBodyBytes))
+            .Add("rate_limit", route.RateLimit is not null, () => FormatRate(route.RateLimit!));
 
     private static JsonObject AddForwardingRules(JsonObject tree, IngressRoute route)
     {
@@ -34,18 +47,32 @@ internal static class IngressRouteWriter
         var timeouts = new JsonObject()
             .Add("idle", route.IdleTimeout > TimeSpan.Zero, () => WriteDuration(route.IdleTimeout))
             .Add("response", route.ResponseTimeout > TimeSpan.Zero, () => WriteDuration(route.ResponseTimeout));
-        return tree
-            .Add("headers", headers.Count > 0, () => headers)
-            .Add("health", route.Health is not null, () => new JsonObject { ["interval"] = WriteDuration(route.Health!.Interval), ["path"] = WriteText(route.Health.Path) })
-            .Add("policy", route.Policy != LoadBalancingPolicy.RoundRobin, () => IngressRouteMapper.Policies.First(p => p.Value == route.Policy).Key)
+        return tree.Add("headers", headers.Count > 0, () => headers)
+            .Add("health", route.Health is not null, () =>
+                new JsonObject
+                {
+                    ["interval"] = WriteDuration(route.Health!.Interval),
+                    ["path"] = WriteText(route.Health.Path),
+                }
+            )
+            .Add("policy", route.Policy != LoadBalancingPolicy.RoundRobin, () =>
+                IngressRouteMapper.Policies.First(p => p.Value == route.Policy).Key
+            )
             .Add("protocol", route.IsH2c, () => "h2c")
             .Add("redirect", route.RedirectTo is not null, () => WriteText(route.RedirectTo!))
             .Add("redirect_permanent", route.IsPermanent, () => true)
-            .Add("replace", route.Replace is not null, () => new JsonObject { ["pattern"] = WriteText(route.Replace!.Pattern), ["with"] = WriteText(route.Replace.With) })
+            .Add("replace", route.Replace is not null, () =>
+                new JsonObject
+                {
+                    ["pattern"] = WriteText(route.Replace!.Pattern),
+                    ["with"] = WriteText(route.Replace.With),
+                }
+            )
             .Add("sticky", route.IsSticky, () => true)
             .Add("strip_prefix", route.StripsPrefix, () => true)
             .Add("timeouts", timeouts.Count > 0, () => timeouts);
     }
 
-    private static string FormatRate(RateLimit limit) => $"{limit.Requests}/{(limit.Per == TimeSpan.FromSeconds(1) ? 's' : limit.Per == TimeSpan.FromMinutes(1) ? 'm' : 'h')}";
+    private static string FormatRate(RateLimit limit) =>
+        $"{limit.Requests}/{(limit.Per == TimeSpan.FromSeconds(1) ? 's' : limit.Per == TimeSpan.FromMinutes(1) ? 'm' : 'h')}";
 }

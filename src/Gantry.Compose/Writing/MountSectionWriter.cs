@@ -27,7 +27,9 @@ internal static class MountSectionWriter
     {
         var tree = new JsonObject { ["target"] = WriteText(mount.Target), ["type"] = FormatType(mount.Type) };
         tree.Add("read_only", mount.ReadOnly, () => true);
-        tree.Add("source", mount.Source is not null, () => WriteText(mount.Type is not MountType.Volume ? mount.Source! : GetVolumeKey(mount.Source!, stack)));
+        tree.Add("source", mount.Source is not null, () =>
+            WriteText(mount.Type is not MountType.Volume ? mount.Source! : GetVolumeKey(mount.Source!, stack))
+        );
 
         var bind = new JsonObject()
             .Add("create_host_path", mount.Type is MountType.Bind && !mount.CreateHostPath, () => false)
@@ -41,8 +43,7 @@ internal static class MountSectionWriter
             .Add("labels", mount.Labels.Count > 0, () => WriteTexts(mount.Labels))
             .Add("nocopy", mount.NoCopy, () => true)
             .Add("subpath", mount.Subpath is not null, () => WriteText(mount.Subpath!));
-        return tree
-            .Add("bind", bind.Count > 0, () => bind)
+        return tree.Add("bind", bind.Count > 0, () => bind)
             .Add("tmpfs", tmpfs.Count > 0, () => tmpfs)
             .Add(FormatType(mount.Type), volume.Count > 0, () => volume);
     }

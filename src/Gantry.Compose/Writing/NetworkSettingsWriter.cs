@@ -12,14 +12,15 @@ internal static class NetworkSettingsWriter
     {
         var container = service.Container;
         var dns = container.Dns ?? new ContainerDnsSettings();
-        tree
-            .Add("container_name", service.ContainerName is not null, () => WriteText(service.ContainerName!))
+        tree.Add("container_name", service.ContainerName is not null, () => WriteText(service.ContainerName!))
             .Add("dns", dns.Servers.Count > 0, () => WriteTexts(dns.Servers))
             .Add("dns_opt", dns.Options.Count > 0, () => WriteTexts(dns.Options))
             .Add("dns_search", dns.Search.Count > 0, () => WriteTexts(dns.Search))
             .Add("domainname", container.Domainname is not null, () => WriteText(container.Domainname!))
             .Add("expose", container.Expose.Count > 0, () => WriteTexts(container.Expose))
-            .Add("links", service.Links.Count > 0, () => WriteTexts(service.Links.Select(l => l.Alias == l.Service ? l.Service : $"{l.Service}:{l.Alias}")))
+            .Add("links", service.Links.Count > 0, () =>
+                WriteTexts(service.Links.Select(l => l.Alias == l.Service ? l.Service : $"{l.Service}:{l.Alias}"))
+            )
             .Add("mac_address", container.MacAddress is not null, () => container.MacAddress);
     }
 
@@ -38,15 +39,16 @@ internal static class NetworkSettingsWriter
         return tree.Count == 0 ? null : tree;
     }
 
-    public static JsonObject ToJson(PublishedPort port) => new JsonObject
-    {
-        ["mode"] = port.Mode is PublishMode.Host ? "host" : "ingress",
-        ["protocol"] = port.Protocol,
-        ["target"] = port.Target,
-    }
-        .Add("app_protocol", port.AppProtocol is not null, () => WriteText(port.AppProtocol!))
-        .Add("host_ip", port.HostIp is not null, () => port.HostIp)
-        .Add("name", port.Name is not null, () => WriteText(port.Name!))
-        .Add("published", port.Published > 0, () => port.Published.ToString(CultureInfo.InvariantCulture))
-        .Add("published", port.ChosenFrom is not null, () => $"{port.ChosenFrom}");
+    public static JsonObject ToJson(PublishedPort port) =>
+        new JsonObject
+        {
+            ["mode"] = port.Mode is PublishMode.Host ? "host" : "ingress",
+            ["protocol"] = port.Protocol,
+            ["target"] = port.Target,
+        }
+            .Add("app_protocol", port.AppProtocol is not null, () => WriteText(port.AppProtocol!))
+            .Add("host_ip", port.HostIp is not null, () => port.HostIp)
+            .Add("name", port.Name is not null, () => WriteText(port.Name!))
+            .Add("published", port.Published > 0, () => port.Published.ToString(CultureInfo.InvariantCulture))
+            .Add("published", port.ChosenFrom is not null, () => $"{port.ChosenFrom}");
 }

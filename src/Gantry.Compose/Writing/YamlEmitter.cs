@@ -61,14 +61,15 @@ internal static class YamlEmitter
         }
     }
 
-    private static string FormatLeaf(JsonNode? value) => value switch
-    {
-        null => "null",
-        JsonObject => "{}",
-        JsonArray => "[]",
-        _ when value.GetValueKind() is JsonValueKind.String => FormatScalar(value.GetValue<string>()),
-        _ => value.ToJsonString(),
-    };
+    private static string FormatLeaf(JsonNode? value) =>
+        value switch
+        {
+            null => "null",
+            JsonObject => "{}",
+            JsonArray => "[]",
+            _ when value.GetValueKind() is JsonValueKind.String => FormatScalar(value.GetValue<string>()),
+            _ => value.ToJsonString(),
+        };
 
     private static string FormatScalar(string text) => YamlQuotingRules.Is(text) ? text : Quote(text);
 
@@ -77,16 +78,19 @@ internal static class YamlEmitter
         var quoted = new StringBuilder("\"");
         foreach (var c in text)
         {
-            quoted.Append(c switch
-            {
-                '"' => "\\\"",
-                '\\' => @"\\",
-                '\n' => "\\n",
-                '\r' => "\\r",
-                '\t' => "\\t",
-                _ when char.IsControl(c) || char.IsSurrogate(c) || c is '\u2028' or '\u2029' or '\uFEFF' => string.Create(CultureInfo.InvariantCulture, $"\\u{(int)c:X4}"),
-                _ => c.ToString(),
-            });
+            quoted.Append(
+                c switch
+                {
+                    '"' => "\\\"",
+                    '\\' => @"\\",
+                    '\n' => "\\n",
+                    '\r' => "\\r",
+                    '\t' => "\\t",
+                    _ when char.IsControl(c) || char.IsSurrogate(c) || c is '\u2028' or '\u2029' or '\uFEFF' =>
+                        string.Create(CultureInfo.InvariantCulture, $"\\u{(int)c:X4}"),
+                    _ => c.ToString(),
+                }
+            );
         }
 
         return quoted.Append('"').ToString();

@@ -10,14 +10,14 @@ namespace Gantry.Compose.Writing;
 internal static partial class YamlQuotingRules
 {
     public static bool Is(string text) =>
-        BeginningRegex().IsMatch(text) &&
-        text[^1] is not (' ' or ':') &&
-        text.All(c => c is >= ' ' and <= '~') &&
-        !text.Contains(": ", StringComparison.Ordinal) &&
-        !text.Contains(" #", StringComparison.Ordinal) &&
-        YamlScalarKindResolver.Resolve(text) is ScalarKind.Text &&
-        !OldWordRegex().IsMatch(text) &&
-        (!OldNumberRegex().IsMatch(text) || AddressRegex().IsMatch(text));
+        BeginningRegex().IsMatch(text)
+        && text[^1] is not (' ' or ':')
+        && text.All(c => c is >= ' ' and <= '~')
+        && !text.Contains(": ", StringComparison.Ordinal)
+        && !text.Contains(" #", StringComparison.Ordinal)
+        && YamlScalarKindResolver.Resolve(text) is ScalarKind.Text
+        && !OldWordRegex().IsMatch(text)
+        && (!OldNumberRegex().IsMatch(text) || AddressRegex().IsMatch(text));
 
     // A word, an absolute or relative path, an option.
     [GeneratedRegex(@"\A(?:[A-Za-z0-9/]|_[A-Za-z]|\.{1,2}/|--?[A-Za-z])")]

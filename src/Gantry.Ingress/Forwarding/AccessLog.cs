@@ -21,15 +21,21 @@ internal sealed class AccessLog(string path, TimeProvider time)
     /// <summary>Lines of this time are written together.</summary>
     private static readonly TimeSpan FlushInterval = TimeSpan.FromMilliseconds(100);
 
-    private static readonly SearchValues<char> UnsafeCharacters = SearchValues.Create([.. Enumerable.Range(0, 256).Select(c => (char)c).Where(c => char.IsControl(c) || c == '"')]);
+    private static readonly SearchValues<char> UnsafeCharacters = SearchValues.Create([
+        .. Enumerable.Range(0, 256).Select(c => (char)c).Where(c => char.IsControl(c) || c == '"'),
+    ]);
 
-    private readonly Channel<string> _lines = Channel.CreateBounded<string>(new BoundedChannelOptions(MaxPendingLines) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
+    private readonly Channel<string> _lines = Channel.CreateBounded<string>(
+        new BoundedChannelOptions(MaxPendingLines) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true }
+    );
 
     /// <summary>Adds a failed action and its cause to the request's log line.</summary>
     public static void RecordFailure(HttpContext http, string description, Exception? cause)
     {
         for (; cause is not null; cause = cause.InnerException)
-            description += description.Contains(cause.Message, StringComparison.Ordinal) ? "" : $": {cause.Message.TrimEnd('.')}";
+            description += description.Contains(cause.Message, StringComparison.Ordinal)
+                ? ""
+                : $": {cause.Message.TrimEnd('.')}";
         http.Features.Set(new Failure(description));
     }
 
@@ -38,9 +44,12 @@ internal sealed class AccessLog(string path, TimeProvider time)
         var request = http.Request;
         var target = http.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
         var failure = http.Features.Get<Failure>() is { } noted ? $" \"{Sanitize(noted.Reason)}\"" : "";
-        _lines.Writer.TryWrite(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{ClientAddress.FromContext(http)} - - [{time.GetUtcNow():dd/MMM/yyyy:HH:mm:ss} +0000] \"{request.Method} {Sanitize(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Sanitize(request.Headers.Referer.ToString())}\" \"{Sanitize(request.Headers.UserAgent.ToString())}\" {Sanitize(request.Headers.Host.ToString())} {service} {(long)elapsed.TotalMilliseconds}{failure}\n"));
+        _lines.Writer.TryWrite(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{ClientAddress.FromContext(http)} - - [{time.GetUtcNow():dd/MMM/yyyy:HH:mm:ss} +0000] \"{request.Method} {Sanitize(target)} {request.Protocol}\" {http.Response.StatusCode} {http.Response.ContentLength?.ToString(CultureInfo.InvariantCulture) ?? "-"} \"{Sanitize(request.Headers.Referer.ToString())}\" \"{Sanitize(request.Headers.UserAgent.ToString())}\" {Sanitize(request.Headers.Host.ToString())} {service} {(long)elapsed.TotalMilliseconds}{failure}\n"
+            )
+        );
     }
 
     /// <summary>Writes to the file until cancelled, then flushes the remaining lines.</summary>
@@ -48,7 +57,9 @@ internal sealed class AccessLog(string path, TimeProvider time)
     {
         while (!ct.IsCancellationRequested)
         {
-            await ((Task)_lines.Reader.WaitToReadAsync(ct).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)_lines.Reader.WaitToReadAsync(ct).AsTask()).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing
+            );
             await Task.Delay(FlushInterval, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try
             {
@@ -57,7 +68,8 @@ internal sealed class AccessLog(string path, TimeProvider time)
             catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
             {
                 // The disk is full or the node is gone. Requests are answered all the same.
-                await Task.Delay(TimeSpan.FromSeconds(1), time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(TimeSpan.FromSeconds(1), time, ct)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -66,7 +78,15 @@ internal sealed class AccessLog(string path, TimeProvider time)
     {
         if (new FileInfo(path) is { Exists: true, Length: > MaxFileBytes })
             File.Move(path, $"{path}.1", overwrite: true);
-        await using var file = new FileStream(path, new FileStreamOptions { Mode = FileMode.Append, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
+        await using var file = new FileStream(
+            path,
+            new FileStreamOptions
+            {
+                Mode = FileMode.Append,
+                Access = FileAccess.Write,
+                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+            }
+        );
         var text = new StringBuilder();
         while (_lines.Reader.TryRead(out var line))
             text.Append(line);
@@ -75,7 +95,10 @@ internal sealed class AccessLog(string path, TimeProvider time)
 
     // A client must not be able to write lines of its own.
     private static string Sanitize(string text) =>
-        text.Length == 0 ? "-" : text.AsSpan().ContainsAny(UnsafeCharacters) ? string.Concat(text.Select(c => UnsafeCharacters.Contains(c) ? '?' : c)) : text;
+        text.Length == 0 ? "-"
+        : text.AsSpan().ContainsAny(UnsafeCharacters)
+            ? string.Concat(text.Select(c => UnsafeCharacters.Contains(c) ? '?' : c))
+        : text;
 
     private sealed record Failure(string Reason);
 }

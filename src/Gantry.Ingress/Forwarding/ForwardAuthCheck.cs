@@ -6,25 +6,35 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Gantry.Ingress.Forwarding;
 
-/// <summary>Asks the server of a <see cref="ForwardAuthPolicy"/> about a request, with the headers that Traefik and Caddy send.</summary>
+/// <summary>
+/// Asks the server of a <see cref="ForwardAuthPolicy"/> about a request, with the headers that Traefik and Caddy send.
+/// </summary>
 internal sealed class ForwardAuthCheck(TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly HttpMessageInvoker HttpsClient = new(Destination.CreateHandler());
 
     private static readonly HashSet<string> ConnectionHeaders = new(
-        ["Host", "Connection", "Keep-Alive", "Transfer-Encoding", "TE", "Trailer", "Upgrade", "Expect"], StringComparer.OrdinalIgnoreCase);
+        ["Host", "Connection", "Keep-Alive", "Transfer-Encoding", "TE", "Trailer", "Upgrade", "Expect"],
+        StringComparer.OrdinalIgnoreCase
+    );
 
     /// <param name="pass">Answers the request if it is allowed.</param>
     /// <returns>Null if the client has got a response.</returns>
-    public async Task<DirectResponse?> RunAsync(HttpContext http, ServiceRoute route, ForwardAuthPolicy policy, Func<Task<DirectResponse?>> pass)
+    public async Task<DirectResponse?> RunAsync(
+        HttpContext http,
+        ServiceRoute route,
+        ForwardAuthPolicy policy,
+        Func<Task<DirectResponse?>> pass
+    )
     {
         try
         {
             if (!await AuthorizeAsync(http, route, policy))
                 return null;
         }
-        catch (Exception ex) when (ex is HttpRequestException or OperationCanceledException && !http.Response.HasStarted)
+        catch (Exception ex)
+            when (ex is HttpRequestException or OperationCanceledException && !http.Response.HasStarted)
         {
             AccessLog.RecordFailure(http, $"forward_auth {policy.Address}", ex);
             return new DirectResponse(StatusCodes.Status502BadGateway, "The authentication service did not answer.");
@@ -38,13 +48,22 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
         var address = new Uri(policy.Address);
         if (route.AuthUpstream is not { } upstream)
             return await AuthorizeAsync(http, policy, HttpsClient, address);
-        for (var tried = new List<Destination>(); upstream.Choose(client: null, preferred: null, tried) is { } destination; tried.Add(destination))
+        for (
+            var tried = new List<Destination>();
+            upstream.Choose(client: null, preferred: null, tried) is { } destination;
+            tried.Add(destination)
+        )
         {
             if (!destination.TryBegin())
                 continue;
             try
             {
-                return await AuthorizeAsync(http, policy, destination.Client, new Uri(destination.Prefix + address.PathAndQuery[1..]));
+                return await AuthorizeAsync(
+                    http,
+                    policy,
+                    destination.Client,
+                    new Uri(destination.Prefix + address.PathAndQuery[1..])
+                );
             }
             catch (HttpRequestException ex) when (ex.HttpRequestError == HttpRequestError.ConnectionError)
             {
@@ -56,11 +75,18 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
             }
         }
 
-        throw new HttpRequestException($"No task of a service {address.Host} on a network of {route.Upstream.Service} accepts connections.");
+        throw new HttpRequestException(
+            $"No task of a service {address.Host} on a network of {route.Upstream.Service} accepts connections."
+        );
     }
 
     /// <returns>False if the client has got the server's response instead.</returns>
-    private async Task<bool> AuthorizeAsync(HttpContext http, ForwardAuthPolicy policy, HttpMessageInvoker client, Uri url)
+    private async Task<bool> AuthorizeAsync(
+        HttpContext http,
+        ForwardAuthPolicy policy,
+        HttpMessageInvoker client,
+        Uri url
+    )
     {
         using var timeout = new CancellationTokenSource(Timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, http.RequestAborted);
@@ -80,20 +106,34 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
 
     private static HttpRequestMessage CreateRequest(HttpContext http, ForwardAuthPolicy policy, Uri url)
     {
-        var request = new HttpRequestMessage(HttpMethod.Get, url) { Headers = { Host = new Uri(policy.Address).Authority } };
+        var request = new HttpRequestMessage(HttpMethod.Get, url)
+        {
+            Headers = { Host = new Uri(policy.Address).Authority },
+        };
         foreach (var (name, values) in http.Request.Headers.Where(header => !ConnectionHeaders.Contains(header.Key)))
             request.Headers.TryAddWithoutValidation(name, values.AsEnumerable());
         request.Headers.TryAddWithoutValidation($"{RouteHeaders.ForwardedPrefix}Method", http.Request.Method);
-        request.Headers.TryAddWithoutValidation($"{RouteHeaders.ForwardedPrefix}Uri", $"{RequestTarget.FromRequest(http)}");
+        request.Headers.TryAddWithoutValidation(
+            $"{RouteHeaders.ForwardedPrefix}Uri",
+            $"{RequestTarget.FromRequest(http)}"
+        );
         return request;
     }
 
     // CGI and its successors read an underscore in a name as a hyphen.
     private static void CopyIdentity(HttpResponseMessage response, ForwardAuthPolicy policy, IHeaderDictionary headers)
     {
-        foreach (var name in headers.Keys.Where(name => policy.CopyHeaders.Contains(name.Replace('_', '-'), StringComparer.OrdinalIgnoreCase)).ToList())
+        foreach (
+            var name in headers
+                .Keys.Where(name =>
+                    policy.CopyHeaders.Contains(name.Replace('_', '-'), StringComparer.OrdinalIgnoreCase)
+                )
+                .ToList()
+        )
             headers.Remove(name);
         foreach (var name in policy.CopyHeaders)
-            headers[name] = response.Headers.NonValidated.TryGetValues(name, out var values) ? values.ToArray() : StringValues.Empty;
+            headers[name] = response.Headers.NonValidated.TryGetValues(name, out var values)
+                ? values.ToArray()
+                : StringValues.Empty;
     }
 }

@@ -7,25 +7,35 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Gantry.Ingress.Forwarding;
 
-/// <summary>Passes a request on to a task of its route. If that fails, it tries another one where this cannot do harm.</summary>
+/// <summary>
+/// Passes a request on to a task of its route. If that fails, it tries another one where this cannot do harm.
+/// </summary>
 internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider time)
 {
     /// <summary>Larger request bodies are not buffered, so those requests are not retried.</summary>
     private const int MaxBufferedBodyBytes = 64 << 10;
 
-    /// <summary>WebSockets and event streams may be silent for long. Dead connections end by TCP's keep-alive.</summary>
+    /// <summary>
+    /// WebSockets and event streams may be silent for long. Dead connections end by TCP's keep-alive.
+    /// </summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromHours(24);
 
     private static readonly ForwarderRequestConfig Settings = new() { ActivityTimeout = IdleTimeout };
 
-    private static readonly HashSet<string> RetryableMethods = new(["GET", "HEAD", "OPTIONS", "PUT", "DELETE"], StringComparer.Ordinal);
+    private static readonly HashSet<string> RetryableMethods = new(
+        ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"],
+        StringComparer.Ordinal
+    );
 
     /// <returns>Null if a task has answered, or the client is gone.</returns>
     public async Task<DirectResponse?> SendAsync(HttpContext http, ServiceRoute route)
     {
         var upstream = route.Upstream;
         if (upstream.IsEmpty)
-            return new DirectResponse(StatusCodes.Status503ServiceUnavailable, $"Service {upstream.Service} has no ready task.");
+            return new DirectResponse(
+                StatusCodes.Status503ServiceUnavailable,
+                $"Service {upstream.Service} has no ready task."
+            );
 
         var isRepeatable = TryMakeRepeatable(http.Request);
         var before = route.Rule.IsSticky ? http.Request.Cookies[RequestTransform.GetCookieName(upstream)] : null;
@@ -55,12 +65,21 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         (http.Request.Body as ReplayableBody)?.Rewind();
         var limit = route.Rule.ResponseTimeout;
         using var timeoutCts = limit > TimeSpan.Zero ? new CancellationTokenSource(limit, time) : null;
-        using var linkedCts = timeoutCts is null ? null : CancellationTokenSource.CreateLinkedTokenSource(destination.Ended, timeoutCts.Token);
+        using var linkedCts = timeoutCts is null
+            ? null
+            : CancellationTokenSource.CreateLinkedTokenSource(destination.Ended, timeoutCts.Token);
         try
         {
             // The forwarder itself stops when the client is gone.
             var transform = new RequestTransform(route, destination, timeoutCts);
-            var error = await forwarder.SendAsync(http, destination.Prefix, destination.Client, GetRequestConfig(http.Request, route.Rule), transform, linkedCts?.Token ?? destination.Ended);
+            var error = await forwarder.SendAsync(
+                http,
+                destination.Prefix,
+                destination.Client,
+                GetRequestConfig(http.Request, route.Rule),
+                transform,
+                linkedCts?.Token ?? destination.Ended
+            );
             if (error == ForwarderError.None)
             {
                 destination.MarkWorking();
@@ -72,7 +91,10 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
                 return Failure.Late;
             if (error is ForwarderError.RequestBodyClient)
                 return Failure.Incomplete;
-            if (http.GetForwarderErrorFeature()?.Exception is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError })
+            if (
+                http.GetForwarderErrorFeature()?.Exception
+                is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
+            )
                 return Failure.Other;
             destination.MarkFailing();
             return Failure.Unsent;
@@ -85,27 +107,41 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
 
     /// <param name="status">The status set by the forwarder: the body may be too large, too slow or malformed.</param>
     /// <returns>Null if a retry on another task may succeed.</returns>
-    private static DirectResponse? ToErrorResponse(Failure failure, int status, ServiceRoute route) => failure switch
-    {
-        Failure.Late => new DirectResponse(StatusCodes.Status504GatewayTimeout, $"Service {route.Upstream.Service} did not answer in time."),
-        Failure.Incomplete => new DirectResponse(status, status == StatusCodes.Status413PayloadTooLarge ? RouteAccessCheck.FormatBodyLimitMessage(route.Rule) : "The request body is incomplete."),
-        Failure.None or Failure.Unsent or Failure.Other or _ => null,
-    };
+    private static DirectResponse? ToErrorResponse(Failure failure, int status, ServiceRoute route) =>
+        failure switch
+        {
+            Failure.Late => new DirectResponse(
+                StatusCodes.Status504GatewayTimeout,
+                $"Service {route.Upstream.Service} did not answer in time."
+            ),
+            Failure.Incomplete => new DirectResponse(
+                status,
+                status == StatusCodes.Status413PayloadTooLarge
+                    ? RouteAccessCheck.FormatBodyLimitMessage(route.Rule)
+                    : "The request body is incomplete."
+            ),
+            Failure.None or Failure.Unsent or Failure.Other or _ => null,
+        };
 
     private static ForwarderRequestConfig GetRequestConfig(HttpRequest request, IngressRoute rule)
     {
         var isH2c = rule.IsH2c || IsGrpc(request);
-        return !isH2c && rule.IdleTimeout == TimeSpan.Zero ? Settings : Settings with
-        {
-            ActivityTimeout = rule.IdleTimeout > TimeSpan.Zero ? rule.IdleTimeout : IdleTimeout,
-            Version = isH2c ? HttpVersion.Version20 : null,
-            VersionPolicy = isH2c ? HttpVersionPolicy.RequestVersionExact : null,
-        };
+        return !isH2c && rule.IdleTimeout == TimeSpan.Zero
+            ? Settings
+            : Settings with
+            {
+                ActivityTimeout = rule.IdleTimeout > TimeSpan.Zero ? rule.IdleTimeout : IdleTimeout,
+                Version = isH2c ? HttpVersion.Version20 : null,
+                VersionPolicy = isH2c ? HttpVersionPolicy.RequestVersionExact : null,
+            };
     }
 
     // Not gRPC-Web, which browsers send to servers of any HTTP version.
-    private static bool IsGrpc(HttpRequest request) => request.ContentType is { } type && !HttpProtocol.IsHttp11(request.Protocol)
-        && type.Split(['+', ';'], StringSplitOptions.TrimEntries)[0].Equals("application/grpc", StringComparison.OrdinalIgnoreCase);
+    private static bool IsGrpc(HttpRequest request) =>
+        request.ContentType is { } type
+        && !HttpProtocol.IsHttp11(request.Protocol)
+        && type.Split(['+', ';'], StringSplitOptions.TrimEntries)[0]
+            .Equals("application/grpc", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>A request is retried only if it is idempotent and its body is small enough to buffer.</summary>
     /// <returns>False if it must not be repeated.</returns>

@@ -6,7 +6,12 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Ingress.Forwarding;
 
 /// <summary>Handles external requests: answers ACME challenges itself and routes all other requests.</summary>
-internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestCounters counters, AccessLog log, TimeProvider time)
+internal sealed class RequestHandler(
+    RequestForwarder forwarder,
+    ServiceRequestCounters counters,
+    AccessLog log,
+    TimeProvider time
+)
 {
     private const string ChallengePath = "/.well-known/acme-challenge/";
     private const int StandardHttpsPort = 443;
@@ -49,12 +54,27 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
     {
         var request = http.Request;
         var path = request.Path.Value ?? "/";
-        if (path.StartsWith(ChallengePath, StringComparison.Ordinal) && _current.Config.Challenges.FirstOrDefault(c => c.Token == path[ChallengePath.Length..]) is { } challenge)
+        if (
+            path.StartsWith(ChallengePath, StringComparison.Ordinal)
+            && _current.Config.Challenges.FirstOrDefault(c => c.Token == path[ChallengePath.Length..]) is { } challenge
+        )
             return (new DirectResponse(StatusCodes.Status200OK, challenge.Answer), "-");
         if (await FindAsync(GetHostName(request), path, http.RequestAborted) is not { } route)
-            return (new DirectResponse(StatusCodes.Status404NotFound, "No service is configured for this host and path."), "-");
-        var rejection = route.Upstream.IsPaused ? new DirectResponse(StatusCodes.Status503ServiceUnavailable, $"Service {route.Upstream.Service} is paused.", "Retry-After", "10")
-            : FindRedirect(request, route.Rule) ?? RejectAmbiguousPath(http, route) ?? await route.Gate.CheckAsync(http) ?? await ProxyAsync(http, route);
+            return (
+                new DirectResponse(StatusCodes.Status404NotFound, "No service is configured for this host and path."),
+                "-"
+            );
+        var rejection = route.Upstream.IsPaused
+            ? new DirectResponse(
+                StatusCodes.Status503ServiceUnavailable,
+                $"Service {route.Upstream.Service} is paused.",
+                "Retry-After",
+                "10"
+            )
+            : FindRedirect(request, route.Rule)
+                ?? RejectAmbiguousPath(http, route)
+                ?? await route.Gate.CheckAsync(http)
+                ?? await ProxyAsync(http, route);
         return (rejection, route.Upstream.Service);
     }
 
@@ -64,24 +84,42 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
     // The task gets the path as it was sent, and must not take it for one that another route protects.
     private DirectResponse? RejectAmbiguousPath(HttpContext http, ServiceRoute route) =>
         RequestTarget.FromRequest(http) is { IsAmbiguous: true } target
-        && target.GetInterpretations().Select(path => _current.Table.Find(GetHostName(http.Request), path))
-            .Any(other => other is not null && other.Prefix != route.Prefix && other.Gate != route.Gate && other.Rule.RestrictsAccess())
-            ? new DirectResponse(StatusCodes.Status400BadRequest, "The path is ambiguous: it can also be read as that of a protected route.")
+        && target
+            .GetInterpretations()
+            .Select(path => _current.Table.Find(GetHostName(http.Request), path))
+            .Any(other =>
+                other is not null
+                && other.Prefix != route.Prefix
+                && other.Gate != route.Gate
+                && other.Rule.RestrictsAccess()
+            )
+            ? new DirectResponse(
+                StatusCodes.Status400BadRequest,
+                "The path is ambiguous: it can also be read as that of a protected route."
+            )
             : null;
 
     private Task<DirectResponse?> ProxyAsync(HttpContext http, ServiceRoute route)
     {
-        if (route.Rule.CorsOrigins.Count > 0 && HttpMethods.IsOptions(http.Request.Method) && http.Request.Headers.AccessControlRequestMethod.Count > 0)
+        if (
+            route.Rule.CorsOrigins.Count > 0
+            && HttpMethods.IsOptions(http.Request.Method)
+            && http.Request.Headers.AccessControlRequestMethod.Count > 0
+        )
         {
             RouteHeaders.ApplyToResponse(http, route.Rule);
             return Task.FromResult<DirectResponse?>(null);
         }
 
         RouteHeaders.SetForwarded(http, route);
-        return route.Rule.ForwardAuth is { } policy ? _auth.RunAsync(http, route, policy, ForwardAsync) : ForwardAsync();
+        return route.Rule.ForwardAuth is { } policy
+            ? _auth.RunAsync(http, route, policy, ForwardAsync)
+            : ForwardAsync();
 
         Task<DirectResponse?> ForwardAsync() =>
-            route.Rule.Compresses ? _compressor.Value.RunAsync(http, () => forwarder.SendAsync(http, route)) : forwarder.SendAsync(http, route);
+            route.Rule.Compresses
+                ? _compressor.Value.RunAsync(http, () => forwarder.SendAsync(http, route))
+                : forwarder.SendAsync(http, route);
     }
 
     /// <summary>Waits while the service is paused, up to a bound.</summary>
@@ -95,24 +133,37 @@ internal sealed class RequestHandler(RequestForwarder forwarder, ServiceRequestC
             var remaining = MaxPause - time.GetElapsedTime(since);
             if (route is not { Upstream.IsPaused: true } || remaining <= TimeSpan.Zero)
                 return route;
-            await current.Replaced.Task.WaitAsync(remaining, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await current
+                .Replaced.Task.WaitAsync(remaining, time, ct)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
         }
     }
 
     private DirectResponse? FindRedirect(HttpRequest request, IngressRoute rule)
     {
-        if (rule is { Tls: not null, AllowsHttp: false } && !request.IsHttps && _current.Config.HttpsPort is > 0 and var port)
-            return CreateRedirect(StatusCodes.Status308PermanentRedirect, $"https://{GetHostName(request)}{(port == StandardHttpsPort ? "" : $":{port}")}{GetTarget()}");
+        if (
+            rule is { Tls: not null, AllowsHttp: false }
+            && !request.IsHttps
+            && _current.Config.HttpsPort is > 0 and var port
+        )
+            return CreateRedirect(
+                StatusCodes.Status308PermanentRedirect,
+                $"https://{GetHostName(request)}{(port == StandardHttpsPort ? "" : $":{port}")}{GetTarget()}"
+            );
         if (rule.RedirectTo is not { } to)
             return null;
         var hasPath = to.IndexOf('/', to.IndexOf("://", StringComparison.Ordinal) + 3) >= 0;
-        return CreateRedirect(rule.IsPermanent ? StatusCodes.Status308PermanentRedirect : StatusCodes.Status307TemporaryRedirect, hasPath ? to : to + GetTarget());
+        return CreateRedirect(
+            rule.IsPermanent ? StatusCodes.Status308PermanentRedirect : StatusCodes.Status307TemporaryRedirect,
+            hasPath ? to : to + GetTarget()
+        );
 
         string GetTarget() => $"{RequestTarget.FromRequest(request.HttpContext)}";
     }
 
-    private static DirectResponse CreateRedirect(int status, string location) => new(status, "Redirecting to the address in the Location header.", "Location", location);
+    private static DirectResponse CreateRedirect(int status, string location) =>
+        new(status, "Redirecting to the address in the Location header.", "Location", location);
 
     private static async Task WriteAsync(HttpContext http, DirectResponse rejection)
     {

@@ -8,11 +8,19 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Gantry.Ingress.Forwarding;
 
-/// <summary>Passes a request to a task, and its response to the client, with no other changes than the route asks for.</summary>
-/// <param name="timeoutCts">Cancelled when the task has not begun its answer in time; null: it may take as long as it wants.</param>
-internal sealed class RequestTransform(ServiceRoute route, Destination destination, CancellationTokenSource? timeoutCts) : HttpTransformer
+/// <summary>
+/// Passes a request to a task, and its response to the client, with no other changes than the route asks for.
+/// </summary>
+/// <param name="timeoutCts">
+/// Cancelled when the task has not begun its answer in time; null: it may take as long as it wants.
+/// </param>
+internal sealed class RequestTransform(ServiceRoute route, Destination destination, CancellationTokenSource? timeoutCts)
+    : HttpTransformer
 {
-    private static readonly UriCreationOptions VerbatimUriOptions = new() { DangerousDisablePathAndQueryCanonicalization = true };
+    private static readonly UriCreationOptions VerbatimUriOptions = new()
+    {
+        DangerousDisablePathAndQueryCanonicalization = true,
+    };
 
     /// <summary>
     /// Returns the name of the sticky-session cookie. Each service has its own, since several may share a host.
@@ -20,11 +28,18 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
     public static string GetCookieName(Upstream upstream) => $"gantry_{upstream.Service}";
 
     public override async ValueTask TransformRequestAsync(
-        HttpContext httpContext, HttpRequestMessage proxyRequest, string destinationPrefix, CancellationToken cancellationToken)
+        HttpContext httpContext,
+        HttpRequestMessage proxyRequest,
+        string destinationPrefix,
+        CancellationToken cancellationToken
+    )
     {
         await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
         var target = RequestTarget.FromRequest(httpContext).Rewrite(route);
-        proxyRequest.RequestUri = new Uri(string.Concat(destinationPrefix, target.Path.AsSpan(1), target.Query), in VerbatimUriOptions);
+        proxyRequest.RequestUri = new Uri(
+            string.Concat(destinationPrefix, target.Path.AsSpan(1), target.Query),
+            in VerbatimUriOptions
+        );
 
         // YARP drops it (findings/yarp-drops-upgrade-insecure-requests.sh).
         var headers = httpContext.Request.Headers;
@@ -41,7 +56,10 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
     }
 
     public override async ValueTask<bool> TransformResponseAsync(
-        HttpContext httpContext, HttpResponseMessage? proxyResponse, CancellationToken cancellationToken)
+        HttpContext httpContext,
+        HttpResponseMessage? proxyResponse,
+        CancellationToken cancellationToken
+    )
     {
         timeoutCts?.CancelAfter(Timeout.InfiniteTimeSpan);
         var isCopied = await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken);
@@ -49,9 +67,18 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
             return isCopied;
 
         RouteHeaders.ApplyToResponse(httpContext, route.Rule);
-        if (route.Rule.IsSticky && GetCookieName(route.Upstream) is var cookie && httpContext.Request.Cookies[cookie] != destination.Id)
+        if (
+            route.Rule.IsSticky
+            && GetCookieName(route.Upstream) is var cookie
+            && httpContext.Request.Cookies[cookie] != destination.Id
+        )
         {
-            var options = new CookieOptions { HttpOnly = true, SameSite = Microsoft.AspNetCore.Http.SameSiteMode.Lax, Secure = httpContext.Request.IsHttps };
+            var options = new CookieOptions
+            {
+                HttpOnly = true,
+                SameSite = Microsoft.AspNetCore.Http.SameSiteMode.Lax,
+                Secure = httpContext.Request.IsHttps,
+            };
             httpContext.Response.Cookies.Append(cookie, destination.Id, options);
         }
 
@@ -66,21 +93,27 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
     {
         proxyRequest.Method = HttpMethod.Parse(request.Method);
         var protocol = request.Headers.Upgrade.ToString();
-        if (protocol.Equals("websocket", StringComparison.OrdinalIgnoreCase) || protocol.StartsWith("SPDY/", StringComparison.OrdinalIgnoreCase))
+        if (
+            protocol.Equals("websocket", StringComparison.OrdinalIgnoreCase)
+            || protocol.StartsWith("SPDY/", StringComparison.OrdinalIgnoreCase)
+        )
             return;
         SetHeader(proxyRequest, HeaderNames.Connection, HeaderNames.Upgrade);
         SetHeader(proxyRequest, HeaderNames.Upgrade, protocol);
     }
 
     // Requests over h2c would no longer pass the checks of their routes.
-    private static bool IsUpgrade(HttpContext http) => http.Request.Headers.Upgrade is { Count: > 0 } protocols
+    private static bool IsUpgrade(HttpContext http) =>
+        http.Request.Headers.Upgrade is { Count: > 0 } protocols
         && http.Features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true }
         && !protocols.ToString().Contains("h2", StringComparison.OrdinalIgnoreCase);
 
     // A gRPC status among the headers must arrive together with the end of the stream.
     private static bool IsStream(HttpContext http, HttpResponseMessage response) =>
-        http.Response.ContentLength is null && response.StatusCode == HttpStatusCode.OK
-        && !HttpMethods.IsConnect(http.Request.Method) && response.RequestMessage?.Method != HttpMethod.Connect
+        http.Response.ContentLength is null
+        && response.StatusCode == HttpStatusCode.OK
+        && !HttpMethods.IsConnect(http.Request.Method)
+        && response.RequestMessage?.Method != HttpMethod.Connect
         && http.Response.Headers.GrpcStatus.Count == 0;
 
     /// <param name="values">Empty removes the header.</param>

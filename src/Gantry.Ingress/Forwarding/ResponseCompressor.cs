@@ -9,7 +9,10 @@ namespace Gantry.Ingress.Forwarding;
 
 /// <summary>Compresses text responses with Brotli or gzip, unless the service has done so.</summary>
 internal sealed class ResponseCompressor()
-    : ResponseCompressionProvider(new ServiceCollection().AddLogging().BuildServiceProvider(), Options.Create(CreateOptions()))
+    : ResponseCompressionProvider(
+        new ServiceCollection().AddLogging().BuildServiceProvider(),
+        Options.Create(CreateOptions())
+    )
 {
     /// <summary>As in Traefik: a smaller response fits into one packet anyway.</summary>
     private const int MinBytes = 1024;
@@ -24,22 +27,25 @@ internal sealed class ResponseCompressor()
                 context.Features.GetRequiredFeature<IHttpResponseBodyFeature>().DisableBuffering();
                 rejection = await respond();
             },
-            this).Invoke(http);
+            this
+        ).Invoke(http);
         return rejection;
     }
 
     public override bool ShouldCompressResponse(HttpContext context) =>
-        context.Response is { StatusCode: >= 200 and not (204 or 304), ContentLength: null or >= MinBytes } && base.ShouldCompressResponse(context);
+        context.Response is { StatusCode: >= 200 and not (204 or 304), ContentLength: null or >= MinBytes }
+        && base.ShouldCompressResponse(context);
 
-    private static ResponseCompressionOptions CreateOptions() => new()
-    {
-        EnableForHttps = true,
-        MimeTypes = [.. ResponseCompressionDefaults.MimeTypes, "text/*", "image/svg+xml"],
-        ExcludedMimeTypes = ["text/event-stream"],
-        Providers =
+    private static ResponseCompressionOptions CreateOptions() =>
+        new()
         {
-            new BrotliCompressionProvider(new BrotliCompressionProviderOptions()),
-            new GzipCompressionProvider(new GzipCompressionProviderOptions()),
-        },
-    };
+            EnableForHttps = true,
+            MimeTypes = [.. ResponseCompressionDefaults.MimeTypes, "text/*", "image/svg+xml"],
+            ExcludedMimeTypes = ["text/event-stream"],
+            Providers =
+            {
+                new BrotliCompressionProvider(new BrotliCompressionProviderOptions()),
+                new GzipCompressionProvider(new GzipCompressionProviderOptions()),
+            },
+        };
 }

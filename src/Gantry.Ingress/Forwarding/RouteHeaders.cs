@@ -10,7 +10,9 @@ internal static class RouteHeaders
 {
     public const string ForwardedPrefix = "X-Forwarded-";
 
-    /// <summary>Maps each byte to one character and back, so that headers pass unchanged in whatever encoding they are.</summary>
+    /// <summary>
+    /// Maps each byte to one character and back, so that headers pass unchanged in whatever encoding they are.
+    /// </summary>
     public static Encoding Encoding => Encoding.Latin1;
 
     /// <summary>
@@ -42,12 +44,15 @@ internal static class RouteHeaders
             headers[name] = value.Length > 0 ? ToWireText(value) : null;
         if (rule.CorsOrigins.Count == 0)
             return;
-        headers.AccessControlAllowOrigin = rule.CorsOrigins.FirstOrDefault(origin => origin == "*" || origin == http.Request.Headers.Origin);
+        headers.AccessControlAllowOrigin = rule.CorsOrigins.FirstOrDefault(origin =>
+            origin == "*" || origin == http.Request.Headers.Origin
+        );
         headers.Append("Vary", "Origin");
     }
 
     /// <summary>Returns the characters that stand for the UTF-8 bytes of a text from the compose file.</summary>
-    public static string ToWireText(string text) => Ascii.IsValid(text) ? text : Encoding.GetString(Encoding.UTF8.GetBytes(text));
+    public static string ToWireText(string text) =>
+        Ascii.IsValid(text) ? text : Encoding.GetString(Encoding.UTF8.GetBytes(text));
 
     private static bool IsForwardingHeader(string name) =>
         name.StartsWith(ForwardedPrefix, StringComparison.OrdinalIgnoreCase)

@@ -9,7 +9,8 @@ internal sealed class ServiceRequestCounters
     private readonly ConcurrentDictionary<string, Counter> _services = new(StringComparer.Ordinal);
 
     /// <summary>Ordered by name.</summary>
-    public IReadOnlyList<ServiceIngressTraffic> Totals => [.. _services.OrderBy(s => s.Key, StringComparer.Ordinal).Select(s => s.Value.GetTotals(s.Key))];
+    public IReadOnlyList<ServiceIngressTraffic> Totals =>
+        [.. _services.OrderBy(s => s.Key, StringComparer.Ordinal).Select(s => s.Value.GetTotals(s.Key))];
 
     /// <param name="service">Full name, or <c>-</c> for requests without a route.</param>
     public void Count(string service, int status, TimeSpan elapsed) =>
@@ -30,6 +31,11 @@ internal sealed class ServiceRequestCounters
         }
 
         public ServiceIngressTraffic GetTotals(string service) =>
-            new(service, Interlocked.Read(ref _requests), Interlocked.Read(ref _failures), Interlocked.Read(ref _microseconds) / 1e6);
+            new(
+                service,
+                Interlocked.Read(ref _requests),
+                Interlocked.Read(ref _failures),
+                Interlocked.Read(ref _microseconds) / 1e6
+            );
     }
 }

@@ -15,7 +15,11 @@ internal sealed class TrustedProxies(IEnumerable<string> ranges)
     private const string OriginalFor = "X-Original-For";
     private const string OriginalProto = "X-Original-Proto";
 
-    private readonly ForwardedHeadersMiddleware _headers = new(static _ => Task.CompletedTask, NullLoggerFactory.Instance, Options.Create(CreateOptions(ranges)));
+    private readonly ForwardedHeadersMiddleware _headers = new(
+        static _ => Task.CompletedTask,
+        NullLoggerFactory.Instance,
+        Options.Create(CreateOptions(ranges))
+    );
 
     /// <summary>Replaces the request's origin with that of the client behind the trusted proxies.</summary>
     public void Apply(HttpContext http)

@@ -9,10 +9,16 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Ingress.Hosting;
 
 /// <summary>
-/// HTTP/3 on the UDP port with the number of the HTTPS one, on nodes that have the library libmsquic. That cannot take over a socket, and
-/// two processes on one port would get each other's packets: so a new process waits for the old one, and clients use TCP meanwhile.
+/// HTTP/3 on the UDP port with the number of the HTTPS one, on nodes that have the library libmsquic. That cannot take
+/// over a socket, and two processes on one port would get each other's packets: so a new process waits for the old one,
+/// and clients use TCP meanwhile.
 /// </summary>
-internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFolder folder, TimeProvider time, ILogger log)
+internal sealed partial class Http3Listener(
+    IPEndPoint address,
+    IngressRuntimeFolder folder,
+    TimeProvider time,
+    ILogger log
+)
 {
     /// <summary>How long open requests may continue once another process waits for the port.</summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
@@ -24,7 +30,12 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
 
     /// <param name="https">The descriptor of the listening TCP socket.</param>
     /// <returns>Null without one, or without the library.</returns>
-    public static Http3Listener? CreateForSocket(ulong? https, IngressRuntimeFolder folder, TimeProvider time, ILogger log)
+    public static Http3Listener? CreateForSocket(
+        ulong? https,
+        IngressRuntimeFolder folder,
+        TimeProvider time,
+        ILogger log
+    )
     {
         if (https is not { } descriptor || !QuicListener.IsSupported)
             return null;
@@ -33,12 +44,13 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
     }
 
     /// <summary>Tells clients that came over TLS that they may use HTTP/3 (RFC 9114 3.1.1).</summary>
-    public RequestDelegate WithAltSvcHeader(RequestDelegate answer) => http =>
-    {
-        if (_isListening && http.Request.IsHttps)
-            http.Response.Headers.AltSvc = _altSvc;
-        return answer(http);
-    };
+    public RequestDelegate WithAltSvcHeader(RequestDelegate answer) =>
+        http =>
+        {
+            if (_isListening && http.Request.IsHttps)
+                http.Response.Headers.AltSvc = _altSvc;
+            return answer(http);
+        };
 
     /// <param name="create">Returns the server for an address, not started.</param>
     public async Task RunAsync(Func<IPEndPoint, WebApplication> create, CancellationToken finished)
@@ -58,7 +70,8 @@ internal sealed partial class Http3Listener(IPEndPoint address, IngressRuntimeFo
         }
 
         _isListening = true;
-        await Task.Delay(Timeout.InfiniteTimeSpan, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(Timeout.InfiniteTimeSpan, time, finished)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _isListening = false;
         using var timeoutCts = new CancellationTokenSource(DrainTimeout, time);
         await server.StopAsync(timeoutCts.Token);

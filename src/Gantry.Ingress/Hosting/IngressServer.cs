@@ -17,10 +17,19 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Gantry.Ingress.Hosting;
 
-/// <summary>The process that answers requests. Its worker gives it each configuration over a socket; the last one is also in a file, for its successor.</summary>
+/// <summary>
+/// The process that answers requests. Its worker gives it each configuration over a socket; the last one is also in a
+/// file, for its successor.
+/// </summary>
 /// <param name="owner">The node's data folder, for the access log.</param>
 /// <param name="sockets">Descriptors of the listening sockets.</param>
-public sealed partial class IngressServer(IngressRuntimeFolder folder, string owner, IngressSocketDescriptors sockets, TimeProvider time, ILoggerFactory logs) : IDisposable
+public sealed partial class IngressServer(
+    IngressRuntimeFolder folder,
+    string owner,
+    IngressSocketDescriptors sockets,
+    TimeProvider time,
+    ILoggerFactory logs
+) : IDisposable
 {
     /// <summary>
     /// How long streams to a task may continue after it leaves the service: about as long as the task itself may run.
@@ -43,7 +52,12 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
     {
         var log = new AccessLog(Path.Combine(owner, "ingress-access.log"), time);
         await using var open = BuildApplication(ListenPublic, builder => builder.Services.AddHttpForwarder());
-        _handler = new RequestHandler(new RequestForwarder(open.Services.GetRequiredService<IHttpForwarder>(), time), _counters, log, time);
+        _handler = new RequestHandler(
+            new RequestForwarder(open.Services.GetRequiredService<IHttpForwarder>(), time),
+            _counters,
+            log,
+            time
+        );
         var http3 = Http3Listener.CreateForSocket(sockets.Https, folder, time, _log);
         open.Run(http3 is null ? _handler.HandleAsync : http3.WithAltSvcHeader(_handler.HandleAsync));
         await LoadSavedConfigurationAsync(finished);
@@ -59,7 +73,8 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         using var endedCts = new CancellationTokenSource();
         var logging = log.RunAsync(endedCts.Token);
         var quic = http3?.RunAsync(BuildQuicApplication, finished) ?? Task.CompletedTask;
-        await Task.Delay(Timeout.InfiniteTimeSpan, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(Timeout.InfiniteTimeSpan, time, finished)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await control.StopAsync(CancellationToken.None);
         using var timeoutCts = new CancellationTokenSource(IngressServerProcess.DrainTimeout, time);
         await open.StopAsync(timeoutCts.Token);
@@ -83,12 +98,14 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         {
             kestrel.ListenHandle(secure, listen =>
             {
-                listen.Use(next => async connection =>
-                {
-                    if (_certificates.HasProofs)
-                        await TlsAlpnChallengeCertificate.DetectChallengeAsync(connection);
-                    await next(connection);
-                });
+                listen.Use(next =>
+                    async connection =>
+                    {
+                        if (_certificates.HasProofs)
+                            await TlsAlpnChallengeCertificate.DetectChallengeAsync(connection);
+                        await next(connection);
+                    }
+                );
                 listen.UseHttps(_certificates.Handshakes);
             });
         }
@@ -106,20 +123,26 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
                     listen.UseHttps(_certificates.QuicHandshakes);
                 });
             },
-            builder => builder.WebHost.UseQuic().UseKestrelHttpsConfiguration());
+            builder => builder.WebHost.UseQuic().UseKestrelHttpsConfiguration()
+        );
         application.Run(_handler!.HandleAsync);
         return application;
     }
 
-    private WebApplication BuildApplication(Action<KestrelServerOptions> listen, Action<WebApplicationBuilder> configure)
+    private WebApplication BuildApplication(
+        Action<KestrelServerOptions> listen,
+        Action<WebApplicationBuilder> configure
+    )
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(logs);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            listen(kestrel);
-        });
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+            {
+                kestrel.AddServerHeader = false;
+                listen(kestrel);
+            });
         builder.Services.AddSingleton<IConnectionListenerFactory, InheritedSocketListenerFactory>().AddSingleton(time);
         configure(builder);
 
@@ -156,7 +179,10 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
             DurableFile.Write(folder.Config, config);
         }
 
-        await context.Response.Body.WriteAsync(JsonWithoutDefaults.WriteBytes(_status with { Traffic = _counters.Totals }), context.RequestAborted);
+        await context.Response.Body.WriteAsync(
+            JsonWithoutDefaults.WriteBytes(_status with { Traffic = _counters.Totals }),
+            context.RequestAborted
+        );
     }
 
     /// <exception cref="JsonException">The configuration is invalid; the previous one stays active.</exception>
@@ -177,7 +203,10 @@ public sealed partial class IngressServer(IngressRuntimeFolder folder, string ow
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Cannot read the stored ingress configuration; waiting for a new one from the worker: {Reason}")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Cannot read the stored ingress configuration; waiting for a new one from the worker: {Reason}"
+    )]
     private partial void LogDamaged(string reason);
 }
 

@@ -37,13 +37,30 @@ internal sealed class IngressServerProcess : IDisposable
 
     public TimeSpan Age => _time.GetElapsedTime(_startedAt);
 
-    public static IngressServerProcess Start(IngressRuntimeFolder folder, string owner, IReadOnlyList<Listener> listeners, Action onExited, TimeProvider time)
+    public static IngressServerProcess Start(
+        IngressRuntimeFolder folder,
+        string owner,
+        IReadOnlyList<Listener> listeners,
+        Action onExited,
+        TimeProvider time
+    )
     {
         var open = listeners.Where(l => l.Socket is not null).ToList();
         var process = new Process
         {
             // The child's standard input closes when this process exits, so the child is never orphaned.
-            StartInfo = new ProcessStartInfo(folder.Program, ["ingress", "serve", "--folder", folder.Path, "--owner", owner, .. open.SelectMany(l => new[] { l.Option, $"{l.Socket!.Handle}" })])
+            StartInfo = new ProcessStartInfo(
+                folder.Program,
+                [
+                    "ingress",
+                    "serve",
+                    "--folder",
+                    folder.Path,
+                    "--owner",
+                    owner,
+                    .. open.SelectMany(l => new[] { l.Option, $"{l.Socket!.Handle}" }),
+                ]
+            )
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,

@@ -11,8 +11,14 @@ namespace Gantry.Ingress.Hosting;
 /// process.
 /// </summary>
 /// <param name="owner">The data folder of the node: when it is gone, so is the node, and the ingress ends.</param>
-public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder, string owner, IPEndPoint? http, IPEndPoint? https, TimeProvider time, ILogger<IngressServerSupervisor> log)
-    : IDisposable
+public sealed partial class IngressServerSupervisor(
+    IngressRuntimeFolder folder,
+    string owner,
+    IPEndPoint? http,
+    IPEndPoint? https,
+    TimeProvider time,
+    ILogger<IngressServerSupervisor> log
+) : IDisposable
 {
     private const int Backlog = 4096;
 
@@ -26,7 +32,12 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
     /// <summary>Short enough that its replacement still answers within a second.</summary>
     private static readonly TimeSpan EarlyExitDelay = TimeSpan.FromMilliseconds(250);
 
-    private readonly List<Listener> _listeners = [.. new[] { (http, "--http"), (https, "--https") }.Where(l => l.Item1 is not null).Select(l => new Listener(l.Item1!, l.Item2))];
+    private readonly List<Listener> _listeners =
+    [
+        .. new[] { (http, "--http"), (https, "--https") }
+            .Where(l => l.Item1 is not null)
+            .Select(l => new Listener(l.Item1!, l.Item2)),
+    ];
     private readonly List<IngressServerProcess> _leaving = [];
     private readonly SemaphoreSlim _wake = new(0);
     private volatile bool _isReplacing;
@@ -77,7 +88,9 @@ public sealed partial class IngressServerSupervisor(IngressRuntimeFolder folder,
         var yielded = File.Exists(folder.Yielded) ? File.ReadAllLines(folder.Yielded) : [];
         var isChanged = false;
         foreach (var listener in _listeners)
-            isChanged |= yielded.Contains($"{listener.Address.Port}") ? listener.TryClose() : listener.Socket is null && listener.TryListen(Backlog);
+            isChanged |= yielded.Contains($"{listener.Address.Port}")
+                ? listener.TryClose()
+                : listener.Socket is null && listener.TryListen(Backlog);
         var unavailable = string.Concat(_listeners.Where(l => l.Socket is null).Select(l => $"{l.Address}\n"));
         if (!File.Exists(folder.Unavailable) || File.ReadAllText(folder.Unavailable) != unavailable)
             File.WriteAllText(folder.Unavailable, unavailable);

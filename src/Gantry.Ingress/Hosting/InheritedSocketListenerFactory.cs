@@ -7,23 +7,41 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Ingress.Hosting;
 
 /// <summary>
-/// Accepts connections on sockets that other processes use too. Kestrel's own listener may shut a socket down when it closes it
-/// during an accept, and then no process could use it any more.
+/// Accepts connections on sockets that other processes use too. Kestrel's own listener may shut a socket down when it
+/// closes it during an accept, and then no process could use it any more.
 /// </summary>
-internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimeProvider time) : IConnectionListenerFactory, IConnectionListenerFactorySelector, IDisposable
+internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimeProvider time)
+    : IConnectionListenerFactory,
+        IConnectionListenerFactorySelector,
+        IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    private readonly SocketConnectionContextFactory _connections = new(new SocketConnectionFactoryOptions(), logs.CreateLogger<InheritedSocketListenerFactory>());
+    private readonly SocketConnectionContextFactory _connections = new(
+        new SocketConnectionFactoryOptions(),
+        logs.CreateLogger<InheritedSocketListenerFactory>()
+    );
 
     public bool CanBind(EndPoint endpoint) => endpoint is FileHandleEndPoint;
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        ValueTask.FromResult<IConnectionListener>(new Listener(new Socket(new SafeSocketHandle((nint)((FileHandleEndPoint)endpoint).FileHandle, ownsHandle: true)), endpoint, _connections, time));
+        ValueTask.FromResult<IConnectionListener>(
+            new Listener(
+                new Socket(new SafeSocketHandle((nint)((FileHandleEndPoint)endpoint).FileHandle, ownsHandle: true)),
+                endpoint,
+                _connections,
+                time
+            )
+        );
 
     public void Dispose() => _connections.Dispose();
 
-    private sealed class Listener(Socket socket, EndPoint endpoint, SocketConnectionContextFactory connections, TimeProvider time) : IConnectionListener
+    private sealed class Listener(
+        Socket socket,
+        EndPoint endpoint,
+        SocketConnectionContextFactory connections,
+        TimeProvider time
+    ) : IConnectionListener
     {
         private readonly CancellationTokenSource _unbound = new();
         private readonly TaskCompletionSource _isIdle = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -47,7 +65,8 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
                 catch (SocketException ex) when (ex.SocketErrorCode == SocketError.TooManyOpenSockets)
                 {
                     // Clients wait in the kernel's queue until others have left.
-                    await Task.Delay(RetryDelay, time, _unbound.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    await Task.Delay(RetryDelay, time, _unbound.Token)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
                 catch (SocketException)
                 {

@@ -3,7 +3,9 @@ using System.Net.Sockets;
 
 namespace Gantry.Ingress.Hosting;
 
-/// <summary>An address on which the ingress listens. The socket stays open while the processes that answer on it change.</summary>
+/// <summary>
+/// An address on which the ingress listens. The socket stays open while the processes that answer on it change.
+/// </summary>
 /// <param name="Option">The option that passes the socket to a server process.</param>
 internal sealed record Listener(IPEndPoint Address, string Option)
 {

@@ -12,10 +12,13 @@ internal static partial class NativeMethods
     private const int Hangup = 1;
     private const int OpenFiles = 7;
 
-    // MCL_CURRENT, MCL_FUTURE and MCL_ONFAULT: pages are locked once they are used, so reserved address space costs nothing.
+    // MCL_CURRENT, MCL_FUTURE and MCL_ONFAULT: pages are locked once they are used, so reserved address space costs
+    // nothing.
     private const int AllPagesOnUse = 1 | 2 | 4;
 
-    /// <summary>Leaves the terminal and the process group of the parent: neither Ctrl+C nor the end of the terminal reaches it.</summary>
+    /// <summary>
+    /// Leaves the terminal and the process group of the parent: neither Ctrl+C nor the end of the terminal reaches it.
+    /// </summary>
     public static void BeginSession()
     {
         _ = SetSession();
@@ -25,8 +28,8 @@ internal static partial class NativeMethods
     }
 
     /// <summary>
-    /// Allows this process, and those that it starts, as many open files as the machine permits. A shell gives 1,024, and native
-    /// programs of .NET stay with that, unlike others.
+    /// Allows this process, and those that it starts, as many open files as the machine permits. A shell gives 1,024,
+    /// and native programs of .NET stay with that, unlike others.
     /// </summary>
     /// <returns>How many that are. Connections count too.</returns>
     public static long RaiseOpenFiles()
@@ -38,22 +41,34 @@ internal static partial class NativeMethods
     }
 
     /// <summary>
-    /// Keeps the memory of this process, which has secrets and keys in clear, out of swap. Only where that is needed: the kernel cannot
-    /// take locked pages of the program's file back either.
+    /// Keeps the memory of this process, which has secrets and keys in clear, out of swap. Only where that is needed:
+    /// the kernel cannot take locked pages of the program's file back either.
     /// </summary>
     /// <returns>False if it may be swapped: locking needs CAP_IPC_LOCK.</returns>
     public static bool TryLockMemory()
     {
         if (!File.Exists("/proc/swaps") || !File.ReadLines("/proc/swaps").Skip(1).Any())
             return true;
-        var limit = $"/sys/fs/cgroup{File.ReadLines("/proc/self/cgroup").FirstOrDefault(line => line.StartsWith("0::", StringComparison.Ordinal))?[3..]}/memory.swap.max";
+        var limit =
+            $"/sys/fs/cgroup{File.ReadLines("/proc/self/cgroup").FirstOrDefault(line => line.StartsWith("0::", StringComparison.Ordinal))?[3..]}/memory.swap.max";
         return (File.Exists(limit) && File.ReadAllText(limit).Trim() == "0") || LockAll(AllPagesOnUse) == 0;
     }
 
-    /// <summary>Writes what goes to standard output and error to a file from now on, and reads nothing any more.</summary>
+    /// <summary>
+    /// Writes what goes to standard output and error to a file from now on, and reads nothing any more.
+    /// </summary>
     public static void RedirectStandardStreams(string logFile)
     {
-        using var log = new FileStream(logFile, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.ReadWrite, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
+        using var log = new FileStream(
+            logFile,
+            new FileStreamOptions
+            {
+                Mode = FileMode.Create,
+                Access = FileAccess.Write,
+                Share = FileShare.ReadWrite,
+                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+            }
+        );
         using var nothing = File.OpenHandle("/dev/null");
         _ = Duplicate((int)nothing.DangerousGetHandle(), 0);
         _ = Duplicate((int)log.SafeFileHandle.DangerousGetHandle(), 1);

@@ -4,7 +4,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Gantry.Ingress.Hosting;
 
-/// <summary>Configures the servers that answer clients. Kestrel's defaults suit an application; a proxy must pass more. Thread-safe.</summary>
+/// <summary>
+/// Configures the servers that answer clients. Kestrel's defaults suit an application; a proxy must pass more.
+/// Thread-safe.
+/// </summary>
 internal sealed class PublicListenerOptions
 {
     /// <summary>Kestrel also limits the number of headers. This many bytes of the size limit allow one.</summary>

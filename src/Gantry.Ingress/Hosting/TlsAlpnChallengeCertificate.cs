@@ -8,7 +8,10 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Gantry.Ingress.Hosting;
 
-/// <summary>The certificate by which a host proves to an ACME server that it belongs to this cluster (TLS-ALPN-01, RFC 8737). Browsers never see it.</summary>
+/// <summary>
+/// The certificate by which a host proves to an ACME server that it belongs to this cluster (TLS-ALPN-01, RFC 8737).
+/// Browsers never see it.
+/// </summary>
 internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
 {
     private const string Identifier = "1.3.6.1.5.5.7.1.31";
@@ -22,9 +25,12 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
 
     // Each configuration makes new ones, and most are never asked for.
-    private readonly Lazy<SslStreamCertificateContext> _certificate = new(() => SslStreamCertificateContext.Create(CreateCertificate(challenge), null, offline: true));
+    private readonly Lazy<SslStreamCertificateContext> _certificate = new(() =>
+        SslStreamCertificateContext.Create(CreateCertificate(challenge), null, offline: true)
+    );
 
-    public SslServerAuthenticationOptions Options => new() { ServerCertificateContext = _certificate.Value, ApplicationProtocols = [Protocol] };
+    public SslServerAuthenticationOptions Options =>
+        new() { ServerCertificateContext = _certificate.Value, ApplicationProtocols = [Protocol] };
 
     /// <summary>
     /// Peeks at the handshake to detect an ACME server: the certificate selection callback lacks this information.

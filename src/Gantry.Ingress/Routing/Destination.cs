@@ -56,22 +56,24 @@ internal sealed class Destination : IDisposable
 
     public int Requests => Volatile.Read(ref _uses) - 1;
 
-    public bool IsFailing => Volatile.Read(ref _failedAt) is var at && at != 0 && _time.GetElapsedTime(at) < FailureCooldown;
+    public bool IsFailing =>
+        Volatile.Read(ref _failedAt) is var at && at != 0 && _time.GetElapsedTime(at) < FailureCooldown;
 
     /// <summary>Creates a handler that adds nothing to requests, and changes nothing in responses.</summary>
     [SuppressMessage("Usage", "CA2262", Justification = "The value is in kibibytes.")]
-    public static SocketsHttpHandler CreateHandler() => new()
-    {
-        UseProxy = false,
-        UseCookies = false,
-        AllowAutoRedirect = false,
-        AutomaticDecompression = DecompressionMethods.None,
-        EnableMultipleHttp2Connections = true,
-        ActivityHeadersPropagator = null,
-        MaxResponseHeadersLength = MaxResponseHeaderKibibytes,
-        RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-        ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
-    };
+    public static SocketsHttpHandler CreateHandler() =>
+        new()
+        {
+            UseProxy = false,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+            AutomaticDecompression = DecompressionMethods.None,
+            EnableMultipleHttp2Connections = true,
+            ActivityHeadersPropagator = null,
+            MaxResponseHeadersLength = MaxResponseHeaderKibibytes,
+            RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+            ResponseHeaderEncodingSelector = static (_, _) => Encoding.Latin1,
+        };
 
     public void MarkFailing() => Volatile.Write(ref _failedAt, _time.GetTimestamp());
 
@@ -84,7 +86,7 @@ internal sealed class Destination : IDisposable
     /// <returns>False if it left the configuration and has closed its connections.</returns>
     public bool TryBegin()
     {
-        for (var uses = Volatile.Read(ref _uses); uses > 0;)
+        for (var uses = Volatile.Read(ref _uses); uses > 0; )
         {
             var seen = Interlocked.CompareExchange(ref _uses, uses + 1, uses);
             if (seen == uses)
@@ -133,7 +135,9 @@ internal sealed class Destination : IDisposable
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
             socket.Dispose();
-            throw new TimeoutException($"{context.DnsEndPoint.Host} did not answer within {ConnectTimeout.TotalSeconds:0} s.");
+            throw new TimeoutException(
+                $"{context.DnsEndPoint.Host} did not answer within {ConnectTimeout.TotalSeconds:0} s."
+            );
         }
         catch
         {

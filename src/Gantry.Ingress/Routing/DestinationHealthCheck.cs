@@ -30,8 +30,7 @@ internal sealed class DestinationHealthCheck : IDisposable
         {
             using var timeoutCts = new CancellationTokenSource(request.Check.Interval, time);
             _isHealthy = await ProbeAsync(request, timeoutCts.Token);
-        }
-        while (await _timer.WaitForNextTickAsync(CancellationToken.None));
+        } while (await _timer.WaitForNextTickAsync(CancellationToken.None));
     }
 
     private async Task<bool> ProbeAsync(HealthCheckRequest request, CancellationToken ct)
@@ -62,5 +61,7 @@ internal sealed class DestinationHealthCheck : IDisposable
 }
 
 /// <summary>The request that the ingress sends to check a task's health.</summary>
-/// <param name="Host">A host of the route, since programs refuse names that they do not know. Null: the task's address.</param>
+/// <param name="Host">
+/// A host of the route, since programs refuse names that they do not know. Null: the task's address.
+/// </param>
 internal sealed record HealthCheckRequest(IngressHealthCheck Check, string? Host, bool IsH2c);

@@ -11,14 +11,20 @@ internal sealed class EarlyResponseStream(Socket socket) : NetworkStream(socket,
 {
     private bool _isClosedByPeer;
 
-    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer,
+        CancellationToken cancellationToken = default
+    )
     {
         try
         {
             if (!_isClosedByPeer)
                 await base.WriteAsync(buffer, cancellationToken);
         }
-        catch (IOException ex) when (ex.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown })
+        catch (IOException ex)
+            when (ex.InnerException
+                    is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown }
+            )
         {
             _isClosedByPeer = true;
         }

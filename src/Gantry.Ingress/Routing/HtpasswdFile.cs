@@ -4,7 +4,10 @@ using System.Text;
 
 namespace Gantry.Ingress.Routing;
 
-/// <summary>Names and passwords as written by <c>htpasswd</c>: <c>name:$2y$…</c> (bcrypt), <c>name:$apr1$…</c> or <c>name:{SHA}…</c>. Other lines admit nobody.</summary>
+/// <summary>
+/// Names and passwords as written by <c>htpasswd</c>: <c>name:$2y$…</c> (bcrypt), <c>name:$apr1$…</c> or
+/// <c>name:{SHA}…</c>. Other lines admit nobody.
+/// </summary>
 internal sealed class HtpasswdFile(string text)
 {
     private const string Scheme = "Basic ";
@@ -17,8 +20,14 @@ internal sealed class HtpasswdFile(string text)
     /// </summary>
     private static readonly SemaphoreSlim VerificationLock = new(1);
 
-    private readonly Dictionary<string, string> _hashes = text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-        .Select(line => line.Split(':', 2)).Where(parts => parts.Length == 2).GroupBy(parts => parts[0], StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Last()[1], StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _hashes = text.Split(
+            '\n',
+            StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries
+        )
+        .Select(line => line.Split(':', 2))
+        .Where(parts => parts.Length == 2)
+        .GroupBy(parts => parts[0], StringComparer.Ordinal)
+        .ToDictionary(g => g.Key, g => g.Last()[1], StringComparer.Ordinal);
 
     // SHA-256 of headers, so that no password stays in memory.
     private readonly ConcurrentDictionary<string, bool> _admitted = new();
@@ -33,7 +42,10 @@ internal sealed class HtpasswdFile(string text)
         var key = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(authorization)));
         if (_admitted.ContainsKey(key))
             return true;
-        if (Read(authorization[Scheme.Length..]) is not [var name, var password] || !_hashes.TryGetValue(name, out var hash))
+        if (
+            Read(authorization[Scheme.Length..]) is not [var name, var password]
+            || !_hashes.TryGetValue(name, out var hash)
+        )
             return false;
         await VerificationLock.WaitAsync(ct);
         try
@@ -53,15 +65,21 @@ internal sealed class HtpasswdFile(string text)
     private static string[] Read(string credentials)
     {
         var bytes = new byte[credentials.Length];
-        return Convert.TryFromBase64String(credentials.Trim(), bytes, out var length) ? Encoding.UTF8.GetString(bytes, 0, length).Split(':', 2) : [];
+        return Convert.TryFromBase64String(credentials.Trim(), bytes, out var length)
+            ? Encoding.UTF8.GetString(bytes, 0, length).Split(':', 2)
+            : [];
     }
 
     private static bool Matches(string password, string hash)
     {
         if (hash.StartsWith("$2", StringComparison.Ordinal))
             return IsBcrypt(password, hash);
-        var computed = hash.StartsWith("{SHA}", StringComparison.Ordinal) ? HashSha1(password) : hash.Split('$') is ["", "apr1", var salt, _] ? HashApr1(password, salt) : null;
-        return computed is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(computed), Encoding.UTF8.GetBytes(hash));
+        var computed =
+            hash.StartsWith("{SHA}", StringComparison.Ordinal) ? HashSha1(password)
+            : hash.Split('$') is ["", "apr1", var salt, _] ? HashApr1(password, salt)
+            : null;
+        return computed is not null
+            && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(computed), Encoding.UTF8.GetBytes(hash));
     }
 
     private static bool IsBcrypt(string password, string hash)
@@ -77,7 +95,8 @@ internal sealed class HtpasswdFile(string text)
     }
 
 #pragma warning disable CA5350, CA5351 // The formats of files that exist.
-    private static string HashSha1(string password) => "{SHA}" + Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(password)));
+    private static string HashSha1(string password) =>
+        "{SHA}" + Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(password)));
 
     /// <summary>Apache's variant of MD5 crypt, a thousand rounds.</summary>
     private static string HashApr1(string password, string salt)
@@ -93,7 +112,12 @@ internal sealed class HtpasswdFile(string text)
         for (var round = 0; round < 1000; round++)
         {
             var isOdd = (round & 1) == 1;
-            hash = MD5.HashData([.. isOdd ? word : hash, .. round % 3 == 0 ? [] : grain, .. round % 7 == 0 ? [] : word, .. isOdd ? hash : word]);
+            hash = MD5.HashData([
+                .. isOdd ? word : hash,
+                .. round % 3 == 0 ? [] : grain,
+                .. round % 7 == 0 ? [] : word,
+                .. isOdd ? hash : word,
+            ]);
         }
 
         return $"$apr1${salt}${Encode(hash)}";

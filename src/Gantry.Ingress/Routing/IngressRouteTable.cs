@@ -3,8 +3,8 @@ using Gantry.Model.Ingress;
 namespace Gantry.Ingress.Routing;
 
 /// <summary>
-/// Finds the route of a request: an exact host before a wildcard before a route for every host, and among those of one host
-/// the longest path. Immutable.
+/// Finds the route of a request: an exact host before a wildcard before a route for every host, and among those of one
+/// host the longest path. Immutable.
 /// </summary>
 internal sealed class IngressRouteTable
 {
@@ -24,8 +24,12 @@ internal sealed class IngressRouteTable
             .GroupBy(r => r.host, r => r.route, StringComparer.Ordinal)
             .ToDictionary(g => g.Key, g => BuildEntries(g), StringComparer.Ordinal);
         _everyHost = byHost.GetValueOrDefault("") ?? [];
-        _exact = byHost.Where(h => h.Key.Length > 0 && !h.Key.StartsWith(Wildcard, StringComparison.Ordinal)).ToDictionary(StringComparer.Ordinal);
-        _wildcards = byHost.Where(h => h.Key.StartsWith(Wildcard, StringComparison.Ordinal)).ToDictionary(h => h.Key[Wildcard.Length..], h => h.Value, StringComparer.Ordinal);
+        _exact = byHost
+            .Where(h => h.Key.Length > 0 && !h.Key.StartsWith(Wildcard, StringComparison.Ordinal))
+            .ToDictionary(StringComparer.Ordinal);
+        _wildcards = byHost
+            .Where(h => h.Key.StartsWith(Wildcard, StringComparison.Ordinal))
+            .ToDictionary(h => h.Key[Wildcard.Length..], h => h.Value, StringComparer.Ordinal);
     }
 
     /// <param name="host">As sent by the client, without port.</param>
@@ -36,7 +40,12 @@ internal sealed class IngressRouteTable
         if (_exact.TryGetValue(name, out var entries) && Find(entries, path) is { } exact)
             return exact;
         var dot = name.IndexOf('.', StringComparison.Ordinal);
-        if (dot > 0 && _wildcards.Count > 0 && _wildcards.TryGetValue(name[(dot + 1)..], out entries) && Find(entries, path) is { } wild)
+        if (
+            dot > 0
+            && _wildcards.Count > 0
+            && _wildcards.TryGetValue(name[(dot + 1)..], out entries)
+            && Find(entries, path) is { } wild
+        )
             return wild;
         return Find(_everyHost, path);
     }
@@ -53,19 +62,20 @@ internal sealed class IngressRouteTable
     }
 
     private static PathPrefixRoute[] BuildEntries(IEnumerable<ServiceRoute> routes) =>
-    [
-        .. from route in routes
-           from path in route.Rule.Paths.DefaultIfEmpty("/")
-           let prefix = IngressRoute.ToPrefix(path)
-           orderby prefix.Length descending
-           select new PathPrefixRoute(prefix, IsOpenEnded: path == $"{prefix}*", route with { Prefix = prefix }),
-    ];
+        [
+            .. from route in routes
+            from path in route.Rule.Paths.DefaultIfEmpty("/")
+            let prefix = IngressRoute.ToPrefix(path)
+            orderby prefix.Length descending
+            select new PathPrefixRoute(prefix, IsOpenEnded: path == $"{prefix}*", route with { Prefix = prefix }),
+        ];
 
     /// <param name="Prefix">Without a slash at the end: empty for every path.</param>
     /// <param name="IsOpenEnded">The prefix may end within a segment.</param>
     private sealed record PathPrefixRoute(string Prefix, bool IsOpenEnded, ServiceRoute Route)
     {
         public bool Matches(string path) =>
-            path.StartsWith(Prefix, StringComparison.Ordinal) && (IsOpenEnded || path.Length == Prefix.Length || path[Prefix.Length] == '/');
+            path.StartsWith(Prefix, StringComparison.Ordinal)
+            && (IsOpenEnded || path.Length == Prefix.Length || path[Prefix.Length] == '/');
     }
 }

@@ -7,7 +7,10 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Gantry.Ingress.Routing;
 
-/// <summary>The path and query of a request as the client wrote them. <see cref="HttpRequest.Path"/> is decoded, which cannot be undone.</summary>
+/// <summary>
+/// The path and query of a request as the client wrote them. <see cref="HttpRequest.Path"/> is decoded, which cannot be
+/// undone.
+/// </summary>
 /// <param name="Query">Empty, or beginning with a question mark.</param>
 internal readonly record struct RequestTarget(string Path, string Query)
 {
@@ -15,12 +18,15 @@ internal readonly record struct RequestTarget(string Path, string Query)
     private static readonly TimeSpan MatchTimeout = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Visible ASCII, except what some servers take for the end of the path or of a segment.</summary>
-    private static readonly SearchValues<char> PathCharacters =
-        SearchValues.Create([.. Enumerable.Range('!', '~' - ' ').Select(c => (char)c).Except("\\#?")]);
+    private static readonly SearchValues<char> PathCharacters = SearchValues.Create([
+        .. Enumerable.Range('!', '~' - ' ').Select(c => (char)c).Except("\\#?"),
+    ]);
 
     /// <summary>Whether servers can differ in which resource the path names.</summary>
-    public bool IsAmbiguous => Path.AsSpan().ContainsAny(@"%;\")
-        || Path.Contains("//", StringComparison.Ordinal) || Path.Contains("/.", StringComparison.Ordinal);
+    public bool IsAmbiguous =>
+        Path.AsSpan().ContainsAny(@"%;\")
+        || Path.Contains("//", StringComparison.Ordinal)
+        || Path.Contains("/.", StringComparison.Ordinal);
 
     public static RequestTarget FromRequest(HttpContext http)
     {
@@ -38,7 +44,10 @@ internal readonly record struct RequestTarget(string Path, string Query)
     public string[] GetInterpretations()
     {
         var decoded = Uri.UnescapeDataString(Path);
-        var segments = decoded.Split(['/', '\\']).Select(segment => segment.Split(';')[0]).Where(segment => segment.Length > 0);
+        var segments = decoded
+            .Split(['/', '\\'])
+            .Select(segment => segment.Split(';')[0])
+            .Where(segment => segment.Length > 0);
         var merged = $"/{string.Join('/', segments)}";
         return [decoded, RemoveDotSegments(decoded), merged, RemoveDotSegments(merged)];
     }
@@ -47,7 +56,8 @@ internal readonly record struct RequestTarget(string Path, string Query)
     public RequestTarget Rewrite(ServiceRoute route)
     {
         // The route was chosen without dot segments, and the path must stay below its prefix.
-        var path = IsAmbiguous && (route.Prefix.Length > 0 || route.Rule.Replace is not null) ? RemoveDotSegments(Path) : Path;
+        var path =
+            IsAmbiguous && (route.Prefix.Length > 0 || route.Rule.Replace is not null) ? RemoveDotSegments(Path) : Path;
         if (route.Rule.StripsPrefix)
             path = EnsureRooted(RemovePrefix(path, route.Prefix));
         if (route.Rule.Replace is { } rule)
@@ -59,16 +69,23 @@ internal readonly record struct RequestTarget(string Path, string Query)
 
     private static string EnsureRooted(string path) => path.StartsWith('/') ? path : $"/{path}";
 
-    private static string Escape(string path) => !path.AsSpan().ContainsAnyExcept(PathCharacters)
-        ? path
-        : string.Concat(Encoding.UTF8.GetBytes(path).Select(b => PathCharacters.Contains((char)b) ? $"{(char)b}" : $"%{b:X2}"));
+    private static string Escape(string path) =>
+        !path.AsSpan().ContainsAnyExcept(PathCharacters)
+            ? path
+            : string.Concat(
+                Encoding.UTF8.GetBytes(path).Select(b => PathCharacters.Contains((char)b) ? $"{(char)b}" : $"%{b:X2}")
+            );
 
     // Any byte of the prefix may be encoded. Kestrel leaves an encoded slash as it is.
     private static string RemovePrefix(string path, string prefix)
     {
         var index = 0;
         for (var left = Encoding.UTF8.GetByteCount(prefix); left > 0 && index < path.Length; left--)
-            index += Uri.IsHexEncoding(path, index) && !path.AsSpan(index).StartsWith("%2F", StringComparison.OrdinalIgnoreCase) ? 3 : 1;
+            index +=
+                Uri.IsHexEncoding(path, index)
+                && !path.AsSpan(index).StartsWith("%2F", StringComparison.OrdinalIgnoreCase)
+                    ? 3
+                    : 1;
         return path[index..];
     }
 
@@ -77,18 +94,22 @@ internal readonly record struct RequestTarget(string Path, string Query)
     {
         try
         {
-            return TryReplace(path) ?? (path.Contains('%', StringComparison.Ordinal) ? TryReplace(Decode()) : null) ?? path;
+            return TryReplace(path)
+                ?? (path.Contains('%', StringComparison.Ordinal) ? TryReplace(Decode()) : null)
+                ?? path;
         }
         catch (RegexMatchTimeoutException)
         {
             return path;
         }
 
-        string Decode() => string.Join("%25", path.Split("%25").Select(part => PathString.FromUriComponent($"/{part}").Value![1..]));
+        string Decode() =>
+            string.Join("%25", path.Split("%25").Select(part => PathString.FromUriComponent($"/{part}").Value![1..]));
 
-        string? TryReplace(string text) => Regex.IsMatch(text, rule.Pattern, RegexOptions.None, MatchTimeout)
-            ? Regex.Replace(text, rule.Pattern, rule.With, RegexOptions.None, MatchTimeout)
-            : null;
+        string? TryReplace(string text) =>
+            Regex.IsMatch(text, rule.Pattern, RegexOptions.None, MatchTimeout)
+                ? Regex.Replace(text, rule.Pattern, rule.With, RegexOptions.None, MatchTimeout)
+                : null;
     }
 
     // RFC 3986, 5.2.4. The other segments keep their encoding.

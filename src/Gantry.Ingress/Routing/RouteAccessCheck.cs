@@ -17,42 +17,68 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
 
     private readonly PartitionedRateLimiter<IPAddress>? _limiter = rule.RateLimit is not { } limit
         ? null
-        : PartitionedRateLimiter.Create<IPAddress, IPAddress>(client => RateLimitPartition.GetSlidingWindowLimiter(client, _ => new SlidingWindowRateLimiterOptions
-        {
-            PermitLimit = limit.Requests,
-            Window = limit.Per,
-            SegmentsPerWindow = 4,
-        }));
+        : PartitionedRateLimiter.Create<IPAddress, IPAddress>(client =>
+            RateLimitPartition.GetSlidingWindowLimiter(client, _ => new SlidingWindowRateLimiterOptions
+            {
+                PermitLimit = limit.Requests,
+                Window = limit.Per,
+                SegmentsPerWindow = 4,
+            })
+        );
 
     /// <summary>
     /// Whether this check still matches the route, so that it can be reused with its rate limit state.
     /// </summary>
     public bool Matches(IngressRoute other, HtpasswdFile? others) =>
-        rule.RateLimit == other.RateLimit && rule.BasicAuth == other.BasicAuth && passwords?.Text == others?.Text && rule.MaxBodyBytes == other.MaxBodyBytes
-        && rule.Maintenance == other.Maintenance && rule.Allow.SequenceEqual(other.Allow) && rule.Deny.SequenceEqual(other.Deny);
+        rule.RateLimit == other.RateLimit
+        && rule.BasicAuth == other.BasicAuth
+        && passwords?.Text == others?.Text
+        && rule.MaxBodyBytes == other.MaxBodyBytes
+        && rule.Maintenance == other.Maintenance
+        && rule.Allow.SequenceEqual(other.Allow)
+        && rule.Deny.SequenceEqual(other.Deny);
 
     /// <returns>Null if the request may pass.</returns>
     public async ValueTask<DirectResponse?> CheckAsync(HttpContext http)
     {
         var client = ClientAddress.FromContext(http) ?? IPAddress.None;
         if (!IsAllowed(client))
-            return new DirectResponse(StatusCodes.Status403Forbidden, "This route is closed, or not open to your IP address.");
+            return new DirectResponse(
+                StatusCodes.Status403Forbidden,
+                "This route is closed, or not open to your IP address."
+            );
         if (_limiter is not null && !IsWithinLimit(client))
-            return new DirectResponse(StatusCodes.Status429TooManyRequests, "Too many requests. Try again later.", "Retry-After", $"{Math.Max(1, rule.RateLimit!.Per.TotalSeconds / 4):0}");
+            return new DirectResponse(
+                StatusCodes.Status429TooManyRequests,
+                "Too many requests. Try again later.",
+                "Retry-After",
+                $"{Math.Max(1, rule.RateLimit!.Per.TotalSeconds / 4):0}"
+            );
         if (rule.BasicAuth is not null && !await IsKnownUserAsync(http))
-            return new DirectResponse(StatusCodes.Status401Unauthorized, "A user name and password are required.", "WWW-Authenticate", "Basic realm=\"restricted\", charset=\"UTF-8\"");
+            return new DirectResponse(
+                StatusCodes.Status401Unauthorized,
+                "A user name and password are required.",
+                "WWW-Authenticate",
+                "Basic realm=\"restricted\", charset=\"UTF-8\""
+            );
         if (rule.Maintenance is { } text)
             return new DirectResponse(StatusCodes.Status503ServiceUnavailable, text, "Retry-After", "60");
-        return IsTooLarge(http) ? new DirectResponse(StatusCodes.Status413PayloadTooLarge, FormatBodyLimitMessage(rule)) : null;
+        return IsTooLarge(http)
+            ? new DirectResponse(StatusCodes.Status413PayloadTooLarge, FormatBodyLimitMessage(rule))
+            : null;
     }
 
-    public static string FormatBodyLimitMessage(IngressRoute rule) => $"The request body is too large: the limit is {rule.MaxBodyBytes} bytes.";
+    public static string FormatBodyLimitMessage(IngressRoute rule) =>
+        $"The request body is too large: the limit is {rule.MaxBodyBytes} bytes.";
 
     public void Dispose() => _limiter?.Dispose();
 
-    private ValueTask<bool> IsKnownUserAsync(HttpContext http) => passwords?.AuthenticateAsync(http.Request.Headers.Authorization.ToString(), http.RequestAborted) ?? ValueTask.FromResult(false);
+    private ValueTask<bool> IsKnownUserAsync(HttpContext http) =>
+        passwords?.AuthenticateAsync(http.Request.Headers.Authorization.ToString(), http.RequestAborted)
+        ?? ValueTask.FromResult(false);
 
-    private bool IsAllowed(IPAddress client) => !_deny.Any(r => r.Contains(client)) && (_allow.Length == 0 || _allow.Any(r => r.Contains(client)));
+    private bool IsAllowed(IPAddress client) =>
+        !_deny.Any(r => r.Contains(client)) && (_allow.Length == 0 || _allow.Any(r => r.Contains(client)));
 
     private bool IsWithinLimit(IPAddress client)
     {

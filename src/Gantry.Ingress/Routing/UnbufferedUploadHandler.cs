@@ -3,10 +3,16 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Ingress.Routing;
 
-/// <summary>Sends each part of a request body when it arrives. <see cref="SocketsHttpHandler"/> would wait until its buffer is full.</summary>
+/// <summary>
+/// Sends each part of a request body when it arrives. <see cref="SocketsHttpHandler"/> would wait until its buffer is
+/// full.
+/// </summary>
 internal sealed class UnbufferedUploadHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
-    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
     {
         if (request.Content is { Headers.ContentLength: not 0 } content)
         {
@@ -23,8 +29,11 @@ internal sealed class UnbufferedUploadHandler(HttpMessageHandler inner) : Delega
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
             SerializeToStreamAsync(stream, context, CancellationToken.None);
 
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken) =>
-            content.CopyToAsync(new FlushingStream(stream), context, cancellationToken);
+        protected override Task SerializeToStreamAsync(
+            Stream stream,
+            TransportContext? context,
+            CancellationToken cancellationToken
+        ) => content.CopyToAsync(new FlushingStream(stream), context, cancellationToken);
 
         protected override bool TryComputeLength(out long length)
         {
@@ -37,7 +46,10 @@ internal sealed class UnbufferedUploadHandler(HttpMessageHandler inner) : Delega
     {
         public override Task FlushAsync(CancellationToken cancellationToken) => stream.FlushAsync(cancellationToken);
 
-        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        public override async ValueTask WriteAsync(
+            ReadOnlyMemory<byte> buffer,
+            CancellationToken cancellationToken = default
+        )
         {
             await stream.WriteAsync(buffer, cancellationToken);
             await stream.FlushAsync(cancellationToken);

@@ -17,7 +17,8 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
     /// <summary>One for each destination. Null: the route has no health check.</summary>
     public IReadOnlyList<DestinationHealthCheck>? Checks { get; init; }
 
-    private IReadOnlyList<Destination> Healthy => Checks is null ? destinations : [.. Checks.Where(c => c.IsHealthy).Select(c => c.Destination)];
+    private IReadOnlyList<Destination> Healthy =>
+        Checks is null ? destinations : [.. Checks.Where(c => c.IsHealthy).Select(c => c.Destination)];
 
     public LoadBalancingPolicy Policy { get; init; }
 
@@ -35,17 +36,25 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
             left = working;
         if (left.Count <= 1)
             return left.Count == 0 ? null : left[0];
-        return preferred is not null && left.FirstOrDefault(d => d.Id == preferred) is { } before ? before : SelectByPolicy(left, client);
+        return preferred is not null && left.FirstOrDefault(d => d.Id == preferred) is { } before
+            ? before
+            : SelectByPolicy(left, client);
     }
 
-    private Destination SelectByPolicy(IReadOnlyList<Destination> left, IPAddress? client) => Policy switch
-    {
-        LoadBalancingPolicy.LeastRequests => SelectLeastRequests(left),
-        LoadBalancingPolicy.Random => left[RandomNumberGenerator.GetInt32(left.Count)],
-        LoadBalancingPolicy.PowerOfTwo => SelectLeastRequests([left[RandomNumberGenerator.GetInt32(left.Count)], left[RandomNumberGenerator.GetInt32(left.Count)]]),
-        LoadBalancingPolicy.Hash => left[(int)(ComputeHash(client) % (uint)left.Count)],
-        LoadBalancingPolicy.RoundRobin or LoadBalancingPolicy.Unrecognized or _ => left[(int)(Interlocked.Increment(ref _next) % (uint)left.Count)],
-    };
+    private Destination SelectByPolicy(IReadOnlyList<Destination> left, IPAddress? client) =>
+        Policy switch
+        {
+            LoadBalancingPolicy.LeastRequests => SelectLeastRequests(left),
+            LoadBalancingPolicy.Random => left[RandomNumberGenerator.GetInt32(left.Count)],
+            LoadBalancingPolicy.PowerOfTwo => SelectLeastRequests([
+                left[RandomNumberGenerator.GetInt32(left.Count)],
+                left[RandomNumberGenerator.GetInt32(left.Count)],
+            ]),
+            LoadBalancingPolicy.Hash => left[(int)(ComputeHash(client) % (uint)left.Count)],
+            LoadBalancingPolicy.RoundRobin or LoadBalancingPolicy.Unrecognized or _ => left[
+                (int)(Interlocked.Increment(ref _next) % (uint)left.Count)
+            ],
+        };
 
     // Rotate the starting point, or the first destination would get all requests of an idle service.
     private Destination SelectLeastRequests(IReadOnlyList<Destination> left)
@@ -61,5 +70,6 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
         return least;
     }
 
-    private static uint ComputeHash(IPAddress? client) => BitConverter.ToUInt32(SHA256.HashData((client ?? IPAddress.None).GetAddressBytes()));
+    private static uint ComputeHash(IPAddress? client) =>
+        BitConverter.ToUInt32(SHA256.HashData((client ?? IPAddress.None).GetAddressBytes()));
 }

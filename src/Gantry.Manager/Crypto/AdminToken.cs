@@ -20,7 +20,9 @@ internal sealed class AdminToken
         JustMade = justCreated;
     }
 
-    /// <summary>The token itself, until <see cref="Save"/> is called: written only to the caller's context file.</summary>
+    /// <summary>
+    /// The token itself, until <see cref="Save"/> is called: written only to the caller's context file.
+    /// </summary>
     public string? JustMade { get; }
 
     /// <summary>Loads the stored token, or creates a new one.</summary>
@@ -33,7 +35,9 @@ internal sealed class AdminToken
         return new AdminToken(keys, ComputeHash(token), token);
     }
 
-    /// <summary>Stores the token's hash. Call it once the user has the token: after a crash before that, a new one is created.</summary>
+    /// <summary>
+    /// Stores the token's hash. Call it once the user has the token: after a crash before that, a new one is created.
+    /// </summary>
     public void Save() => _keys.Write(HashFile, Convert.ToHexStringLower(_hash));
 
     /// <summary>Compares in constant time.</summary>

@@ -39,12 +39,20 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
         keys.Write(CertificateFile, created.Issuing.ExportCertificatePem());
     }
 
-    /// <summary>Replaces the CA. The previous CA's private key is overwritten: it is not needed after signing its successor.</summary>
+    /// <summary>
+    /// Replaces the CA. The previous CA's private key is overwritten: it is not needed after signing its successor.
+    /// </summary>
     public void Replace(ClusterCaKeys next)
     {
         if (next is not { Before: { } before, CrossSigned: { } crossSigned })
             throw new InvalidOperationException("The new CA is not signed by the previous CA.");
-        var text = string.Join('\n', ExportKey(next), next.Issuing.ExportCertificatePem(), crossSigned.ExportCertificatePem(), before.ExportCertificatePem());
+        var text = string.Join(
+            '\n',
+            ExportKey(next),
+            next.Issuing.ExportCertificatePem(),
+            crossSigned.ExportCertificatePem(),
+            before.ExportCertificatePem()
+        );
         Failpoint.Hit("ca.before-next");
         keys.Write(NextFile, text);
         Failpoint.Hit("ca.after-next");
@@ -69,7 +77,8 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
         keys.Delete(NextFile);
     }
 
-    private X509Certificate2? ReadCertificate(string file) => keys.Read(file) is { } pem ? X509Certificate2.CreateFromPem(pem) : null;
+    private X509Certificate2? ReadCertificate(string file) =>
+        keys.Read(file) is { } pem ? X509Certificate2.CreateFromPem(pem) : null;
 
     private static X509Certificate2Collection ParseCertificates(string pem)
     {
@@ -80,7 +89,8 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
 
     private static string ExportKey(ClusterCaKeys authority)
     {
-        using var key = authority.Issuing.GetECDsaPrivateKey() ?? throw new InvalidOperationException("The CA certificate has no private key.");
+        using var key = authority.Issuing.GetECDsaPrivateKey()
+            ?? throw new InvalidOperationException("The CA certificate has no private key.");
         return key.ExportPkcs8PrivateKeyPem();
     }
 }

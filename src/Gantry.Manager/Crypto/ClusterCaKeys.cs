@@ -6,14 +6,20 @@ using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Crypto;
 
-/// <summary>The CA that signs, and the previous one until every node has switched. Immutable: replaced only as a whole.</summary>
+/// <summary>
+/// The CA that signs, and the previous one until every node has switched. Immutable: replaced only as a whole.
+/// </summary>
 /// <param name="Issuing">With its private key.</param>
 /// <param name="Before">The CA that is being replaced, still accepted; its private key is already deleted.</param>
 /// <param name="CrossSigned">
 /// The public key of <paramref name="Issuing"/>, signed by the previous CA: clients that trust only the previous CA can
 /// still verify certificates with it, even after that CA is no longer accepted, and learn of the new one.
 /// </param>
-internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2? Before = null, X509Certificate2? CrossSigned = null)
+internal sealed record ClusterCaKeys(
+    X509Certificate2 Issuing,
+    X509Certificate2? Before = null,
+    X509Certificate2? CrossSigned = null
+)
 {
     private const string Name = "CN=Gantry cluster CA";
     private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1";
@@ -29,7 +35,9 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     /// <summary>Fingerprints of the accepted CAs, in the same order.</summary>
     public IReadOnlyList<string> Fingerprints { get; } = GetFingerprints(Issuing, Before);
 
-    /// <summary>The fingerprints separated by commas: sent in responses to heartbeats, so formatted only once.</summary>
+    /// <summary>
+    /// The fingerprints separated by commas: sent in responses to heartbeats, so formatted only once.
+    /// </summary>
     public string AllFingerprints { get; } = string.Join(',', GetFingerprints(Issuing, Before));
 
     public static string GetFingerprint(X509Certificate2 authority) => StableHash.ComputeSha256Hex(authority.RawData);
@@ -38,7 +46,10 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     public static ClusterCaKeys Create(DateTimeOffset now)
     {
         using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        return new ClusterCaKeys(CreateAuthorityRequest(keyPair).CreateSelfSigned(now - ClusterCertificateAuthority.BackdateMargin, now + AuthorityLifetime));
+        return new ClusterCaKeys(
+            CreateAuthorityRequest(keyPair)
+                .CreateSelfSigned(now - ClusterCertificateAuthority.BackdateMargin, now + AuthorityLifetime)
+        );
     }
 
     /// <summary>
@@ -49,7 +60,8 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     public ClusterCaKeys CreateSuccessor(DateTimeOffset now)
     {
         var created = Create(now).Issuing;
-        using var keyPair = created.GetECDsaPrivateKey() ?? throw new InvalidOperationException("The new CA certificate has no private key.");
+        using var keyPair = created.GetECDsaPrivateKey()
+            ?? throw new InvalidOperationException("The new CA certificate has no private key.");
         var request = CreateAuthorityRequest(keyPair);
         request.CertificateExtensions.Add(CreateAuthorityKeyIdentifier(Issuing));
         return new ClusterCaKeys(created, WithoutPrivateKey(Issuing), Sign(request, now, AuthorityLifetime));
@@ -85,7 +97,9 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     /// </summary>
     /// <returns>The CA's fingerprint; null when none of the accepted CAs issued it.</returns>
     public string? FindNodeIssuer(X509Certificate2 certificate) =>
-        Accepted.FirstOrDefault(authority => HasIssuedToNode(authority, certificate)) is { } issuer ? GetFingerprint(issuer) : null;
+        Accepted.FirstOrDefault(authority => HasIssuedToNode(authority, certificate)) is { } issuer
+            ? GetFingerprint(issuer)
+            : null;
 
     // Check one CA at a time: if two have the same name, a certificate without an authority key identifier is matched
     // by name only.
@@ -102,19 +116,26 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     private static IReadOnlyList<string> GetFingerprints(X509Certificate2 issuing, X509Certificate2? before) =>
         before is null ? [GetFingerprint(issuing)] : [GetFingerprint(issuing), GetFingerprint(before)];
 
-    private static X509Certificate2 WithoutPrivateKey(X509Certificate2 certificate) => X509CertificateLoader.LoadCertificate(certificate.RawData);
+    private static X509Certificate2 WithoutPrivateKey(X509Certificate2 certificate) =>
+        X509CertificateLoader.LoadCertificate(certificate.RawData);
 
     private static CertificateRequest CreateAuthorityRequest(ECDsa keyPair)
     {
         var request = new CertificateRequest(Name, keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
+        request.CertificateExtensions.Add(
+            new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true)
+        );
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
         return request;
     }
 
     private static X509AuthorityKeyIdentifierExtension CreateAuthorityKeyIdentifier(X509Certificate2 authority) =>
-        X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, includeKeyIdentifier: true, includeIssuerAndSerial: false);
+        X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+            authority,
+            includeKeyIdentifier: true,
+            includeIssuerAndSerial: false
+        );
 
     private CertificateRequest CreateRequest(string name, PublicKey key, string use)
     {
@@ -132,6 +153,11 @@ internal sealed record ClusterCaKeys(X509Certificate2 Issuing, X509Certificate2?
     {
         var (first, last) = (new DateTimeOffset(Issuing.NotBefore), new DateTimeOffset(Issuing.NotAfter));
         var (from, until) = (now - ClusterCertificateAuthority.BackdateMargin, now + lifetime);
-        return request.Create(Issuing, from > first ? from : first, until < last ? until : last, RandomNumberGenerator.GetBytes(16));
+        return request.Create(
+            Issuing,
+            from > first ? from : first,
+            until < last ? until : last,
+            RandomNumberGenerator.GetBytes(16)
+        );
     }
 }

@@ -4,7 +4,9 @@ using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Crypto;
 
-/// <summary>The cluster's own certificate authority: created at the first start, stored in the key folder, replaced on request.</summary>
+/// <summary>
+/// The cluster's own certificate authority: created at the first start, stored in the key folder, replaced on request.
+/// </summary>
 internal sealed class ClusterCertificateAuthority
 {
     public static readonly TimeSpan ServerLifetime = TimeSpan.FromDays(90);
@@ -24,7 +26,9 @@ internal sealed class ClusterCertificateAuthority
     /// <summary>The current keys. To read several values consistently, take them from one instance.</summary>
     public ClusterCaKeys Keys => Volatile.Read(ref _keys);
 
-    /// <summary>PEM of every CA that may have signed manager certificates, the current one first: what clients pin.</summary>
+    /// <summary>
+    /// PEM of every CA that may have signed manager certificates, the current one first: what clients pin.
+    /// </summary>
     public string CertificatePem => string.Join('\n', Keys.Accepted.Select(a => a.ExportCertificatePem()));
 
     /// <summary>Fingerprint of the current CA, 64 hexadecimal digits: contained in join tokens.</summary>
@@ -76,8 +80,12 @@ internal sealed class ClusterCertificateAuthority
         }
     }
 
-    public X509Certificate2 IssueServer(IEnumerable<string> names, IEnumerable<IPAddress> addresses, DateTimeOffset now) =>
-        Keys.IssueServer(names, addresses, now);
+    public X509Certificate2 IssueServer(
+        IEnumerable<string> names,
+        IEnumerable<IPAddress> addresses,
+        DateTimeOffset now
+    ) => Keys.IssueServer(names, addresses, now);
 
-    public X509Certificate2 IssueNode(PublicKey key, NodeId node, TimeSpan lifetime, DateTimeOffset now) => Keys.IssueNode(key, node, lifetime, now);
+    public X509Certificate2 IssueNode(PublicKey key, NodeId node, TimeSpan lifetime, DateTimeOffset now) =>
+        Keys.IssueNode(key, node, lifetime, now);
 }

@@ -19,19 +19,19 @@ internal sealed class DataKeyCipher
 
     /// <param name="dataKeys">32 bytes each. The first one encrypts.</param>
     /// <param name="save">Makes a changed list of keys durable.</param>
-    public DataKeyCipher(IReadOnlyList<byte[]> dataKeys, Action<IReadOnlyList<byte[]>> save) => _ring = new KeyRing(dataKeys, save);
+    public DataKeyCipher(IReadOnlyList<byte[]> dataKeys, Action<IReadOnlyList<byte[]>> save) =>
+        _ring = new KeyRing(dataKeys, save);
 
     /// <summary>With a key that is never replaced.</summary>
     public DataKeyCipher(byte[] key)
-        : this([key], static _ => throw new InvalidOperationException("This encryption key cannot be rotated."))
-    {
-    }
+        : this([key], static _ => throw new InvalidOperationException("This encryption key cannot be rotated.")) { }
 
-    private DataKeyCipher()
-    {
-    }
+    private DataKeyCipher() { }
 
-    /// <summary>The keys are encrypted with a passphrase that nobody has given yet: all else throws <see cref="SecretsLockedException"/>.</summary>
+    /// <summary>
+    /// The keys are encrypted with a passphrase that nobody has given yet: all else throws
+    /// <see cref="SecretsLockedException"/>.
+    /// </summary>
     public bool IsLocked => _ring is null;
 
     /// <summary>Whether a replacement of the data key is not complete.</summary>
@@ -60,18 +60,29 @@ internal sealed class DataKeyCipher
         var nonce = ciphertext.AsSpan(1, NonceLength);
         RandomNumberGenerator.Fill(nonce);
         using var cipher = new AesGcm(Keys[0], TagLength);
-        cipher.Encrypt(nonce, plaintext, ciphertext.AsSpan(HeaderLength), ciphertext.AsSpan(1 + NonceLength, TagLength), ciphertext.AsSpan(0, 1));
+        cipher.Encrypt(
+            nonce,
+            plaintext,
+            ciphertext.AsSpan(HeaderLength),
+            ciphertext.AsSpan(1 + NonceLength, TagLength),
+            ciphertext.AsSpan(0, 1)
+        );
         return ciphertext;
     }
 
-    /// <summary>Equal for equal values, and useless for guessing them without the key. Changes with the data key.</summary>
-    public string ComputeFingerprint(ReadOnlySpan<byte> plaintext) => Convert.ToHexStringLower(HMACSHA256.HashData(Keys[0], plaintext));
+    /// <summary>
+    /// Equal for equal values, and useless for guessing them without the key. Changes with the data key.
+    /// </summary>
+    public string ComputeFingerprint(ReadOnlySpan<byte> plaintext) =>
+        Convert.ToHexStringLower(HMACSHA256.HashData(Keys[0], plaintext));
 
     /// <exception cref="CryptographicException">Encrypted with another key, or modified since.</exception>
     public byte[] Open(ReadOnlySpan<byte> ciphertext)
     {
         if (ciphertext.Length < HeaderLength || ciphertext[0] != Version)
-            throw new CryptographicException("The data was not encrypted by Gantry: its first byte is not a known version.");
+            throw new CryptographicException(
+                "The data was not encrypted by Gantry: its first byte is not a known version."
+            );
         foreach (var key in Keys)
         {
             if (TryOpen(ciphertext, key) is { } plaintext)
@@ -95,7 +106,9 @@ internal sealed class DataKeyCipher
         _ring = ring;
     }
 
-    /// <summary>Forgets the previous keys on disk. In memory they stay: a reader may hold an older snapshot of the store.</summary>
+    /// <summary>
+    /// Forgets the previous keys on disk. In memory they stay: a reader may hold an older snapshot of the store.
+    /// </summary>
     public void DropOldKeys() => Ring.Save([Keys[0]]);
 
     private static bool IsOpenedBy(ReadOnlySpan<byte> ciphertext, IReadOnlyList<byte[]> keys)
@@ -117,7 +130,13 @@ internal sealed class DataKeyCipher
         using var cipher = new AesGcm(key, TagLength);
         try
         {
-            cipher.Decrypt(ciphertext.Slice(1, NonceLength), ciphertext[HeaderLength..], ciphertext.Slice(1 + NonceLength, TagLength), plaintext, ciphertext[..1]);
+            cipher.Decrypt(
+                ciphertext.Slice(1, NonceLength),
+                ciphertext[HeaderLength..],
+                ciphertext.Slice(1 + NonceLength, TagLength),
+                plaintext,
+                ciphertext[..1]
+            );
             return plaintext;
         }
         catch (AuthenticationTagMismatchException)

@@ -11,12 +11,16 @@ internal sealed class EncryptionKeyStore
 {
     private const string MasterFile = "master.key";
 
-    /// <summary>The data keys one after the other, newest first. More than one only while the data key is being replaced.</summary>
+    /// <summary>
+    /// The data keys one after the other, newest first. More than one only while the data key is being replaced.
+    /// </summary>
     private const string DataFile = "data.key";
 
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    /// <summary>Replaces the two files above: the salt, then the data keys, encrypted with a key from a passphrase.</summary>
+    /// <summary>
+    /// Replaces the two files above: the salt, then the data keys, encrypted with a key from a passphrase.
+    /// </summary>
     private const string ProtectedFile = "protected.key";
 
     private EncryptionKeyStore(string path) => Path = path;
@@ -34,18 +38,24 @@ internal sealed class EncryptionKeyStore
     }
 
     /// <returns>Null when there is no data key yet.</returns>
-    /// <exception cref="CryptographicException">The master key is missing or does not match the data key. Nothing was changed.</exception>
+    /// <exception cref="CryptographicException">
+    /// The master key is missing or does not match the data key. Nothing was changed.
+    /// </exception>
     public DataKeyCipher? FindCipher()
     {
         if (!File.Exists(GetPath(DataFile)))
             return null;
         if (!File.Exists(GetPath(MasterFile)))
-            throw new CryptographicException($"The master key {GetPath(MasterFile)} is missing. Restore it from a backup of this data directory.");
+            throw new CryptographicException(
+                $"The master key {GetPath(MasterFile)} is missing. Restore it from a backup of this data directory."
+            );
         var master = new DataKeyCipher(File.ReadAllBytes(GetPath(MasterFile)));
         var wrapped = File.ReadAllBytes(GetPath(DataFile));
         return master.CanOpen(wrapped)
             ? CreateCipher([.. master.Open(wrapped).Chunk(DataKeyCipher.KeyLength)], master)
-            : throw new CryptographicException($"The master key {GetPath(MasterFile)} does not match the data key next to it. Restore both from the same backup of this data directory.");
+            : throw new CryptographicException(
+                $"The master key {GetPath(MasterFile)} does not match the data key next to it. Restore both from the same backup of this data directory."
+            );
     }
 
     /// <returns>Null when the passphrase is wrong.</returns>
@@ -63,13 +73,18 @@ internal sealed class EncryptionKeyStore
         // Left by a crash while the passphrase was set or removed.
         Delete(DataFile);
         Delete(MasterFile);
-        return new DataKeyCipher([.. master.Box.Open(wrapped).Chunk(DataKeyCipher.KeyLength)], keys => Write(ProtectedFile, master.Wrap(keys)));
+        return new DataKeyCipher([.. master.Box.Open(wrapped).Chunk(DataKeyCipher.KeyLength)], keys =>
+            Write(ProtectedFile, master.Wrap(keys))
+        );
     }
 
     /// <summary>Encrypts the keys with a passphrase, which every start needs from then on.</summary>
     public void SetPassphrase(DataKeyCipher cipher, string passphrase)
     {
-        var master = new PassphraseDerivedKey(RandomNumberGenerator.GetBytes(PassphraseDerivedKey.SaltLength), passphrase);
+        var master = new PassphraseDerivedKey(
+            RandomNumberGenerator.GetBytes(PassphraseDerivedKey.SaltLength),
+            passphrase
+        );
         cipher.MoveTo(keys => Write(ProtectedFile, master.Wrap(keys)));
         Delete(DataFile);
         Delete(MasterFile);
@@ -102,9 +117,11 @@ internal sealed class EncryptionKeyStore
     /// <summary>Does nothing when the file does not exist.</summary>
     public void Delete(string name) => File.Delete(GetPath(name));
 
-    private DataKeyCipher CreateCipher(IReadOnlyList<byte[]> dataKeys, DataKeyCipher master) => new(dataKeys, CreateKeySaver(master));
+    private DataKeyCipher CreateCipher(IReadOnlyList<byte[]> dataKeys, DataKeyCipher master) =>
+        new(dataKeys, CreateKeySaver(master));
 
-    private Action<IReadOnlyList<byte[]>> CreateKeySaver(DataKeyCipher master) => keys => Write(DataFile, master.Seal(keys.SelectMany(k => k).ToArray()));
+    private Action<IReadOnlyList<byte[]>> CreateKeySaver(DataKeyCipher master) =>
+        keys => Write(DataFile, master.Seal(keys.SelectMany(k => k).ToArray()));
 
     private void Write(string name, byte[] bytes) => DurableFile.Write(GetPath(name), bytes);
 

@@ -4,8 +4,9 @@ using System.Net.Sockets;
 namespace Gantry.Manager.Crypto;
 
 /// <summary>
-/// Allows ten failed logins per minute from an address, or from an IPv6 network of 64 bits, all of which one machine may have. While a
-/// user has had ten from anywhere, each address gets one: many addresses gain little, and nobody can lock the user out.
+/// Allows ten failed logins per minute from an address, or from an IPv6 network of 64 bits, all of which one machine
+/// may have. While a user has had ten from anywhere, each address gets one: many addresses gain little, and nobody can
+/// lock the user out.
 /// </summary>
 internal sealed class LoginRateLimiter(TimeProvider time)
 {
@@ -55,7 +56,9 @@ internal sealed class LoginRateLimiter(TimeProvider time)
                 attempts.Remove(old);
         }
 
-        return attempts.GetValueOrDefault(key) is { } known && known.Until > now ? known : new Attempts(0, now + Window);
+        return attempts.GetValueOrDefault(key) is { } known && known.Until > now
+            ? known
+            : new Attempts(0, now + Window);
     }
 
     private static void RemoveAttempt<TKey>(Dictionary<TKey, Attempts> attempts, TKey key)

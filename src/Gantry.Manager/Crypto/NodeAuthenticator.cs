@@ -11,7 +11,8 @@ namespace Gantry.Manager.Crypto;
 /// </summary>
 internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, StateStore store, TimeProvider time)
 {
-    private const string RejoinHint = "Join again with a new token (gantry node token create). If you keep the data directory, the machine joins as the same node.";
+    private const string RejoinHint =
+        "Join again with a new token (gantry node token create). If you keep the data directory, the machine joins as the same node.";
 
     // Verifying a signature takes longer than answering a heartbeat. A connection uses the same certificate object as
     // long as it lives.
@@ -21,24 +22,33 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
     {
         var known = _checked.GetValue(certificate, Check);
         if (known is not { Node: { } id, Issuer: { } issuer })
-            return new NodeAuthenticationResult.AuthenticationFailed($"This certificate was not issued by this cluster, or the CA was rotated since (gantry ca rotate). {RejoinHint}");
+            return new NodeAuthenticationResult.AuthenticationFailed(
+                $"This certificate was not issued by this cluster, or the CA was rotated since (gantry ca rotate). {RejoinHint}"
+            );
 
         var now = time.GetUtcNow();
         if (now < known.From || now >= known.Until)
         {
             return new NodeAuthenticationResult.AuthenticationFailed(
-                $"The certificate of node {id} is valid from {known.From:u} to {known.Until:u}, but the time on this manager is {now:u}: check the clocks of both machines. If it has really expired, join again with a new token (gantry node token create).");
+                $"The certificate of node {id} is valid from {known.From:u} to {known.Until:u}, but the time on this manager is {now:u}: check the clocks of both machines. If it has really expired, join again with a new token (gantry node token create)."
+            );
         }
 
         // Checked each time: a connection may outlive the CA of its certificate.
         if (!authority.Keys.Fingerprints.Contains(issuer))
-            return new NodeAuthenticationResult.AuthenticationFailed($"The certificate of node {id} was issued by a CA that has been replaced (gantry ca rotate). {RejoinHint}");
+            return new NodeAuthenticationResult.AuthenticationFailed(
+                $"The certificate of node {id} was issued by a CA that has been replaced (gantry ca rotate). {RejoinHint}"
+            );
 
         if (store.Current.Find(id) is not { } node)
-            return new NodeAuthenticationResult.AuthenticationFailed($"Node {id} was removed from the cluster. To add the machine again, join with a new token (gantry node token create).");
+            return new NodeAuthenticationResult.AuthenticationFailed(
+                $"Node {id} was removed from the cluster. To add the machine again, join with a new token (gantry node token create)."
+            );
         return node.KeyHash == known.KeyHash
             ? new NodeAuthenticationResult.AuthenticatedNode(id, issuer)
-            : new NodeAuthenticationResult.AuthenticationFailed($"This certificate does not match the current key of node {node.Name}.");
+            : new NodeAuthenticationResult.AuthenticationFailed(
+                $"This certificate does not match the current key of node {node.Name}."
+            );
     }
 
     /// <summary>The identifier of a key: SHA-256 of the public key, hexadecimal.</summary>
@@ -53,18 +63,23 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
             issuer,
             ComputeKeyHash(certificate.PublicKey),
             new DateTimeOffset(certificate.NotBefore.ToUniversalTime(), TimeSpan.Zero),
-            new DateTimeOffset(certificate.NotAfter.ToUniversalTime(), TimeSpan.Zero));
+            new DateTimeOffset(certificate.NotAfter.ToUniversalTime(), TimeSpan.Zero)
+        );
     }
 
-    private sealed record VerifiedCertificate(NodeId? Node, string? Issuer, string KeyHash, DateTimeOffset From, DateTimeOffset Until);
+    private sealed record VerifiedCertificate(
+        NodeId? Node,
+        string? Issuer,
+        string KeyHash,
+        DateTimeOffset From,
+        DateTimeOffset Until
+    );
 }
 
 /// <summary>The result of checking a client certificate. A closed set: the constructor is private.</summary>
 internal abstract record NodeAuthenticationResult
 {
-    private NodeAuthenticationResult()
-    {
-    }
+    private NodeAuthenticationResult() { }
 
     /// <param name="Authority">Fingerprint of the CA that issued the certificate.</param>
     public sealed record AuthenticatedNode(NodeId Node, string Authority) : NodeAuthenticationResult;

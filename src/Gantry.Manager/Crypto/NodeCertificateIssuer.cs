@@ -6,10 +6,15 @@ namespace Gantry.Manager.Crypto;
 
 /// <summary>Validates certificate signing requests of machines and issues their certificates.</summary>
 /// <param name="lifetime">How long a certificate is valid.</param>
-internal sealed class NodeCertificateIssuer(ClusterCertificateAuthority authority, Func<TimeSpan> lifetime, TimeProvider time)
+internal sealed class NodeCertificateIssuer(
+    ClusterCertificateAuthority authority,
+    Func<TimeSpan> lifetime,
+    TimeProvider time
+)
 {
     /// <returns>Null when it is not a signing request, or was not signed with its own key.</returns>
-    public static string? ComputeKeyHash(string pem) => TryRead(pem) is { } key ? NodeAuthenticator.ComputeKeyHash(key) : null;
+    public static string? ComputeKeyHash(string pem) =>
+        TryRead(pem) is { } key ? NodeAuthenticator.ComputeKeyHash(key) : null;
 
     /// <returns>The certificate, PEM.</returns>
     public string Issue(string pem, NodeId node)

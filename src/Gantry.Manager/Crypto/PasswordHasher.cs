@@ -31,10 +31,19 @@ internal static class PasswordHasher
     {
         var parts = (hash ?? DummyHash).Split(':');
         var expected = Convert.FromHexString(parts[3]);
-        var found = Rfc2898DeriveBytes.Pbkdf2(password, Convert.FromHexString(parts[2]), int.Parse(parts[1], CultureInfo.InvariantCulture), HashAlgorithmName.SHA256, expected.Length);
+        var found = Rfc2898DeriveBytes.Pbkdf2(
+            password,
+            Convert.FromHexString(parts[2]),
+            int.Parse(parts[1], CultureInfo.InvariantCulture),
+            HashAlgorithmName.SHA256,
+            expected.Length
+        );
         return CryptographicOperations.FixedTimeEquals(found, expected) && hash is not null;
     }
 
     private static string Write(byte[] salt, byte[] hash) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Method}:{Rounds}:{Convert.ToHexStringLower(salt)}:{Convert.ToHexStringLower(hash)}");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Method}:{Rounds}:{Convert.ToHexStringLower(salt)}:{Convert.ToHexStringLower(hash)}"
+        );
 }

@@ -12,31 +12,38 @@ namespace Gantry.Manager.Crypto;
 /// missed.
 /// </summary>
 internal sealed class ServerCertificateProvider(
-    ClusterCertificateAuthority authority, IReadOnlyList<string> names, IReadOnlyList<IPAddress> addresses, TimeProvider time)
+    ClusterCertificateAuthority authority,
+    IReadOnlyList<string> names,
+    IReadOnlyList<IPAddress> addresses,
+    TimeProvider time
+)
 {
     private readonly Lock _lock = new();
     private IssuedServerCertificate? _presented;
 
     /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
-    public TlsHandshakeCallbackOptions Handshakes => new()
-    {
-        OnConnection = _ => new ValueTask<SslServerAuthenticationOptions>(new SslServerAuthenticationOptions
+    public TlsHandshakeCallbackOptions Handshakes =>
+        new()
         {
-            ServerCertificateContext = GetCurrent(),
-            ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
+            OnConnection = _ => new ValueTask<SslServerAuthenticationOptions>(
+                new SslServerAuthenticationOptions
+                {
+                    ServerCertificateContext = GetCurrent(),
+                    ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
 
-            // Set explicitly, or the machine's OpenSSL settings would decide.
-            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+                    // Set explicitly, or the machine's OpenSSL settings would decide.
+                    EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
 
-            // Requested here, but checked with each request: a node with an invalid certificate gets a response that
-            // says why, which a failed handshake cannot. Users connect without one.
-            ClientCertificateRequired = true,
-            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+                    // Requested here, but checked with each request: a node with an invalid certificate gets a response
+                    // that says why, which a failed handshake cannot. Users connect without one.
+                    ClientCertificateRequired = true,
+                    CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
 #pragma warning disable CA5359 // This end is the server; NodeAuthenticator checks.
-            RemoteCertificateValidationCallback = static (_, _, _, _) => true,
+                    RemoteCertificateValidationCallback = static (_, _, _, _) => true,
 #pragma warning restore CA5359
-        }),
-    };
+                }
+            ),
+        };
 
     /// <summary>The current certificate; never one that is about to expire. Thread-safe.</summary>
     public SslStreamCertificateContext GetCurrent()
@@ -45,7 +52,12 @@ internal sealed class ServerCertificateProvider(
         lock (_lock)
         {
             // If the clock was set back, the current time may be before the start of validity.
-            if (_presented is null || !ReferenceEquals(_presented.Keys, authority.Keys) || now >= _presented.RenewAt || now < _presented.IssuedAt - ClusterCertificateAuthority.BackdateMargin)
+            if (
+                _presented is null
+                || !ReferenceEquals(_presented.Keys, authority.Keys)
+                || now >= _presented.RenewAt
+                || now < _presented.IssuedAt - ClusterCertificateAuthority.BackdateMargin
+            )
                 _presented = Issue(now);
             return _presented.Context;
         }
@@ -59,8 +71,18 @@ internal sealed class ServerCertificateProvider(
 
         // Clients that only trust the previous CA need the cross-signed certificate to verify the chain.
         X509Certificate2Collection way = keys.CrossSigned is { } crossSigned ? [crossSigned] : [];
-        return new IssuedServerCertificate(keys, SslStreamCertificateContext.Create(certificate, way, offline: true), now, now + (ClusterCertificateAuthority.ServerLifetime * 2 / 3));
+        return new IssuedServerCertificate(
+            keys,
+            SslStreamCertificateContext.Create(certificate, way, offline: true),
+            now,
+            now + (ClusterCertificateAuthority.ServerLifetime * 2 / 3)
+        );
     }
 
-    private sealed record IssuedServerCertificate(ClusterCaKeys Keys, SslStreamCertificateContext Context, DateTimeOffset IssuedAt, DateTimeOffset RenewAt);
+    private sealed record IssuedServerCertificate(
+        ClusterCaKeys Keys,
+        SslStreamCertificateContext Context,
+        DateTimeOffset IssuedAt,
+        DateTimeOffset RenewAt
+    );
 }

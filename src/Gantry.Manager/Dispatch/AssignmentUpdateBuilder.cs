@@ -8,8 +8,15 @@ namespace Gantry.Manager.Dispatch;
 /// Tracks what one session was sent, and decides what to send next: tasks at once, DNS names when
 /// <see cref="DnsUpdateThrottle"/> allows it.
 /// </summary>
-/// <param name="isEverywhere">Whether all connected nodes have applied the state of a revision, given by its number. Null: there are no others.</param>
-internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle throttle, TimeProvider time, Func<long, bool>? isEverywhere = null)
+/// <param name="isEverywhere">
+/// Whether all connected nodes have applied the state of a revision, given by its number. Null: there are no others.
+/// </param>
+internal sealed class AssignmentUpdateBuilder(
+    NodeId node,
+    DnsUpdateThrottle throttle,
+    TimeProvider time,
+    Func<long, bool>? isEverywhere = null
+)
 {
     private readonly AppliedRevisionTracker _applied = new();
 
@@ -29,7 +36,10 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle thr
 
     /// <summary>Whether there is certainly nothing to send now.</summary>
     public bool IsUpToDate(ClusterWideAssignments shared) =>
-        _lastSent is { } lastSent && shared.State.Find(node) is not null && lastSent.IsUpToDate(shared, node) && (NamesDue is { IsCompleted: false } || lastSent.HasSameDnsNames(shared))
+        _lastSent is { } lastSent
+        && shared.State.Find(node) is not null
+        && lastSent.IsUpToDate(shared, node)
+        && (NamesDue is { IsCompleted: false } || lastSent.HasSameDnsNames(shared))
         && !(IsAnnouncing && lastSent.Tasks.Values.Any(t => t.IsAnnounced && IsEverywhere(t.Id)));
 
     /// <summary>Whether the node is waiting for other nodes to stop routing to one of its tasks.</summary>
@@ -42,7 +52,13 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle thr
     /// <summary>Whether the node has applied the state of a revision, given by its number.</summary>
     public bool HasApplied(ClusterWideAssignments shared, long revision) =>
         _applied.HasApplied(revision)
-        || (_lastSent is { } lastSent && NamesDue is null && lastSent.IsUpToDate(shared, node) && lastSent.HasSameDnsNames(shared) && _applied.IsUpToDate);
+        || (
+            _lastSent is { } lastSent
+            && NamesDue is null
+            && lastSent.IsUpToDate(shared, node)
+            && lastSent.HasSameDnsNames(shared)
+            && _applied.IsUpToDate
+        );
 
     /// <returns>Everything the first time, later only the changes. Null: nothing changed for this node.</returns>
     /// <exception cref="WorkerConnectionException">The node was removed.</exception>
@@ -58,7 +74,9 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle thr
         if (!TryAcquireSendSlot(current.CountChangedAddresses(lastSent), ct))
             current = current.WithDnsNames(lastSent);
         current = MarkAnnouncedTasks(current, shared.State.Revision.Number);
-        var next = lastSent is null ? current.ToFullUpdate(term, _version + 1) : current.ToIncrementalUpdate(lastSent, term, _version + 1);
+        var next = lastSent is null
+            ? current.ToFullUpdate(term, _version + 1)
+            : current.ToIncrementalUpdate(lastSent, term, _version + 1);
         if (Version < WorkerProtocolVersion.PartialParts && next is not null)
             next = AdaptForOlderWorker(next, current, hasMesh: shared.State.Find(node)?.Mesh is not null);
 
@@ -69,12 +87,24 @@ internal sealed class AssignmentUpdateBuilder(NodeId node, DnsUpdateThrottle thr
         return next;
     }
 
-    // A worker from before the mesh cannot tell which backends are on other nodes, and would send clients there in vain.
-    private static Assignments AdaptForOlderWorker(Assignments next, NodeAssignments current, bool hasMesh) => next with
-    {
-        Networks = next.Networks?.Select(n => n with { Parts = current.Networks.Single(o => o.Spec.Name == n.Spec.Name).Parts, GoneParts = null }).ToList(),
-        Routes = hasMesh ? next.Routes : next.Routes?.Select(r => r with { Backends = [.. r.Backends.Where(b => !b.IsRemote)] }).ToList(),
-    };
+    // A worker from before the mesh cannot tell which backends are on other nodes, and would send clients there in
+    // vain.
+    private static Assignments AdaptForOlderWorker(Assignments next, NodeAssignments current, bool hasMesh) =>
+        next with
+        {
+            Networks = next
+                .Networks?.Select(n =>
+                    n with
+                    {
+                        Parts = current.Networks.Single(o => o.Spec.Name == n.Spec.Name).Parts,
+                        GoneParts = null,
+                    }
+                )
+                .ToList(),
+            Routes = hasMesh
+                ? next.Routes
+                : next.Routes?.Select(r => r with { Backends = [.. r.Backends.Where(b => !b.IsRemote)] }).ToList(),
+        };
 
     private bool IsEverywhere(TaskId task) => isEverywhere is null || isEverywhere(_stopping.GetValueOrDefault(task));
 

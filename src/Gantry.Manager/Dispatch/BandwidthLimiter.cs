@@ -6,7 +6,9 @@ namespace Gantry.Manager.Dispatch;
 /// <param name="mbits">The rate in Mbit/s, asked at every read; zero: no limit.</param>
 internal sealed class BandwidthLimiter(Func<int> mbits, TimeProvider time)
 {
-    /// <summary>At 1 Mbit/s, each of fifty streams still gets a block every 7 s: receivers give up after 30 s of silence.</summary>
+    /// <summary>
+    /// At 1 Mbit/s, each of fifty streams still gets a block every 7 s: receivers give up after 30 s of silence.
+    /// </summary>
     private const int BlockBytes = 16 << 10;
 
     /// <summary>Timers are late by milliseconds; the next reads make up for that much.</summary>
@@ -28,7 +30,8 @@ internal sealed class BandwidthLimiter(Func<int> mbits, TimeProvider time)
         lock (_lock)
         {
             var now = time.GetElapsedTime(_start);
-            _busyUntil = (_busyUntil > now - Burst ? _busyUntil : now - Burst) + TimeSpan.FromMicroseconds(8.0 * count / rate);
+            _busyUntil =
+                (_busyUntil > now - Burst ? _busyUntil : now - Burst) + TimeSpan.FromMicroseconds(8.0 * count / rate);
             wait = _busyUntil - now;
         }
 
@@ -39,6 +42,7 @@ internal sealed class BandwidthLimiter(Func<int> mbits, TimeProvider time)
 
     private sealed class LimitedStream(BandwidthLimiter limiter, Stream source) : UnseekableStream
     {
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => limiter.ReadAsync(source, buffer, cancellationToken);
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            limiter.ReadAsync(source, buffer, cancellationToken);
     }
 }

@@ -13,7 +13,12 @@ namespace Gantry.Manager.Dispatch;
 /// new one. Changes the key files first, then the store: after a crash in between, the next run finds the keys in place
 /// and completes the store.
 /// </summary>
-internal sealed partial class CaRotationLoop(StateStore store, ClusterCertificateAuthority authority, TimeProvider time, ILogger<CaRotationLoop> log) : LeaderLoop(time, log)
+internal sealed partial class CaRotationLoop(
+    StateStore store,
+    ClusterCertificateAuthority authority,
+    TimeProvider time,
+    ILogger<CaRotationLoop> log
+) : LeaderLoop(time, log)
 {
     private readonly TimeProvider _time = time;
 
@@ -51,9 +56,21 @@ internal sealed partial class CaRotationLoop(StateStore store, ClusterCertificat
         if (tx.State.Settings.CaRotation?.From != rotation.From)
             return;
         var missing = string.Join(", ", rotation.GetPendingNodes(tx.State.Nodes).Select(n => n.Name));
-        var who = missing.Length > 0 ? $"{missing} still used the old CA and must join again with a new token (gantry node token create)" : "every node uses the new one";
+        var who =
+            missing.Length > 0
+                ? $"{missing} still used the old CA and must join again with a new token (gantry node token create)"
+                : "every node uses the new one";
         Put(tx, rotation, _ => null);
-        tx.AddEvent(new ClusterEvent(_time.GetUtcNow(), EventType.CaRotated, $"The rotation of the cluster's CA is complete: {who}. Join tokens that were created before the rotation no longer work.") { Actor = rotation.Actor });
+        tx.AddEvent(
+            new ClusterEvent(
+                _time.GetUtcNow(),
+                EventType.CaRotated,
+                $"The rotation of the cluster's CA is complete: {who}. Join tokens that were created before the rotation no longer work."
+            )
+            {
+                Actor = rotation.Actor,
+            }
+        );
     }
 
     private static void Put(Transaction tx, CaRotation rotation, Func<CaRotation, CaRotation?> change)
@@ -62,7 +79,10 @@ internal sealed partial class CaRotationLoop(StateStore store, ClusterCertificat
             tx.Put(settings with { CaRotation = change(known) });
     }
 
-    [LoggerMessage(LogLevel.Information, "The new CA {Fingerprint} signs certificates from now on. The old one is accepted until every node uses the new one")]
+    [LoggerMessage(
+        LogLevel.Information,
+        "The new CA {Fingerprint} signs certificates from now on. The old one is accepted until every node uses the new one"
+    )]
     private partial void LogBegan(string fingerprint);
 
     [LoggerMessage(LogLevel.Information, "The old CA is no longer accepted. The only accepted CA is now {Fingerprint}")]

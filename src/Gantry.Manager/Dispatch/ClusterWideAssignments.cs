@@ -22,10 +22,14 @@ internal sealed class ClusterWideAssignments
         _endpoints = ServiceRoutingTables.Build(state, before?._endpoints);
         ImagesToKeep = same?.ImagesToKeep ?? GetRetainedImages(state).ReuseIfEqual(before?.ImagesToKeep);
         FixedAddresses = same?.FixedAddresses ?? GetFixedAddresses(state);
-        _volumes = same?._volumes ?? state.Volumes.SelectMany(v => v.Nodes.Select(n => (Node: n, Volume: v))).ToLookup(entry => entry.Node, entry => entry.Volume);
+        _volumes = same?._volumes
+            ?? state
+                .Volumes.SelectMany(v => v.Nodes.Select(n => (Node: n, Volume: v)))
+                .ToLookup(entry => entry.Node, entry => entry.Volume);
     }
 
-    public static ClusterWideAssignments Build(Snapshot state, ClusterWideAssignments? before = null) => new(state, before);
+    public static ClusterWideAssignments Build(Snapshot state, ClusterWideAssignments? before = null) =>
+        new(state, before);
 
     public Snapshot State { get; }
 
@@ -52,18 +56,20 @@ internal sealed class ClusterWideAssignments
     public IEnumerable<Volume> GetNodeVolumes(NodeId node) => _volumes[node];
 
     private static Dictionary<string, string[]> GetFixedAddresses(Snapshot state) =>
-        (from service in state.Services
-         where !service.IsRemoved
-         from address in service.Spec.Container.GetFixedAddresses()
-         group address.Address by address.Network)
-        .ToDictionary(network => network.Key, network => network.Distinct().Order(StringComparer.Ordinal).ToArray());
+        (
+            from service in state.Services
+            where !service.IsRemoved
+            from address in service.Spec.Container.GetFixedAddresses()
+            group address.Address by address.Network
+        ).ToDictionary(network => network.Key, network => network.Distinct().Order(StringComparer.Ordinal).ToArray());
 
     private static List<string> GetRetainedImages(Snapshot state) =>
-    [
-        .. state.Services.SelectMany(s => state.GetRevisions(s.Id))
-            .SelectMany(r => (string?[])[.. r.Container.GetImages(), r.ImageIdentity])
-            .OfType<string>()
-            .Distinct()
-            .Order(StringComparer.Ordinal),
-    ];
+        [
+            .. state
+                .Services.SelectMany(s => state.GetRevisions(s.Id))
+                .SelectMany(r => (string?[])[.. r.Container.GetImages(), r.ImageIdentity])
+                .OfType<string>()
+                .Distinct()
+                .Order(StringComparer.Ordinal),
+        ];
 }

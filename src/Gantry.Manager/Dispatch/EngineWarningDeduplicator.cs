@@ -13,10 +13,19 @@ internal sealed class EngineWarningDeduplicator(Snapshot before)
 {
     private readonly HashSet<(ServiceId Service, int Revision, NodeId Node, string Words)> _reported = [];
 
-    public IEnumerable<string> GetNewWarnings(ServiceTask task) => task.NodeId is { } node
-        ? task.Observed.EngineWarnings.Where(message => _reported.Add((task.ServiceId, task.Revision, node, message)) && !IsKnown(task, node, message))
-        : [];
+    public IEnumerable<string> GetNewWarnings(ServiceTask task) =>
+        task.NodeId is { } node
+            ? task.Observed.EngineWarnings.Where(message =>
+                _reported.Add((task.ServiceId, task.Revision, node, message)) && !IsKnown(task, node, message)
+            )
+            : [];
 
-    private bool IsKnown(ServiceTask task, NodeId node, string message) => before.GetTasksOnNode(node).Any(other =>
-        other.ServiceId == task.ServiceId && other.Revision == task.Revision && other.Observed.EngineWarnings.Contains(message));
+    private bool IsKnown(ServiceTask task, NodeId node, string message) =>
+        before
+            .GetTasksOnNode(node)
+            .Any(other =>
+                other.ServiceId == task.ServiceId
+                && other.Revision == task.Revision
+                && other.Observed.EngineWarnings.Contains(message)
+            );
 }

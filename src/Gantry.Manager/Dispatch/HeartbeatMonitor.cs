@@ -16,15 +16,22 @@ internal sealed class HeartbeatMonitor(NodeHeartbeatTracker heartbeats)
         var decision = Plan(node => heartbeats.GetHeartbeatAge(node, liveness));
         if (IsOver(decision))
             decision = Plan(GetHeartbeatAgeAfterRestart);
-        return decision with { Turns = [.. decision.Turns.Select(t => t with { IsWorkerStopped = heartbeats.IsStopped(t.Node) })] };
+        return decision with
+        {
+            Turns = [.. decision.Turns.Select(t => t with { IsWorkerStopped = heartbeats.IsStopped(t.Node) })],
+        };
 
-        NodeLivenessDecision Plan(Func<NodeId, TimeSpan?> getHeartbeatAge) => NodeLivenessDecision.Decide(state.Nodes, getHeartbeatAge, heartbeats.SinceStart, liveness);
+        NodeLivenessDecision Plan(Func<NodeId, TimeSpan?> getHeartbeatAge) =>
+            NodeLivenessDecision.Decide(state.Nodes, getHeartbeatAge, heartbeats.SinceStart, liveness);
 
-        // The manager's network is back, but not all nodes respond at the same instant: the timeout of the others restarts.
+        // The manager's network is back, but not all nodes respond at the same instant: the timeout of the others
+        // restarts.
         TimeSpan? GetHeartbeatAgeAfterRestart(NodeId node)
         {
             var heartbeatAge = heartbeats.GetHeartbeatAge(node, liveness);
-            return heartbeatAge < liveness.SuspectAfter || state.Find(node)?.State == NodeState.Down ? heartbeatAge : TimeSpan.Zero;
+            return heartbeatAge < liveness.SuspectAfter || state.Find(node)?.State == NodeState.Down
+                ? heartbeatAge
+                : TimeSpan.Zero;
         }
     }
 
@@ -41,12 +48,16 @@ internal sealed class HeartbeatMonitor(NodeHeartbeatTracker heartbeats)
                 NodeStateChangeWriter.Apply(tx, decision, _isMass, time.GetUtcNow());
                 return decision;
             },
-            ct);
+            ct
+        );
 
         // Only now: the transaction may run again, and would take the loss for one that is already recorded.
         var state = store.Current;
         if (IsOver(decision))
-            heartbeats.CountAnew(state.Nodes.Where(n => n.State != NodeState.Down).Select(n => n.Id), state.Settings.Liveness.SuspectAfter);
+            heartbeats.CountAnew(
+                state.Nodes.Where(n => n.State != NodeState.Down).Select(n => n.Id),
+                state.Settings.Liveness.SuspectAfter
+            );
         _isMass = decision.IsMassSilence;
     }
 

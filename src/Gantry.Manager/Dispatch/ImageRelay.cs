@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Dispatch;
 
-/// <summary>Passes images from nodes that have them to nodes that need them, so that no registry is necessary.</summary>
+/// <summary>
+/// Passes images from nodes that have them to nodes that need them, so that no registry is necessary.
+/// </summary>
 internal sealed partial class ImageRelay(StateStore store, TimeProvider time, ILogger<ImageRelay> log)
 {
     /// <summary>
@@ -20,10 +22,16 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
     private TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _opened;
 
-    /// <summary>Answers the <see cref="ImageTransferRequest"/> of a node, and returns when the transfer has ended.</summary>
+    /// <summary>
+    /// Answers the <see cref="ImageTransferRequest"/> of a node, and returns when the transfer has ended.
+    /// </summary>
     /// <param name="receiver">The stream to the node; it is closed.</param>
     /// <param name="open">Opens a stream to another worker.</param>
-    public async Task ServeAsync(NodeId node, Stream receiver, Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open)
+    public async Task ServeAsync(
+        NodeId node,
+        Stream receiver,
+        Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open
+    )
     {
         await using var closing = receiver;
         try
@@ -32,7 +40,10 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
             if (!NodeAssignments.NeedsImage(store.Current, node, request.Image))
             {
                 // A compromised node must not get the images of all others.
-                await receiver.WriteMessageAsync(ImageOffer.FromProblem($"no task of this node uses {request.Image}"), CancellationToken.None);
+                await receiver.WriteMessageAsync(
+                    ImageOffer.FromProblem($"no task of this node uses {request.Image}"),
+                    CancellationToken.None
+                );
                 return;
             }
 
@@ -45,7 +56,12 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
         }
     }
 
-    private async Task ServeAsync(NodeId node, ImageTransferRequest request, Stream receiver, Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open)
+    private async Task ServeAsync(
+        NodeId node,
+        ImageTransferRequest request,
+        Stream receiver,
+        Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open
+    )
     {
         var failed = request.Failed.Append(node).ToHashSet();
         while (await AcquireSourceAsync(request, failed) is { } source)
@@ -53,13 +69,21 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
             try
             {
                 var id = $"image{Interlocked.Increment(ref _opened)}";
-                await using var sender = await open(source, new WorkerStreamRequest(id, WorkerStreamType.SendImage) { Image = request.Image }, CancellationToken.None);
+                await using var sender = await open(
+                    source,
+                    new WorkerStreamRequest(id, WorkerStreamType.SendImage) { Image = request.Image },
+                    CancellationToken.None
+                );
                 var offer = await sender.ReadMessageAsync<ImageOffer>(CancellationToken.None);
                 if (offer.Problem is null)
                 {
                     LogSending(request.Image, source, node);
                     await receiver.WriteMessageAsync(offer with { From = source }, CancellationToken.None);
-                    await DuplexStream.JoinAsync(new DuplexStream(_bandwidth.Throttle(sender), sender), receiver, CancellationToken.None);
+                    await DuplexStream.JoinAsync(
+                        new DuplexStream(_bandwidth.Throttle(sender), sender),
+                        receiver,
+                        CancellationToken.None
+                    );
                     return;
                 }
             }
@@ -88,7 +112,10 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
             Task released;
             lock (_lock)
             {
-                var sources = ImageSourceNodeFinder.Find(state, request.Image, request.IsOnlyIfLocal).Where(n => !failed.Contains(n)).ToList();
+                var sources = ImageSourceNodeFinder
+                    .Find(state, request.Image, request.IsOnlyIfLocal)
+                    .Where(n => !failed.Contains(n))
+                    .ToList();
                 if (sources.Count == 0)
                     return null;
                 var least = sources.MinBy(n => _sending.GetValueOrDefault(n));
@@ -112,7 +139,10 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
         lock (_lock)
         {
             _sending[source]--;
-            (released, _released) = (_released, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+            (released, _released) = (
+                _released,
+                new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+            );
         }
 
         released.TrySetResult();

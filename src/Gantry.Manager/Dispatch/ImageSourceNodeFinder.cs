@@ -10,8 +10,8 @@ internal static class ImageSourceNodeFinder
     /// <param name="isOnlyIfLocal">None if any copy comes from a registry.</param>
     public static IReadOnlyList<NodeId> Find(Snapshot state, string image, bool isOnlyIfLocal)
     {
-        var found = state.Images
-            .Where(i => state.Find(i.NodeId) is { State: NodeState.Ready })
+        var found = state
+            .Images.Where(i => state.Find(i.NodeId) is { State: NodeState.Ready })
             .Select(i => (i.NodeId, Image: i.Find(image)))
             .Where(i => i.Image is not null)
             .ToList();

@@ -19,7 +19,8 @@ internal sealed record NodeAssignments(
     AssignedMesh Mesh,
     IReadOnlyList<VolumeSpec> Volumes,
     IReadOnlyList<string> VolumesToRemove,
-    IReadOnlyList<string> ImagesToKeep)
+    IReadOnlyList<string> ImagesToKeep
+)
 {
     public IngressConfig Ingress { get; private init; } = IngressConfig.None;
 
@@ -34,18 +35,34 @@ internal sealed record NodeAssignments(
     public static NodeAssignments Build(ClusterWideAssignments shared, NodeId node)
     {
         var state = shared.State;
-        var tasks = state.GetTasksOnNode(node).Where(t => t.State >= TaskState.Assigned && !t.Observed.IsContainerGone).ToList();
-        var assigned = tasks.Select(task => CreateTask(state, task)).OfType<AssignedTask>().ToDictionary(task => task.Id);
-        var networks = tasks.Where(t => !t.HasEnded).SelectMany(t => state.FindRevision(t.ServiceId, t.Revision)?.Container.Networks ?? [])
-            .Select(n => n.Network).Distinct().Order(StringComparer.Ordinal);
+        var tasks = state
+            .GetTasksOnNode(node)
+            .Where(t => t.State >= TaskState.Assigned && !t.Observed.IsContainerGone)
+            .ToList();
+        var assigned = tasks
+            .Select(task => CreateTask(state, task))
+            .OfType<AssignedTask>()
+            .ToDictionary(task => task.Id);
+        var networks = tasks
+            .Where(t => !t.HasEnded)
+            .SelectMany(t => state.FindRevision(t.ServiceId, t.Revision)?.Container.Networks ?? [])
+            .Select(n => n.Network)
+            .Distinct()
+            .Order(StringComparer.Ordinal);
         return new NodeAssignments(
             assigned,
-            [.. networks.Select(n => state.FindNetwork(n)).OfType<Network>().Select(n => ToAssignment(shared, n, node))],
+            [
+                .. networks
+                    .Select(n => state.FindNetwork(n))
+                    .OfType<Network>()
+                    .Select(n => ToAssignment(shared, n, node)),
+            ],
             shared.Ports.GetForNode(node),
             shared.Mesh.Mesh,
             [.. shared.GetNodeVolumes(node).Where(v => !v.IsRemoved).Select(v => v.GetNodeSpec(node))],
             [.. shared.GetNodeVolumes(node).Where(v => v.IsRemoved).Select(v => v.Name)],
-            shared.ImagesToKeep)
+            shared.ImagesToKeep
+        )
         {
             Ingress = shared.Ingress.GetForNode(node),
             Inputs = shared.Inputs,
@@ -75,20 +92,46 @@ internal sealed record NodeAssignments(
         };
     }
 
-    /// <summary>Whether the node has or is about to get a task that has not ended and whose image, as named in its file, is from this registry.</summary>
-    public static bool NeedsRegistry(Snapshot state, NodeId node, string registryHost) => FindPresentAndArriving(state, node).Any(task =>
-        task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision
-        && revision.Container.GetImages().Any(image => ImageReferenceParser.GetRegistryHost(image) == registryHost));
+    /// <summary>
+    /// Whether the node has or is about to get a task that has not ended and whose image, as named in its file, is from
+    /// this registry.
+    /// </summary>
+    public static bool NeedsRegistry(Snapshot state, NodeId node, string registryHost) =>
+        FindPresentAndArriving(state, node)
+            .Any(task =>
+                task.HoldsResources
+                && state.FindRevision(task.ServiceId, task.Revision) is { } revision
+                && revision
+                    .Container.GetImages()
+                    .Any(image => ImageReferenceParser.GetRegistryHost(image) == registryHost)
+            );
 
-    /// <summary>Whether the node has a task that has not ended and that gets this version of a secret or config.</summary>
-    public static bool Uses(Snapshot state, NodeId node, SecretKind kind, string name, int version) => state.GetTasksOnNode(node).Any(task =>
-        task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision
-        && revision.Container.GetGrants(kind).Any(g => g.Source == name && g.Version == version));
+    /// <summary>
+    /// Whether the node has a task that has not ended and that gets this version of a secret or config.
+    /// </summary>
+    public static bool Uses(Snapshot state, NodeId node, SecretKind kind, string name, int version) =>
+        state
+            .GetTasksOnNode(node)
+            .Any(task =>
+                task.HoldsResources
+                && state.FindRevision(task.ServiceId, task.Revision) is { } revision
+                && revision.Container.GetGrants(kind).Any(g => g.Source == name && g.Version == version)
+            );
 
-    /// <summary>Whether the node has or is about to get a task that has not ended and that runs this image, given as assigned or as named in the file.</summary>
-    public static bool NeedsImage(Snapshot state, NodeId node, string image) => FindPresentAndArriving(state, node).Any(task =>
-        task.HoldsResources && state.FindRevision(task.ServiceId, task.Revision) is { } revision
-        && (ResolveImage(revision, state.Find(task.ServiceId)) == image || revision.Container.GetImages().Contains(image)));
+    /// <summary>
+    /// Whether the node has or is about to get a task that has not ended and that runs this image, given as assigned or
+    /// as named in the file.
+    /// </summary>
+    public static bool NeedsImage(Snapshot state, NodeId node, string image) =>
+        FindPresentAndArriving(state, node)
+            .Any(task =>
+                task.HoldsResources
+                && state.FindRevision(task.ServiceId, task.Revision) is { } revision
+                && (
+                    ResolveImage(revision, state.Find(task.ServiceId)) == image
+                    || revision.Container.GetImages().Contains(image)
+                )
+            );
 
     /// <summary>
     /// Quickly checks whether everything except DNS names is certainly unchanged. Called for a thousand nodes whenever
@@ -101,7 +144,8 @@ internal sealed record NodeAssignments(
         && ReferenceEquals(PortsMark, shared.Ports.Mark)
         && ReferenceEquals(Mesh, shared.Mesh.Mesh);
 
-    public bool HasSameDnsNames(ClusterWideAssignments shared) => Networks.All(n => ReferenceEquals(n.Services, shared.Names.GetEndpoints(n.Spec.Name)));
+    public bool HasSameDnsNames(ClusterWideAssignments shared) =>
+        Networks.All(n => ReferenceEquals(n.Services, shared.Names.GetEndpoints(n.Spec.Name)));
 
     /// <summary>
     /// Returns the same assignments with the DNS names last sent to the node. Initially that is none: a reconnecting
@@ -110,7 +154,20 @@ internal sealed record NodeAssignments(
     public NodeAssignments WithDnsNames(NodeAssignments? lastSent)
     {
         var known = GetKnownDnsNames(lastSent);
-        return this with { Networks = [.. Networks.Select(n => lastSent is null || known.ContainsKey(n.Spec.Name) ? n with { Services = known.GetValueOrDefault(n.Spec.Name) } : n)] };
+        return this with
+        {
+            Networks =
+            [
+                .. Networks.Select(n =>
+                    lastSent is null || known.ContainsKey(n.Spec.Name)
+                        ? n with
+                        {
+                            Services = known.GetValueOrDefault(n.Spec.Name),
+                        }
+                        : n
+                ),
+            ],
+        };
     }
 
     /// <summary>
@@ -120,29 +177,42 @@ internal sealed record NodeAssignments(
     public int CountChangedAddresses(NodeAssignments? lastSent)
     {
         var known = GetKnownDnsNames(lastSent);
-        return Networks.Where(n => lastSent is null || (known.TryGetValue(n.Spec.Name, out var services) && !ReferenceEquals(services, n.Services)))
-            .Sum(n => Math.Max(1, (n.Services ?? []).Except(known.GetValueOrDefault(n.Spec.Name) ?? []).Sum(s => s.Replicas.Count)));
+        return Networks
+            .Where(n =>
+                lastSent is null
+                || (known.TryGetValue(n.Spec.Name, out var services) && !ReferenceEquals(services, n.Services))
+            )
+            .Sum(n =>
+                Math.Max(
+                    1,
+                    (n.Services ?? []).Except(known.GetValueOrDefault(n.Spec.Name) ?? []).Sum(s => s.Replicas.Count)
+                )
+            );
     }
 
-    private static Dictionary<string, IReadOnlyList<ServiceNetworkEndpoints>?> GetKnownDnsNames(NodeAssignments? lastSent) =>
-        (lastSent?.Networks ?? []).ToDictionary(n => n.Spec.Name, n => n.Services, StringComparer.Ordinal);
+    private static Dictionary<string, IReadOnlyList<ServiceNetworkEndpoints>?> GetKnownDnsNames(
+        NodeAssignments? lastSent
+    ) => (lastSent?.Networks ?? []).ToDictionary(n => n.Spec.Name, n => n.Services, StringComparer.Ordinal);
 
     /// <summary>Everything, for the first message of a session.</summary>
-    public Assignments ToFullUpdate(long term, long version) => new(term, version, IsFull: true, [.. Tasks.Values], [])
-    {
-        Networks = Networks,
-        Routes = Routes,
-        Mesh = Mesh,
-        Volumes = Volumes,
-        VolumesToRemove = VolumesToRemove,
-        ImagesToKeep = ImagesToKeep,
-        Ingress = Ingress,
-    };
+    public Assignments ToFullUpdate(long term, long version) =>
+        new(term, version, IsFull: true, [.. Tasks.Values], [])
+        {
+            Networks = Networks,
+            Routes = Routes,
+            Mesh = Mesh,
+            Volumes = Volumes,
+            VolumesToRemove = VolumesToRemove,
+            ImagesToKeep = ImagesToKeep,
+            Ingress = Ingress,
+        };
 
     /// <returns>Null when nothing has changed for the node.</returns>
     public Assignments? ToIncrementalUpdate(NodeAssignments lastSent, long term, long version)
     {
-        var changed = Tasks.Values.Where(t => !lastSent.Tasks.TryGetValue(t.Id, out var before) || IsNews(t, before)).ToList();
+        var changed = Tasks
+            .Values.Where(t => !lastSent.Tasks.TryGetValue(t.Id, out var before) || IsNews(t, before))
+            .ToList();
         var removed = lastSent.Tasks.Keys.Where(id => !Tasks.ContainsKey(id)).Order().ToList();
         var next = new Assignments(term, version, IsFull: false, changed, removed)
         {
@@ -154,35 +224,82 @@ internal sealed record NodeAssignments(
             ImagesToKeep = GetIfChanged(ImagesToKeep, lastSent.ImagesToKeep),
             Ingress = GetIfChanged([Ingress], [lastSent.Ingress]) is null ? null : Ingress,
         };
-        var isNothing = changed.Count == 0 && removed.Count == 0
-            && next is { Networks: null, Routes: null, Mesh: null, Volumes: null, VolumesToRemove: null, ImagesToKeep: null, Ingress: null };
+        var isNothing =
+            changed.Count == 0
+            && removed.Count == 0
+            && next
+                is {
+                    Networks: null,
+                    Routes: null,
+                    Mesh: null,
+                    Volumes: null,
+                    VolumesToRemove: null,
+                    ImagesToKeep: null,
+                    Ingress: null
+                };
         return isNothing ? null : next;
     }
 
-    private static AssignedTask ApplyPreStartDecision(AssignedTask assigned, ServiceTask task) => task.RunsSharedPreStart switch
-    {
-        false => assigned with { Container = assigned.Container with { PreStart = [.. assigned.Container.PreStart.Where(step => step.PerReplica)] } },
-        null when assigned.Desired == DesiredTaskState.Running && assigned.Container.PreStart.Any(step => !step.PerReplica) =>
-            assigned with { Desired = DesiredTaskState.Ready },
-        _ => assigned,
-    };
+    private static AssignedTask ApplyPreStartDecision(AssignedTask assigned, ServiceTask task) =>
+        task.RunsSharedPreStart switch
+        {
+            false => assigned with
+            {
+                Container = assigned.Container with
+                {
+                    PreStart = [.. assigned.Container.PreStart.Where(step => step.PerReplica)],
+                },
+            },
+            null
+                when assigned.Desired == DesiredTaskState.Running
+                    && assigned.Container.PreStart.Any(step => !step.PerReplica) => assigned with
+            {
+                Desired = DesiredTaskState.Ready,
+            },
+            _ => assigned,
+        };
 
-    // No other task can serve meanwhile. Waiting for open connections would prolong the outage, or accept writes that are lost.
+    // No other task can serve meanwhile. Waiting for open connections would prolong the outage, or accept writes that
+    // are lost.
     private static bool IsLosingVolume(Snapshot state, ServiceTask task) =>
         task.NodeId is { } node && state.GetUses(task).Any(use => VolumeHomeDecision.MustStop(state, use, task, node));
 
     // The target of a volume move gets the images before the tasks stop.
-    private static IEnumerable<ServiceTask> FindPresentAndArriving(Snapshot state, NodeId node) => state.GetTasksOnNode(node).Concat(
-        state.Volumes.SelectMany(volume => volume.Move is { IsActive: true } move && move.To == node ? state.FindHolders(move.From, [volume]) : []));
+    private static IEnumerable<ServiceTask> FindPresentAndArriving(Snapshot state, NodeId node) =>
+        state
+            .GetTasksOnNode(node)
+            .Concat(
+                state.Volumes.SelectMany(volume =>
+                    volume.Move is { IsActive: true } move && move.To == node
+                        ? state.FindHolders(move.From, [volume])
+                        : []
+                )
+            );
 
     private static ContainerSpec ExpandVolumeNames(ContainerSpec container, ServiceTask task) =>
-        container.Mounts.Count == 0 || !container.GetVolumeNames().Any(VolumeNameTemplate.IsTemplate) ? container : container with
-        {
-            Mounts = [.. container.Mounts.Select(m => m is { Type: MountType.Volume, Source: { } name } ? m with { Source = VolumeNameTemplate.Expand(name, task.Slot, task.NodeId) } : m)],
-        };
+        container.Mounts.Count == 0 || !container.GetVolumeNames().Any(VolumeNameTemplate.IsTemplate)
+            ? container
+            : container with
+            {
+                Mounts =
+                [
+                    .. container.Mounts.Select(m =>
+                        m is { Type: MountType.Volume, Source: { } name }
+                            ? m with
+                            {
+                                Source = VolumeNameTemplate.Expand(name, task.Slot, task.NodeId),
+                            }
+                            : m
+                    ),
+                ],
+            };
 
     private static bool IsNews(AssignedTask task, AssignedTask reported) =>
-        reported.Desired != task.Desired || reported.Image != task.Image || reported.StopAfter != task.StopAfter || reported.DrainFor != task.DrainFor || reported.IsAnnounced != task.IsAnnounced;
+        reported.Desired != task.Desired
+        || reported.Image != task.Image
+        || reported.StopAfter != task.StopAfter
+        || reported.DrainFor != task.DrainFor
+        || reported.IsAnnounced != task.IsAnnounced;
 
     /// <returns>Null when both are equal.</returns>
     private static IReadOnlyList<T>? GetIfChanged<T>(IReadOnlyList<T> current, IReadOnlyList<T> reported) =>
@@ -206,47 +323,59 @@ internal sealed record NodeAssignments(
             Problem = network.Problems.GetValueOrDefault(node),
             Parts = shared.Mesh.GetSubnets(network.Name),
             Blocks = network.Blocks.GetValueOrDefault(node) ?? [],
-            Ipv6Subnet = network.Spec.SpansNodes ? network.Spec.GetIpv6Subnet($"{shared.State.Settings.ClusterId}") : null,
+            Ipv6Subnet = network.Spec.SpansNodes
+                ? network.Spec.GetIpv6Subnet($"{shared.State.Settings.ClusterId}")
+                : null,
             Ipv6Blocks = network.Ipv6Blocks.GetValueOrDefault(node) ?? [],
             FixedAddresses = shared.FixedAddresses.GetValueOrDefault(network.Name) ?? [],
         };
     }
 
     private static string ResolveImage(ServiceRevision revision, Service? service) =>
-        service is { FileSpec.ImageByName: true } ? revision.Container.Image : revision.ImageIdentity ?? revision.Container.Image;
+        service is { FileSpec.ImageByName: true }
+            ? revision.Container.Image
+            : revision.ImageIdentity ?? revision.Container.Image;
 
-    // A longer time to stop is usually set because the running tasks need it, and a shorter one because they hang: it would
-    // come too late if only their successors had it.
+    // A longer time to stop is usually set because the running tasks need it, and a shorter one because they hang: it
+    // would come too late if only their successors had it.
     private static ContainerSpec BuildContainerSpec(ServiceTask task, ServiceRevision revision, Service? service) =>
         task.Desired >= DesiredTaskState.Shutdown && service is not null
-            ? revision.Container with { StopGracePeriod = service.Spec.Container.StopGracePeriod }
+            ? revision.Container with
+            {
+                StopGracePeriod = service.Spec.Container.StopGracePeriod,
+            }
             : revision.Container;
 
     // Do not drain if the stack is being removed or stopped, or if the task is unhealthy and serves no traffic.
     private static TimeSpan? GetDrainTimeout(ServiceTask task, Service? service) =>
-        task is { Desired: DesiredTaskState.Shutdown, HasEnded: false, Observed.Health: not TaskHealth.Unhealthy } && service is { IsRemoved: false, IsStopped: false }
+        task is { Desired: DesiredTaskState.Shutdown, HasEnded: false, Observed.Health: not TaskHealth.Unhealthy }
+        && service is { IsRemoved: false, IsStopped: false }
             ? service.Release.EffectiveDrain
             : null;
 
     private static string? FindHostContainer(Snapshot state, ServiceTask task) =>
-        task.HostTask is { } id && state.Find(id) is { } host ? AssignedTask.FormatContainerName(host.Stack, host.Service, host.Slot, host.Id) : null;
+        task.HostTask is { } id && state.Find(id) is { } host
+            ? AssignedTask.FormatContainerName(host.Stack, host.Service, host.Slot, host.Id)
+            : null;
 
-    private static AssignedTask ToAssignment(ServiceTask task, ServiceRevision revision, Service? service) => new(
-        task.Id,
-        task.Stack,
-        task.Service,
-        task.ServiceId,
-        task.Slot,
-        task.Revision,
-        revision.Hash,
-        ResolveImage(revision, service),
-        BuildContainerSpec(task, revision, service),
-        task.Desired,
-        task.State)
-    {
-        StopAfter = service?.Spec.NodeLoss?.StopAfter,
-        DrainFor = GetDrainTimeout(task, service),
-        AwaitsClient = service?.AwaitsClient == true,
-        ImageContent = revision.ImageContent,
-    };
+    private static AssignedTask ToAssignment(ServiceTask task, ServiceRevision revision, Service? service) =>
+        new(
+            task.Id,
+            task.Stack,
+            task.Service,
+            task.ServiceId,
+            task.Slot,
+            task.Revision,
+            revision.Hash,
+            ResolveImage(revision, service),
+            BuildContainerSpec(task, revision, service),
+            task.Desired,
+            task.State
+        )
+        {
+            StopAfter = service?.Spec.NodeLoss?.StopAfter,
+            DrainFor = GetDrainTimeout(task, service),
+            AwaitsClient = service?.AwaitsClient == true,
+            ImageContent = revision.ImageContent,
+        };
 }

@@ -6,9 +6,16 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Dispatch;
 
 /// <summary>Detects nodes that stop sending heartbeats, and those that return.</summary>
-internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbeatTracker heartbeats, TimeProvider time, ILogger<NodeFailureDetector> log) : LeaderLoop(time, log)
+internal sealed partial class NodeFailureDetector(
+    StateStore store,
+    NodeHeartbeatTracker heartbeats,
+    TimeProvider time,
+    ILogger<NodeFailureDetector> log
+) : LeaderLoop(time, log)
 {
-    /// <summary>If a wait took this much longer than planned, the manager itself was suspended and may have missed heartbeats.</summary>
+    /// <summary>
+    /// If a wait took this much longer than planned, the manager itself was suspended and may have missed heartbeats.
+    /// </summary>
     private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(20);
@@ -21,12 +28,19 @@ internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbea
     {
         while (!leadership.IsCancellationRequested)
         {
-            if (_monitor.IsNews(_monitor.Evaluate(store.Current)) || NodeStateChangeWriter.FindStabilizedNodes(store.Current, _time.GetUtcNow()).Any())
+            if (
+                _monitor.IsNews(_monitor.Evaluate(store.Current))
+                || NodeStateChangeWriter.FindStabilizedNodes(store.Current, _time.GetUtcNow()).Any()
+            )
                 await _monitor.ApplyAsync(store, _time, leadership);
 
             var wait = Wait(_monitor.Evaluate(store.Current));
             var asleep = _time.GetTimestamp();
-            await heartbeats.WaitAsync(store.Current.Nodes.Where(n => n.State is NodeState.Down or NodeState.Suspected).Select(n => n.Id), wait, leadership);
+            await heartbeats.WaitAsync(
+                store.Current.Nodes.Where(n => n.State is NodeState.Down or NodeState.Suspected).Select(n => n.Id),
+                wait,
+                leadership
+            );
             if (_time.GetElapsedTime(asleep) > wait + StallThreshold)
             {
                 LogOverslept(_time.GetElapsedTime(asleep).TotalSeconds);
@@ -38,11 +52,20 @@ internal sealed partial class NodeFailureDetector(StateStore store, NodeHeartbea
     private TimeSpan Wait(NodeLivenessDecision decision)
     {
         var now = _time.GetUtcNow();
-        var settles = store.Current.Nodes.Select(n => n.SettledAt - now).Where(w => w is not null).DefaultIfEmpty().Min();
+        var settles = store
+            .Current.Nodes.Select(n => n.SettledAt - now)
+            .Where(w => w is not null)
+            .DefaultIfEmpty()
+            .Min();
         var wait = settles is null || decision.NextLook < settles ? decision.NextLook ?? MaxWait : settles.Value;
-        return wait < MinWait ? MinWait : wait > MaxWait ? MaxWait : wait;
+        return wait < MinWait ? MinWait
+            : wait > MaxWait ? MaxWait
+            : wait;
     }
 
-    [LoggerMessage(LogLevel.Warning, "This manager was suspended for {Seconds:0} s; restarting the heartbeat timeouts of all nodes")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "This manager was suspended for {Seconds:0} s; restarting the heartbeat timeouts of all nodes"
+    )]
     private partial void LogOverslept(double seconds);
 }

@@ -28,7 +28,8 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     /// <returns>The heartbeat interval to send to the node.</returns>
     public TimeSpan RecordHeartbeat(NodeId node, HeartbeatSettings liveness)
     {
-        // Written in this order and read in reverse, so that a shorter interval is never combined with the previous heartbeat.
+        // Written in this order and read in reverse, so that a shorter interval is never combined with the previous
+        // heartbeat.
         RecordHeartbeat(node);
         return _intervals[node] = liveness.HeartbeatEvery;
     }
@@ -43,7 +44,9 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
         Volatile.Read(ref _returned).TrySetResult();
     }
 
-    /// <summary>Records a new session. Only this ends a stop: a report of the old process may arrive after its last heartbeat.</summary>
+    /// <summary>
+    /// Records a new session. Only this ends a stop: a report of the old process may arrive after its last heartbeat.
+    /// </summary>
     public void RecordStart(NodeId node)
     {
         _stopped.TryRemove(node, out _);
@@ -60,7 +63,9 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     /// <returns>Null when no heartbeat was received since the start.</returns>
     public TimeSpan? GetHeartbeatAge(NodeId node, HeartbeatSettings liveness)
     {
-        if (IsStopped(node) && GetHeartbeatAge(node) - (liveness.RestartGrace - liveness.SuspectAfter) is { } afterGrace)
+        if (
+            IsStopped(node) && GetHeartbeatAge(node) - (liveness.RestartGrace - liveness.SuspectAfter) is { } afterGrace
+        )
             return afterGrace > liveness.SuspectAfter ? afterGrace : liveness.SuspectAfter;
         var more = _intervals.GetValueOrDefault(node) - liveness.HeartbeatEvery;
         return GetHeartbeatAge(node) - (more > TimeSpan.Zero ? more : TimeSpan.Zero);
@@ -78,7 +83,9 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
         _startedAt = time.GetTimestamp();
     }
 
-    /// <summary>Treats nodes that have been silent for longer than this as if their heartbeat had just arrived.</summary>
+    /// <summary>
+    /// Treats nodes that have been silent for longer than this as if their heartbeat had just arrived.
+    /// </summary>
     public void CountAnew(IEnumerable<NodeId> nodes, TimeSpan longerThan)
     {
         foreach (var node in nodes.Where(n => GetHeartbeatAge(n) is not { } heartbeatAge || heartbeatAge >= longerThan))
@@ -104,7 +111,8 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
         ct.ThrowIfCancellationRequested();
     }
 
-    private TimeSpan? GetHeartbeatAge(NodeId node) => _lastHeartbeats.TryGetValue(node, out var at) ? time.GetElapsedTime(at) : null;
+    private TimeSpan? GetHeartbeatAge(NodeId node) =>
+        _lastHeartbeats.TryGetValue(node, out var at) ? time.GetElapsedTime(at) : null;
 
     private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

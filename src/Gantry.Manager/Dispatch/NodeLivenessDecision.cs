@@ -9,40 +9,74 @@ namespace Gantry.Manager.Dispatch;
 /// nodes fall silent within one window, the manager itself has probably lost its network: no node is marked as down
 /// until one responds, or a user declares it lost.
 /// </summary>
-/// <param name="NextLook">Time until the next state change if no heartbeat arrives; null if there would be none.</param>
-internal sealed record NodeLivenessDecision(IReadOnlyList<NodeStateChange> Turns, bool IsMassSilence, TimeSpan? NextLook)
+/// <param name="NextLook">
+/// Time until the next state change if no heartbeat arrives; null if there would be none.
+/// </param>
+internal sealed record NodeLivenessDecision(
+    IReadOnlyList<NodeStateChange> Turns,
+    bool IsMassSilence,
+    TimeSpan? NextLook
+)
 {
     private const int MinNodesForMassFailure = 3;
 
-    /// <param name="getHeartbeatAge">Returns how long a node was silent; null when no heartbeat was received since the manager started.</param>
-    public static NodeLivenessDecision Decide(IEnumerable<Node> nodes, Func<NodeId, TimeSpan?> getHeartbeatAge, TimeSpan sinceStart, HeartbeatSettings liveness)
+    /// <param name="getHeartbeatAge">
+    /// Returns how long a node was silent; null when no heartbeat was received since the manager started.
+    /// </param>
+    public static NodeLivenessDecision Decide(
+        IEnumerable<Node> nodes,
+        Func<NodeId, TimeSpan?> getHeartbeatAge,
+        TimeSpan sinceStart,
+        HeartbeatSettings liveness
+    )
     {
-        var heartbeatAges = nodes.Where(n => n.State is not (NodeState.Unknown or NodeState.Incompatible or NodeState.Unrecognized))
-            .Select(n => new HeartbeatAge(n, getHeartbeatAge(n.Id) ?? SubtractRestartGrace(sinceStart, liveness), getHeartbeatAge(n.Id) is not null)).ToList();
+        var heartbeatAges = nodes
+            .Where(n => n.State is not (NodeState.Unknown or NodeState.Incompatible or NodeState.Unrecognized))
+            .Select(n => new HeartbeatAge(
+                n,
+                getHeartbeatAge(n.Id) ?? SubtractRestartGrace(sinceStart, liveness),
+                getHeartbeatAge(n.Id) is not null
+            ))
+            .ToList();
         var live = heartbeatAges.Where(h => h.Node.State != NodeState.Down).ToList();
 
         // One heartbeat earlier than suspicion, so that the first of many silent nodes is not treated as the only one.
         var quiet = live.Count(h => h.Silence >= liveness.SuspectAfter - liveness.HeartbeatEvery);
         var isMass = live.Count >= MinNodesForMassFailure && quiet * 2 > live.Count;
-        var changes = heartbeatAges.Select(h => DecideStateChange(h, isMass, liveness)).OfType<NodeStateChange>().ToList();
-        var waits = live.SelectMany(h => (TimeSpan[])[liveness.SuspectAfter - h.Silence, liveness.DownAfter - h.Silence]).Where(w => w > TimeSpan.Zero);
+        var changes = heartbeatAges
+            .Select(h => DecideStateChange(h, isMass, liveness))
+            .OfType<NodeStateChange>()
+            .ToList();
+        var waits = live.SelectMany(h =>
+                (TimeSpan[])[liveness.SuspectAfter - h.Silence, liveness.DownAfter - h.Silence]
+            )
+            .Where(w => w > TimeSpan.Zero);
         return new NodeLivenessDecision(changes, isMass, waits.Select(w => (TimeSpan?)w).DefaultIfEmpty().Min());
     }
 
-    private static NodeStateChange? DecideStateChange(HeartbeatAge heartbeatAge, bool isMass, HeartbeatSettings liveness)
+    private static NodeStateChange? DecideStateChange(
+        HeartbeatAge heartbeatAge,
+        bool isMass,
+        HeartbeatSettings liveness
+    )
     {
         var (node, silence, hadHeartbeat) = heartbeatAge;
         var connectedState = node.EngineProblem is null ? NodeState.Ready : NodeState.EngineDown;
         if (silence < liveness.SuspectAfter)
         {
-            var isMissed = node.State is NodeState.Suspected || node.Problem == NodeStateChangeWriter.HeldBack || (node.State is NodeState.Down && hadHeartbeat);
+            var isMissed =
+                node.State is NodeState.Suspected
+                || node.Problem == NodeStateChangeWriter.HeldBack
+                || (node.State is NodeState.Down && hadHeartbeat);
             return isMissed ? new NodeStateChange(node.Id, connectedState) : null;
         }
 
         if (node.State == NodeState.Down)
             return null;
         if (isMass)
-            return node.Problem == NodeStateChangeWriter.HeldBack ? null : new NodeStateChange(node.Id, connectedState, IsHeldBack: true);
+            return node.Problem == NodeStateChangeWriter.HeldBack
+                ? null
+                : new NodeStateChange(node.Id, connectedState, IsHeldBack: true);
         if (silence >= liveness.DownAfter)
             return new NodeStateChange(node.Id, NodeState.Down);
         return node.State == NodeState.Suspected ? null : new NodeStateChange(node.Id, NodeState.Suspected);

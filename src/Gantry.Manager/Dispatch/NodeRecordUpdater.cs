@@ -15,7 +15,9 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
     /// </summary>
     private const double NotableShare = 0.1;
 
-    /// <summary>The usage of a full disk is stored when it has changed by this share, because users are shown how full it is.</summary>
+    /// <summary>
+    /// The usage of a full disk is stored when it has changed by this share, because users are shown how full it is.
+    /// </summary>
     private const double NotableDiskShare = 0.01;
 
     /// <summary>
@@ -31,29 +33,46 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                     tx.Put(earlier with { IsManager = false });
                 tx.Put((tx.State.Find(id) ?? CreateNode(tx.State, id, hostname, address)) with { IsManager = true });
             },
-            ct);
+            ct
+        );
 
-    /// <exception cref="WorkerConnectionException">The node was removed while its worker connected: it must join again.</exception>
+    /// <exception cref="WorkerConnectionException">
+    /// The node was removed while its worker connected: it must join again.
+    /// </exception>
     public async Task<Node> RegisterAsync(WorkerHello hello, CancellationToken ct) =>
         await store.UpdateAsync(
             tx =>
             {
                 var now = time.GetUtcNow();
 
-                // Every node is registered before its worker connects: a new record would have no key, like the server's own.
+                // Every node is registered before its worker connects: a new record would have no key, like the
+                // server's own.
                 var node = tx.State.Find(hello.NodeId)
-                    ?? throw new WorkerConnectionException($"Node {hello.NodeId} was removed from the cluster. To add the machine again, join with a new token (gantry node token create).") { IsRefused = true, IsOnRecord = true };
-                var next = WithProperties(node, hello.Facts, hello.ForeignRanges) with { Address = hello.Address, Mesh = hello.Mesh };
+                    ?? throw new WorkerConnectionException(
+                        $"Node {hello.NodeId} was removed from the cluster. To add the machine again, join with a new token (gantry node token create)."
+                    )
+                    {
+                        IsRefused = true,
+                        IsOnRecord = true,
+                    };
+                var next = WithProperties(node, hello.Facts, hello.ForeignRanges) with
+                {
+                    Address = hello.Address,
+                    Mesh = hello.Mesh,
+                };
                 if (node.State is NodeState.Unknown or NodeState.Incompatible)
                 {
                     next = next with { State = NodeState.Ready, StateSince = now, Problem = null };
-                    tx.AddEvent(new ClusterEvent(now, EventType.NodeReady, $"Node {next.Name} is ready.") { NodeId = next.Id });
+                    tx.AddEvent(
+                        new ClusterEvent(now, EventType.NodeReady, $"Node {next.Name} is ready.") { NodeId = next.Id }
+                    );
                 }
 
                 tx.Put(next);
                 return next;
             },
-            ct);
+            ct
+        );
 
     /// <summary>Shows on the node that its worker's protocol version is not supported.</summary>
     public async Task RecordUnsupportedVersionAsync(WorkerHello hello, CancellationToken ct) =>
@@ -62,20 +81,46 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             {
                 if (tx.State.Find(hello.NodeId) is not { } node)
                     return;
-                var problem = $"its worker supports protocol versions {hello.MinVersion} to {hello.MaxVersion}, which this manager does not support: install the manager's version of Gantry on the node and restart 'gantry worker'";
+                var problem =
+                    $"its worker supports protocol versions {hello.MinVersion} to {hello.MaxVersion}, which this manager does not support: install the manager's version of Gantry on the node and restart 'gantry worker'";
                 if (node.State != NodeState.Incompatible)
-                    tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRefused, $"Node {node.Name} cannot be used: {problem}.") { NodeId = node.Id });
-                tx.Put(node with { State = NodeState.Incompatible, StateSince = node.State == NodeState.Incompatible ? node.StateSince : time.GetUtcNow(), Problem = problem });
+                    tx.AddEvent(
+                        new ClusterEvent(
+                            time.GetUtcNow(),
+                            EventType.NodeRefused,
+                            $"Node {node.Name} cannot be used: {problem}."
+                        )
+                        {
+                            NodeId = node.Id,
+                        }
+                    );
+                tx.Put(
+                    node with
+                    {
+                        State = NodeState.Incompatible,
+                        StateSince = node.State == NodeState.Incompatible ? node.StateSince : time.GetUtcNow(),
+                        Problem = problem,
+                    }
+                );
             },
-            ct);
+            ct
+        );
 
     public async Task RecordDuplicateWorkerAsync(NodeId node, string rejection, CancellationToken ct) =>
-        await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRefused, rejection) { NodeId = node }), ct);
+        await store.UpdateAsync(
+            tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRefused, rejection) { NodeId = node }),
+            ct
+        );
 
     public async Task ApplyReportAsync(NodeReport report, CancellationToken ct)
     {
         // Every ten seconds, a node repeats what it reported before.
-        if (report.Images is null && store.Current.Find(report.NodeId) is { } existing && ApplyReport(existing, report) == existing && DeriveState(existing, report) == existing.State)
+        if (
+            report.Images is null
+            && store.Current.Find(report.NodeId) is { } existing
+            && ApplyReport(existing, report) == existing
+            && DeriveState(existing, report) == existing.State
+        )
             return;
         await store.UpdateAsync(
             tx =>
@@ -85,29 +130,49 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                 var next = WithState(tx, node, ApplyReport(node, report), DeriveState(node, report));
                 AddEvents(tx, node, next.HeldPorts);
                 if (next.RulesRepairedAt != node.RulesRepairedAt)
-                    tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRulesRepaired, $"Node {node.Name} restored firewall rules or mesh settings of Gantry that another program had changed.") { NodeId = node.Id });
+                    tx.AddEvent(
+                        new ClusterEvent(
+                            time.GetUtcNow(),
+                            EventType.NodeRulesRepaired,
+                            $"Node {node.Name} restored firewall rules or mesh settings of Gantry that another program had changed."
+                        )
+                        {
+                            NodeId = node.Id,
+                        }
+                    );
                 AddIngressEvent(tx, node, next.IngressProblem);
                 if (next != node)
                     tx.Put(next);
-                if (report.Images is { } images && !(tx.State.FindImageInventory(node.Id) is { } listed && JsonWithoutDefaults.AreEqual(listed.Images, images)))
+                if (
+                    report.Images is { } images
+                    && !(
+                        tx.State.FindImageInventory(node.Id) is { } listed
+                        && JsonWithoutDefaults.AreEqual(listed.Images, images)
+                    )
+                )
                     tx.Put(new ImageInventory(node.Id, images));
             },
-            ct);
+            ct
+        );
     }
 
-    private static Node ApplyReport(Node node, NodeReport report) => WithUsage(WithProperties(node, report.Facts, report.ForeignRanges), report.Usage) with
-    {
-        EngineProblem = report.EngineProblem,
-        HasUnseenTasks = report.EngineProblem is not null && report.Facts == ReportedNodeProperties.Unknown,
-        RefusedRanges = MergeList(node.RefusedRanges, report.RefusedRanges),
-        ForeignVolumes = MergeList(node.ForeignVolumes, report.ForeignVolumes),
-        MadeNetworks = MergeSpecs(node.MadeNetworks, report.MadeNetworks),
-        MadeVolumes = MergeSpecs(node.MadeVolumes, report.MadeVolumes),
-        VolumeCopies = MergeSpecs(node.VolumeCopies, report.VolumeCopies) ?? [],
-        RulesRepairedAt = report.RulesRepairedAt ?? node.RulesRepairedAt,
-        HeldPorts = report.HeldPorts is { } conflicts && !conflicts.SequenceEqual(node.HeldPorts) ? conflicts : node.HeldPorts,
-        IngressProblem = report.IngressProblem,
-    };
+    private static Node ApplyReport(Node node, NodeReport report) =>
+        WithUsage(WithProperties(node, report.Facts, report.ForeignRanges), report.Usage) with
+        {
+            EngineProblem = report.EngineProblem,
+            HasUnseenTasks = report.EngineProblem is not null && report.Facts == ReportedNodeProperties.Unknown,
+            RefusedRanges = MergeList(node.RefusedRanges, report.RefusedRanges),
+            ForeignVolumes = MergeList(node.ForeignVolumes, report.ForeignVolumes),
+            MadeNetworks = MergeSpecs(node.MadeNetworks, report.MadeNetworks),
+            MadeVolumes = MergeSpecs(node.MadeVolumes, report.MadeVolumes),
+            VolumeCopies = MergeSpecs(node.VolumeCopies, report.VolumeCopies) ?? [],
+            RulesRepairedAt = report.RulesRepairedAt ?? node.RulesRepairedAt,
+            HeldPorts =
+                report.HeldPorts is { } conflicts && !conflicts.SequenceEqual(node.HeldPorts)
+                    ? conflicts
+                    : node.HeldPorts,
+            IngressProblem = report.IngressProblem,
+        };
 
     // NodeWatch handles the return of unreachable nodes: it knows since when they were unreachable, and how often.
     private static NodeState DeriveState(Node node, NodeReport report) =>
@@ -121,13 +186,29 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             return node;
 
         var now = time.GetUtcNow();
-        var text = node.EngineProblem is { } problem ? $"The engine of node {node.Name} does not respond: {problem}" : $"Node {node.Name} is ready.";
-        tx.AddEvent(new ClusterEvent(now, state == NodeState.Ready ? EventType.NodeReady : EventType.NodeEngineDown, text) { NodeId = node.Id });
+        var text = node.EngineProblem is { } problem
+            ? $"The engine of node {node.Name} does not respond: {problem}"
+            : $"Node {node.Name} is ready.";
+        tx.AddEvent(
+            new ClusterEvent(now, state == NodeState.Ready ? EventType.NodeReady : EventType.NodeEngineDown, text)
+            {
+                NodeId = node.Id,
+            }
+        );
         return node with { State = state, StateSince = now, Problem = node.EngineProblem };
     }
 
-    private Node CreateNode(Snapshot state, NodeId id, string hostname, string address) => new(
-        id, state.FindFreeNodeName(hostname), NodeState.Unknown, NodeAvailability.Active, address, ReportedNodeProperties.Unknown, state.FindFreeNodeIndex(), time.GetUtcNow());
+    private Node CreateNode(Snapshot state, NodeId id, string hostname, string address) =>
+        new(
+            id,
+            state.FindFreeNodeName(hostname),
+            NodeState.Unknown,
+            NodeAvailability.Active,
+            address,
+            ReportedNodeProperties.Unknown,
+            state.FindFreeNodeIndex(),
+            time.GetUtcNow()
+        );
 
     private void AddEvents(Transaction tx, Node node, IReadOnlyList<ConflictingPort> conflicts)
     {
@@ -137,29 +218,47 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             Add(port, EventType.ServicePortReleased, $"is no longer in use by {port.Holder}.");
 
         void Add(ConflictingPort port, string type, string description) =>
-            tx.AddEvent(new ClusterEvent(time.GetUtcNow(), type, $"Port {port.Port}/{port.Protocol} of {port.Stack}_{port.Service} {description}")
-            {
-                Stack = port.Stack,
-                Service = port.Service,
-                NodeId = node.Id,
-            });
+            tx.AddEvent(
+                new ClusterEvent(
+                    time.GetUtcNow(),
+                    type,
+                    $"Port {port.Port}/{port.Protocol} of {port.Stack}_{port.Service} {description}"
+                )
+                {
+                    Stack = port.Stack,
+                    Service = port.Service,
+                    NodeId = node.Id,
+                }
+            );
     }
 
     private void AddIngressEvent(Transaction tx, Node node, string? problem)
     {
         if (problem == node.IngressProblem)
             return;
-        var (type, text) = problem is null ? (EventType.NodeIngressReady, "The ingress is listening again.") : (EventType.NodeIngressBlocked, problem);
+        var (type, text) = problem is null
+            ? (EventType.NodeIngressReady, "The ingress is listening again.")
+            : (EventType.NodeIngressBlocked, problem);
         tx.AddEvent(new ClusterEvent(time.GetUtcNow(), type, $"Node {node.Name}: {text}") { NodeId = node.Id });
     }
 
     // A worker whose engine is down reports neither: the known values stay valid. Equal lists keep their identity,
     // because a record with a different list object counts as changed, and would be stored with every report.
-    private static Node WithProperties(Node node, ReportedNodeProperties properties, IReadOnlyList<string>? foreignRanges) => node with
-    {
-        Facts = properties == ReportedNodeProperties.Unknown || properties == node.Facts || JsonWithoutDefaults.Write(properties) == JsonWithoutDefaults.Write(node.Facts) ? node.Facts : properties,
-        ForeignRanges = MergeList(node.ForeignRanges, foreignRanges),
-    };
+    private static Node WithProperties(
+        Node node,
+        ReportedNodeProperties properties,
+        IReadOnlyList<string>? foreignRanges
+    ) =>
+        node with
+        {
+            Facts =
+                properties == ReportedNodeProperties.Unknown
+                || properties == node.Facts
+                || JsonWithoutDefaults.Write(properties) == JsonWithoutDefaults.Write(node.Facts)
+                    ? node.Facts
+                    : properties,
+            ForeignRanges = MergeList(node.ForeignRanges, foreignRanges),
+        };
 
     private static IReadOnlyList<T> MergeList<T>(IReadOnlyList<T> known, IReadOnlyList<T>? reported) =>
         reported?.ReuseIfEqual(known) ?? known;
@@ -170,11 +269,20 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
     private static Node WithUsage(Node node, NodeResourceUsage usage)
     {
         var isDiskFull = NodeDiskPressureDetector.IsFull(node.IsDiskFull, usage.DiskUsedBytes, node.Facts.DiskBytes);
-        var isMore = isDiskFull && Math.Abs(usage.DiskUsedBytes - node.Usage.DiskUsedBytes) >= NotableDiskShare * node.Facts.DiskBytes;
-        return isDiskFull != node.IsDiskFull || isMore || IsNotable(node, usage) ? node with { IsDiskFull = isDiskFull, Usage = usage } : node;
+        var isMore =
+            isDiskFull
+            && Math.Abs(usage.DiskUsedBytes - node.Usage.DiskUsedBytes) >= NotableDiskShare * node.Facts.DiskBytes;
+        return isDiskFull != node.IsDiskFull || isMore || IsNotable(node, usage)
+            ? node with
+            {
+                IsDiskFull = isDiskFull,
+                Usage = usage,
+            }
+            : node;
     }
 
     private static bool IsNotable(Node node, NodeResourceUsage usage) =>
-        Math.Abs(usage.CpuShare - node.Usage.CpuShare) >= NotableShare ||
-        Math.Abs(usage.MemoryUsedBytes - node.Usage.MemoryUsedBytes) >= NotableShare * Math.Max(1, node.Facts.MemoryBytes);
+        Math.Abs(usage.CpuShare - node.Usage.CpuShare) >= NotableShare
+        || Math.Abs(usage.MemoryUsedBytes - node.Usage.MemoryUsedBytes)
+            >= NotableShare * Math.Max(1, node.Facts.MemoryBytes);
 }

@@ -23,13 +23,24 @@ internal static class NodeStateChangeWriter
 
         if (decision.IsMassSilence == wasMassSilence)
             return;
-        tx.AddEvent(decision.IsMassSilence
-            ? new ClusterEvent(now, EventType.ClusterMassSilence, "More than half of the nodes became unreachable at once. This manager has probably lost its network connection, so it does not replace any tasks until a node responds. If a node is really gone, run 'gantry node declare-lost NODE'.")
-            : new ClusterEvent(now, EventType.ClusterSilenceOver, "Task replacement has resumed, after a pause because too many nodes were unreachable. Nodes that are still unreachable are now marked as down."));
+        tx.AddEvent(
+            decision.IsMassSilence
+                ? new ClusterEvent(
+                    now,
+                    EventType.ClusterMassSilence,
+                    "More than half of the nodes became unreachable at once. This manager has probably lost its network connection, so it does not replace any tasks until a node responds. If a node is really gone, run 'gantry node declare-lost NODE'."
+                )
+                : new ClusterEvent(
+                    now,
+                    EventType.ClusterSilenceOver,
+                    "Task replacement has resumed, after a pause because too many nodes were unreachable. Nodes that are still unreachable are now marked as down."
+                )
+        );
     }
 
     /// <summary>Flapping nodes that have now been stable for long enough.</summary>
-    public static IEnumerable<Node> FindStabilizedNodes(Snapshot state, DateTimeOffset now) => state.Nodes.Where(n => NodeLossTracker.HasSettled(n, now));
+    public static IEnumerable<Node> FindStabilizedNodes(Snapshot state, DateTimeOffset now) =>
+        state.Nodes.Where(n => NodeLossTracker.HasSettled(n, now));
 
     private static void ApplyStateChange(Transaction tx, Node node, NodeStateChange change, DateTimeOffset now)
     {
@@ -41,22 +52,42 @@ internal static class NodeStateChangeWriter
                 break;
             case { To: NodeState.Suspected, IsWorkerStopped: true }:
                 tx.Put(next with { Problem = "its worker was stopped; its containers keep running" });
-                tx.AddEvent(CreateEvent(EventType.NodeWorkerStopped, $"The worker of node {node.Name} was stopped. Its containers keep running; other replicas take their new traffic until it is back."));
+                tx.AddEvent(
+                    CreateEvent(
+                        EventType.NodeWorkerStopped,
+                        $"The worker of node {node.Name} was stopped. Its containers keep running; other replicas take their new traffic until it is back."
+                    )
+                );
                 break;
             case { To: NodeState.Suspected }:
                 tx.Put(next with { Problem = "heartbeat missed: other replicas take the new traffic of its tasks" });
-                tx.AddEvent(CreateEvent(EventType.NodeSuspected, $"Node {node.Name} missed its heartbeats: other replicas take the new traffic of its tasks until it is reachable again."));
+                tx.AddEvent(
+                    CreateEvent(
+                        EventType.NodeSuspected,
+                        $"Node {node.Name} missed its heartbeats: other replicas take the new traffic of its tasks until it is reachable again."
+                    )
+                );
                 break;
             case { To: NodeState.Down }:
                 tx.Put(NodeLossTracker.MarkDown(next, now));
-                tx.AddEvent(CreateEvent(EventType.NodeDown, $"Node {node.Name} is unreachable and marked as down: its tasks are replaced on other nodes."));
+                tx.AddEvent(
+                    CreateEvent(
+                        EventType.NodeDown,
+                        $"Node {node.Name} is unreachable and marked as down: its tasks are replaced on other nodes."
+                    )
+                );
                 break;
             case { To: var to } when node.State == to:
                 tx.Put(next);
                 break;
             default:
                 tx.Put(node.State == NodeState.Down ? NodeLossTracker.MarkReturned(next, now) : next);
-                tx.AddEvent(CreateEvent(change.To == NodeState.Ready ? EventType.NodeReady : EventType.NodeEngineDown, $"Node {node.Name} is reachable again."));
+                tx.AddEvent(
+                    CreateEvent(
+                        change.To == NodeState.Ready ? EventType.NodeReady : EventType.NodeEngineDown,
+                        $"Node {node.Name} is reachable again."
+                    )
+                );
                 break;
         }
 

@@ -20,10 +20,16 @@ internal sealed class PendingWorkerStreams
     /// <summary>Removes a stream that nobody waits for any more.</summary>
     public void Forget(string id) => _expected.TryRemove(id, out _);
 
-    /// <exception cref="WorkerConnectionException">The stream was not requested from this node, or is no longer expected.</exception>
+    /// <exception cref="WorkerConnectionException">
+    /// The stream was not requested from this node, or is no longer expected.
+    /// </exception>
     public void Attach(NodeId node, string id, Stream stream)
     {
-        if (!_expected.TryGetValue(id, out var expected) || expected.Node != node || !expected.Opened.TrySetResult(stream))
+        if (
+            !_expected.TryGetValue(id, out var expected)
+            || expected.Node != node
+            || !expected.Opened.TrySetResult(stream)
+        )
             throw new WorkerConnectionException($"Unknown stream {id}.");
     }
 

@@ -5,7 +5,12 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Dispatch;
 
 /// <summary>Keeps the usage that nodes report, so that it can be seen over time.</summary>
-internal sealed class ResourceUsageRecorder(StateStore store, NodeResourceUsageCache usages, TimeProvider time, ILogger<ResourceUsageRecorder> log) : LeaderLoop(time, log)
+internal sealed class ResourceUsageRecorder(
+    StateStore store,
+    NodeResourceUsageCache usages,
+    TimeProvider time,
+    ILogger<ResourceUsageRecorder> log
+) : LeaderLoop(time, log)
 {
     private readonly TimeProvider _time = time;
 

@@ -14,22 +14,27 @@ namespace Gantry.Manager.Dispatch;
 /// Collects status reports from workers and writes them to the store. Reports that arrive during a commit are prepared
 /// for the next one.
 /// </summary>
-internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider time, ILogger<TaskStatusInbox> log) : BackgroundService
+internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider time, ILogger<TaskStatusInbox> log)
+    : BackgroundService
 {
     private readonly Channel<PendingReport> _reports = Channel.CreateBounded<PendingReport>(
-        new BoundedChannelOptions(capacity: 1_000) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
+        new BoundedChannelOptions(capacity: 1_000) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait }
+    );
 
     private readonly TransactionPipeline _updates = new(store);
 
     /// <summary>
     /// Returns when the report is stored. Waits while the inbox is full: the worker slows down, but nothing is lost.
-    /// Tasks that are not assigned to the node are skipped: after a backup was restored, a worker reports tasks that the
-    /// store does not know, or has placed elsewhere, until it has received its assignments.
+    /// Tasks that are not assigned to the node are skipped: after a backup was restored, a worker reports tasks that
+    /// the store does not know, or has placed elsewhere, until it has received its assignments.
     /// </summary>
     /// <exception cref="WorkerConnectionException">The report could not be stored: send it again.</exception>
     public async Task PostAsync(TaskStatusReport report, CancellationToken ct)
     {
-        var posted = new PendingReport(report, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        var posted = new PendingReport(
+            report,
+            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+        );
         await _reports.Writer.WriteAsync(posted, ct);
         await posted.Stored.Task.WaitAsync(ct);
     }
@@ -53,8 +58,11 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
     {
         try
         {
-            var newest = batch.SelectMany(p => p.Report.Tasks.Select(t => (p.Report.NodeId, Task: t)))
-                .GroupBy(t => (t.NodeId, t.Task.Id)).Select(g => g.Last()).ToList();
+            var newest = batch
+                .SelectMany(p => p.Report.Tasks.Select(t => (p.Report.NodeId, Task: t)))
+                .GroupBy(t => (t.NodeId, t.Task.Id))
+                .Select(g => g.Last())
+                .ToList();
             var stored = new List<Task>();
             foreach (var chunk in newest.Chunk(store.Limits.Operations / 4))
                 stored.Add(LogIgnoredAsync(await _updates.AddAsync(tx => Apply(tx, chunk), ct)));
@@ -89,12 +97,19 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
         {
             // Last resort of the loop: the reporting workers must be notified, or they would wait for ever.
             LogFailed(ex);
-            batch.ForEach(p => p.Stored.TrySetException(new WorkerConnectionException($"The status report could not be stored: {ex.Message}", ex)));
+            batch.ForEach(p =>
+                p.Stored.TrySetException(
+                    new WorkerConnectionException($"The status report could not be stored: {ex.Message}", ex)
+                )
+            );
         }
     }
 
     /// <returns>The reports that were ignored, because they would move a task back.</returns>
-    internal IReadOnlyList<IgnoredReport> Apply(Transaction tx, (Model.Ids.NodeId NodeId, ReportedTaskStatus Task)[] reports)
+    internal IReadOnlyList<IgnoredReport> Apply(
+        Transaction tx,
+        (Model.Ids.NodeId NodeId, ReportedTaskStatus Task)[] reports
+    )
     {
         var now = time.GetUtcNow();
         var ignored = new List<IgnoredReport>();
@@ -149,10 +164,25 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
         // Final states never change: later reports, perhaps after a restart and with less information, can only add
         // that the container is gone.
         if (task.HasEnded)
-            return task with { Observed = task.Observed with { IsContainerGone = task.Observed.IsContainerGone || observed.IsContainerGone } };
+            return task with
+            {
+                Observed = task.Observed with
+                {
+                    IsContainerGone = task.Observed.IsContainerGone || observed.IsContainerGone,
+                },
+            };
 
         // The engine returns warnings only once, and a restarted worker no longer knows them.
-        var next = task with { Observed = observed.EngineWarnings.Count > 0 ? observed : observed with { EngineWarnings = task.Observed.EngineWarnings } };
+        var next = task with
+        {
+            Observed =
+                observed.EngineWarnings.Count > 0
+                    ? observed
+                    : observed with
+                    {
+                        EngineWarnings = task.Observed.EngineWarnings,
+                    },
+        };
         if (next.IsInService && task.InServiceSince is null)
             next = next with { InServiceSince = now };
         return next is { HasEnded: true, EndedAt: null } ? next with { EndedAt = now } : next;
@@ -161,7 +191,10 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
     // The first worker that has the image determines what the tag stands for; from then on all nodes use this image.
     private static void Pin(Transaction tx, ServiceTask task, ObservedTaskStatus observed)
     {
-        if (observed.ImageIdentity is not { } identity || tx.FindRevision(task.ServiceId, task.Revision) is not { } revision)
+        if (
+            observed.ImageIdentity is not { } identity
+            || tx.FindRevision(task.ServiceId, task.Revision) is not { } revision
+        )
             return;
         if (revision.ImageIdentity == identity && revision.ImageContent is null && observed.ImageContent is { } content)
             tx.Put(revision with { ImageContent = content });
@@ -169,9 +202,20 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
             return;
 
         // Otherwise a single compromised node could decide what all others pull and run.
-        if (!ImageReferenceParser.IsId(identity) && ImageReferenceParser.GetRepository(identity) != ImageReferenceParser.GetRepository(revision.Container.Image))
+        if (
+            !ImageReferenceParser.IsId(identity)
+            && ImageReferenceParser.GetRepository(identity)
+                != ImageReferenceParser.GetRepository(revision.Container.Image)
+        )
             return;
-        tx.Put(revision with { PinnedImage = identity, IsLocalImage = !identity.Contains('@', StringComparison.Ordinal), ImageContent = observed.ImageContent });
+        tx.Put(
+            revision with
+            {
+                PinnedImage = identity,
+                IsLocalImage = !identity.Contains('@', StringComparison.Ordinal),
+                ImageContent = observed.ImageContent,
+            }
+        );
     }
 
     private static ClusterEvent? CreateTransitionEvent(ServiceTask before, ServiceTask after, DateTimeOffset now)
@@ -182,13 +226,14 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
         return type is null ? null : CreateEvent(after, type, after.Observed.Reason, now);
     }
 
-    private static ClusterEvent CreateEvent(ServiceTask task, string type, string message, DateTimeOffset now) => new(now, type, $"{task.Name}: {message}")
-    {
-        Stack = task.Stack,
-        Service = task.Service,
-        TaskId = task.Id,
-        NodeId = task.NodeId,
-    };
+    private static ClusterEvent CreateEvent(ServiceTask task, string type, string message, DateTimeOffset now) =>
+        new(now, type, $"{task.Name}: {message}")
+        {
+            Stack = task.Stack,
+            Service = task.Service,
+            TaskId = task.Id,
+            NodeId = task.NodeId,
+        };
 
     private static string? GetEventType(ServiceTask before, ServiceTask after)
     {
@@ -205,7 +250,10 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
     [LoggerMessage(LogLevel.Error, "Could not store status reports; the worker sends them again")]
     private partial void LogFailed(Exception failure);
 
-    [LoggerMessage(LogLevel.Warning, "Ignored a status report with an invalid state change of {Task} from {From} to {To}")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Ignored a status report with an invalid state change of {Task} from {From} to {To}"
+    )]
     private partial void LogIllegal(string task, TaskState from, TaskState to);
 
     internal sealed record IgnoredReport(string Task, TaskState From, TaskState To);

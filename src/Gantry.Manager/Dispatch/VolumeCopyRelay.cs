@@ -13,7 +13,11 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
     public string? Warning { get; private set; }
 
     /// <exception cref="WorkerConnectionException">A worker cannot be reached, or refuses.</exception>
-    public async Task ConnectAsync(Func<Task<VolumeMoveStream>> openSource, Func<Task<VolumeMoveStream>> openTarget, CancellationToken ct)
+    public async Task ConnectAsync(
+        Func<Task<VolumeMoveStream>> openSource,
+        Func<Task<VolumeMoveStream>> openTarget,
+        CancellationToken ct
+    )
     {
         _source = await openSource();
         await _source.ReadResultAsync(ct);
@@ -26,7 +30,10 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
     /// <exception cref="WorkerConnectionException">A worker was lost, or reports a problem.</exception>
     public async Task CopyPassAsync(bool isFinal, Func<int, CancellationToken, Task> progress, CancellationToken ct)
     {
-        var (source, target) = _source is not null && _target is not null ? (_source, _target) : throw new InvalidOperationException("Not connected.");
+        var (source, target) =
+            _source is not null && _target is not null
+                ? (_source, _target)
+                : throw new InvalidOperationException("Not connected.");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
 
         // The target may report a full disk while the source is still sending.
@@ -53,11 +60,23 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
             await _target.DisposeAsync();
     }
 
-    private async Task SendAsync(VolumeMoveStream source, VolumeMoveStream target, bool isFinal, Func<int, CancellationToken, Task> progress, CancellationToken ct)
+    private async Task SendAsync(
+        VolumeMoveStream source,
+        VolumeMoveStream target,
+        bool isFinal,
+        Func<int, CancellationToken, Task> progress,
+        CancellationToken ct
+    )
     {
         var (from, to) = (new ChunkedStreamReader(source.Stream), new ChunkedStreamWriter(target.Stream));
         await source.GuardAsync(() => source.Stream.WriteMessageAsync(new VolumeCopyPass(isFinal), ct));
-        while (await source.GuardAsync(() => from.ReadAtLeastAsync(_buffer, _buffer.Length, throwOnEndOfStream: false, ct).AsTask()) is > 0 and var count)
+        while (
+            await source.GuardAsync(() =>
+                from.ReadAtLeastAsync(_buffer, _buffer.Length, throwOnEndOfStream: false, ct).AsTask()
+            )
+                is > 0
+                    and var count
+        )
         {
             await target.GuardAsync(() => to.WriteAsync(_buffer, 0, count, ct));
             await progress(count, ct);

@@ -16,8 +16,11 @@ namespace Gantry.Manager.Dispatch;
 /// </remarks>
 /// <param name="open">Opens a stream to a worker.</param>
 internal sealed class VolumeMoveLoop(
-    StateStore store, Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open, TimeProvider time, ILogger<VolumeMoveLoop> log)
-    : LeaderLoop(time, log)
+    StateStore store,
+    Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open,
+    TimeProvider time,
+    ILogger<VolumeMoveLoop> log
+) : LeaderLoop(time, log)
 {
     private readonly TimeProvider _time = time;
 
@@ -29,7 +32,12 @@ internal sealed class VolumeMoveLoop(
             while (true)
             {
                 var state = store.Current;
-                var moves = state.Volumes.Select(v => v.Move).OfType<VolumeMove>().Where(m => m.IsActive).DistinctBy(m => m.Id).ToList();
+                var moves = state
+                    .Volumes.Select(v => v.Move)
+                    .OfType<VolumeMove>()
+                    .Where(m => m.IsActive)
+                    .DistinctBy(m => m.Id)
+                    .ToList();
                 foreach (var id in runs.Keys.Except(moves.Select(m => m.Id)).ToList())
                     await StopAsync(runs, id);
                 foreach (var move in moves)
@@ -52,11 +60,20 @@ internal sealed class VolumeMoveLoop(
         await run.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task AdvanceAsync(Snapshot state, VolumeMove move, Dictionary<string, (Task Task, CancellationTokenSource Stop)> runs, CancellationToken ct)
+    private async Task AdvanceAsync(
+        Snapshot state,
+        VolumeMove move,
+        Dictionary<string, (Task Task, CancellationTokenSource Stop)> runs,
+        CancellationToken ct
+    )
     {
         var isRunning = runs.TryGetValue(move.Id, out var run);
         var problem = FindLostNode(state, move)
-            ?? (isRunning ? run.Task.Exception?.InnerException?.Message : move.Phase == VolumeMovePhase.Queued ? null : "The manager was restarted");
+            ?? (
+                isRunning ? run.Task.Exception?.InnerException?.Message
+                : move.Phase == VolumeMovePhase.Queued ? null
+                : "The manager was restarted"
+            );
         if (problem is not null)
         {
             await store.UpdateAsync(tx => VolumeMoveTransitions.Fail(tx, move.Id, problem, _time.GetUtcNow()), ct);
@@ -69,8 +86,9 @@ internal sealed class VolumeMoveLoop(
     }
 
     // A stream to a node that is cut off does not end by itself.
-    private static string? FindLostNode(Snapshot state, VolumeMove move) => ((NodeId[])[move.From, move.To])
-        .Where(node => state.Find(node)?.State is not (NodeState.Ready or NodeState.Suspected))
-        .Select(node => $"Node {state.GetNodeName(node)} or its Docker Engine is unreachable")
-        .FirstOrDefault();
+    private static string? FindLostNode(Snapshot state, VolumeMove move) =>
+        ((NodeId[])[move.From, move.To])
+            .Where(node => state.Find(node)?.State is not (NodeState.Ready or NodeState.Suspected))
+            .Select(node => $"Node {state.GetNodeName(node)} or its Docker Engine is unreachable")
+            .FirstOrDefault();
 }

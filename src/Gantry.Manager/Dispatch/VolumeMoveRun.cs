@@ -7,11 +7,19 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Dispatch;
 
-/// <summary>Carries out one move: copies while the tasks run, waits for them to stop, copies the rest and switches the home.</summary>
+/// <summary>
+/// Carries out one move: copies while the tasks run, waits for them to stop, copies the rest and switches the home.
+/// </summary>
 internal sealed class VolumeMoveRun(
-    StateStore store, VolumeMove move, Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open, TimeProvider time)
+    StateStore store,
+    VolumeMove move,
+    Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open,
+    TimeProvider time
+)
 {
-    /// <summary>A pass that sends less than this is short enough for the services to be stopped during the next one.</summary>
+    /// <summary>
+    /// A pass that sends less than this is short enough for the services to be stopped during the next one.
+    /// </summary>
     private const long SmallPassBytes = 32 << 20;
 
     /// <summary>A volume that changes faster than it is copied never has a small pass.</summary>
@@ -60,24 +68,56 @@ internal sealed class VolumeMoveRun(
         await EnterAsync(VolumeMovePhase.Finishing, ct);
         await CopyPassAsync(isFinal: true, ct);
         Failpoint.Hit("move.manager-verified");
-        await store.UpdateAsync(tx => VolumeMoveTransitions.Complete(tx, move.Id, _relays.Select(r => r.Warning).OfType<string>(), time.GetUtcNow()), ct);
+        await store.UpdateAsync(
+            tx =>
+                VolumeMoveTransitions.Complete(
+                    tx,
+                    move.Id,
+                    _relays.Select(r => r.Warning).OfType<string>(),
+                    time.GetUtcNow()
+                ),
+            ct
+        );
         Failpoint.Hit("move.manager-switched");
     }
 
     private async Task ConnectAsync(List<Volume> volumes, CancellationToken ct)
     {
-        await using var inspection = await OpenAsync(move.From, WorkerStreamType.InspectVolumes, r => r with { Volumes = volumes.ConvertAll(v => v.Name), IsMeasured = true }, ct);
-        var sizes = (await inspection.ReadAsync<IReadOnlyList<VolumeDiskUsage>>(ct)).ToDictionary(v => v.Name, v => Math.Max(0, v.Bytes));
+        await using var inspection = await OpenAsync(
+            move.From,
+            WorkerStreamType.InspectVolumes,
+            r => r with { Volumes = volumes.ConvertAll(v => v.Name), IsMeasured = true },
+            ct
+        );
+        var sizes = (await inspection.ReadAsync<IReadOnlyList<VolumeDiskUsage>>(ct)).ToDictionary(
+            v => v.Name,
+            v => Math.Max(0, v.Bytes)
+        );
         var totalBytes = sizes.Values.Sum();
-        await store.UpdateAsync(tx => VolumeMoveTransitions.Update(tx, move.Id, m => m with { TotalBytes = totalBytes }), ct);
+        await store.UpdateAsync(
+            tx => VolumeMoveTransitions.Update(tx, move.Id, m => m with { TotalBytes = totalBytes }),
+            ct
+        );
         foreach (var volume in volumes)
         {
             var relay = new VolumeCopyRelay();
             _relays.Add(relay);
             await relay.ConnectAsync(
                 () => OpenAsync(move.From, WorkerStreamType.SendVolumeCopy, r => r with { Volume = volume.Name }, ct),
-                () => OpenAsync(move.To, WorkerStreamType.ReceiveVolumeCopy, r => r with { VolumeSpec = volume.Spec with { Stack = volume.Stack }, RequiredBytes = totalBytes }, ct),
-                ct);
+                () =>
+                    OpenAsync(
+                        move.To,
+                        WorkerStreamType.ReceiveVolumeCopy,
+                        r =>
+                            r with
+                            {
+                                VolumeSpec = volume.Spec with { Stack = volume.Stack },
+                                RequiredBytes = totalBytes,
+                            },
+                        ct
+                    ),
+                ct
+            );
         }
     }
 
@@ -85,9 +125,20 @@ internal sealed class VolumeMoveRun(
     private async Task PrepareImagesAsync(List<Volume> volumes, CancellationToken ct)
     {
         var state = store.Current;
-        foreach (var task in state.FindHolders(move.From, volumes).Select(t => NodeAssignments.CreateTask(state, t)).OfType<AssignedTask>().DistinctBy(t => t.Image))
+        foreach (
+            var task in state
+                .FindHolders(move.From, volumes)
+                .Select(t => NodeAssignments.CreateTask(state, t))
+                .OfType<AssignedTask>()
+                .DistinctBy(t => t.Image)
+        )
         {
-            await using var stream = await OpenAsync(move.To, WorkerStreamType.PrepareImage, r => r with { Task = task }, ct);
+            await using var stream = await OpenAsync(
+                move.To,
+                WorkerStreamType.PrepareImage,
+                r => r with { Task = task },
+                ct
+            );
             await stream.ReadResultAsync(ct);
         }
     }
@@ -106,17 +157,40 @@ internal sealed class VolumeMoveRun(
         _copiedBytes += bytes;
         if (time.GetElapsedTime(_reportedAt) < ProgressInterval)
             return;
-        await store.UpdateAsync(tx => VolumeMoveTransitions.Update(tx, move.Id, m => m with { CopiedBytes = _copiedBytes }), ct);
+        await store.UpdateAsync(
+            tx => VolumeMoveTransitions.Update(tx, move.Id, m => m with { CopiedBytes = _copiedBytes }),
+            ct
+        );
         _reportedAt = time.GetTimestamp();
     }
 
     private async Task EnterAsync(VolumeMovePhase phase, CancellationToken ct)
     {
-        if (!await store.UpdateAsync(tx => VolumeMoveTransitions.Update(tx, move.Id, m => m with { Phase = phase, CopiedBytes = _copiedBytes }), ct))
+        if (
+            !await store.UpdateAsync(
+                tx =>
+                    VolumeMoveTransitions.Update(tx, move.Id, m =>
+                        m with
+                        {
+                            Phase = phase,
+                            CopiedBytes = _copiedBytes,
+                        }
+                    ),
+                ct
+            )
+        )
             throw new OperationCanceledException();
         _reportedAt = time.GetTimestamp();
     }
 
-    private async Task<VolumeMoveStream> OpenAsync(NodeId node, WorkerStreamType type, Func<WorkerStreamRequest, WorkerStreamRequest> fill, CancellationToken ct) =>
-        new(await open(node, fill(new WorkerStreamRequest($"move{move.Id}{++_streams}", type)), ct), store.Current.GetNodeName(node));
+    private async Task<VolumeMoveStream> OpenAsync(
+        NodeId node,
+        WorkerStreamType type,
+        Func<WorkerStreamRequest, WorkerStreamRequest> fill,
+        CancellationToken ct
+    ) =>
+        new(
+            await open(node, fill(new WorkerStreamRequest($"move{move.Id}{++_streams}", type)), ct),
+            store.Current.GetNodeName(node)
+        );
 }

@@ -2,7 +2,9 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Dispatch;
 
-/// <summary>A stream to one worker of a move. Every failure is a <see cref="WorkerConnectionException"/> that names the node.</summary>
+/// <summary>
+/// A stream to one worker of a move. Every failure is a <see cref="WorkerConnectionException"/> that names the node.
+/// </summary>
 internal sealed class VolumeMoveStream(Stream stream, string node) : IAsyncDisposable
 {
     public Stream Stream => stream;
@@ -13,7 +15,9 @@ internal sealed class VolumeMoveStream(Stream stream, string node) : IAsyncDispo
     public async Task<VolumeOperationResult> ReadResultAsync(CancellationToken ct)
     {
         var result = await ReadAsync<VolumeOperationResult>(ct);
-        return result.Problem is null ? result : throw new WorkerConnectionException($"Node {node} reports: {result.Problem}");
+        return result.Problem is null
+            ? result
+            : throw new WorkerConnectionException($"Node {node} reports: {result.Problem}");
     }
 
     /// <summary>Runs a call that uses <see cref="Stream"/>.</summary>
@@ -25,16 +29,20 @@ internal sealed class VolumeMoveStream(Stream stream, string node) : IAsyncDispo
         }
         catch (Exception ex) when (ex is WorkerConnectionException or IOException or InvalidOperationException)
         {
-            throw new WorkerConnectionException($"The connection to node {node} was lost, or the node runs an older version of Gantry.", ex);
+            throw new WorkerConnectionException(
+                $"The connection to node {node} was lost, or the node runs an older version of Gantry.",
+                ex
+            );
         }
     }
 
     /// <inheritdoc cref="GuardAsync{T}"/>
-    public Task GuardAsync(Func<Task> call) => GuardAsync(async () =>
-    {
-        await call();
-        return true;
-    });
+    public Task GuardAsync(Func<Task> call) =>
+        GuardAsync(async () =>
+        {
+            await call();
+            return true;
+        });
 
     public ValueTask DisposeAsync() => stream.DisposeAsync();
 }

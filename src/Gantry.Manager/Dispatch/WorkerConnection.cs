@@ -3,19 +3,24 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Dispatch;
 
-/// <summary>The open connection of one worker: the assignments sent, pending stream requests, and when it ends.</summary>
+/// <summary>
+/// The open connection of one worker: the assignments sent, pending stream requests, and when it ends.
+/// </summary>
 internal sealed class WorkerConnection : IDisposable
 {
     private readonly CancellationTokenSource _endedCts = new();
     private readonly Channel<WorkerStreamRequest> _requests = Channel.CreateBounded<WorkerStreamRequest>(64);
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite });
+        new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite }
+    );
 
     public WorkerConnection(AssignmentUpdateBuilder updateBuilder) => (Feed, Ended) = (updateBuilder, _endedCts.Token);
 
     public AssignmentUpdateBuilder Feed { get; }
 
-    /// <summary>Cancelled when the connection has ended: a newer connection of the same node replaced it, or its reader is gone.</summary>
+    /// <summary>
+    /// Cancelled when the connection has ended: a newer connection of the same node replaced it, or its reader is gone.
+    /// </summary>
     public CancellationToken Ended { get; }
 
     /// <summary>Signals that there may be something to send.</summary>

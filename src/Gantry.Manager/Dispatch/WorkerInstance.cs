@@ -22,7 +22,8 @@ internal sealed class WorkerInstance(WorkerHello hello)
     public int Version => hello.MaxVersion;
 
     /// <summary>Whether this is certainly another process, not the same one reconnecting.</summary>
-    public bool IsAnother(WorkerHello other) => other.Process != hello.Process && other.Process is not null && hello.Process is not null;
+    public bool IsAnother(WorkerHello other) =>
+        other.Process != hello.Process && other.Process is not null && hello.Process is not null;
 
     /// <returns>False when it is already recorded, or when so many are that another one adds no information.</returns>
     public bool IsNewCopy(WorkerHello copy)

@@ -11,7 +11,9 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Dispatch;
 
-/// <summary>The manager's side of the worker connections: sends assignments, receives reports, opens streams on request.</summary>
+/// <summary>
+/// The manager's side of the worker connections: sends assignments, receives reports, opens streams on request.
+/// </summary>
 /// <param name="openLogin">Decrypts a registry's login.</param>
 /// <param name="openSecret">Decrypts a secret or config.</param>
 /// <param name="managers">Addresses of all managers, for workers to store.</param>
@@ -27,17 +29,24 @@ internal sealed class WorkerSessions(
     Func<IReadOnlyList<string>> managers,
     ClusterCertificateAuthority authority,
     ImageRelay images,
-    TimeProvider time) : IManagerClient
+    TimeProvider time
+) : IManagerClient
 {
     private static readonly TimeSpan StreamOpenTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Timeout for the old connection's response; shorter than workers wait for the response to their first message.</summary>
+    /// <summary>
+    /// Timeout for the old connection's response; shorter than workers wait for the response to their first message.
+    /// </summary>
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<NodeId, WorkerConnection> _connections = new();
     private readonly ConcurrentDictionary<NodeId, WorkerInstance> _registered = new();
-    private readonly ConcurrentDictionary<NodeId, TaskCompletionSource> _reconnected = new(store.Current.Nodes
-        .ToDictionary(node => node.Id, _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
+    private readonly ConcurrentDictionary<NodeId, TaskCompletionSource> _reconnected = new(
+        store.Current.Nodes.ToDictionary(
+            node => node.Id,
+            _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+        )
+    );
     private readonly DnsUpdateThrottle _throttle = new(time);
     private readonly Lock _sharingLock = new();
     private int _isWaking;
@@ -49,17 +58,36 @@ internal sealed class WorkerSessions(
         if (hello.MinVersion > WorkerProtocolVersion.Newest || hello.MaxVersion < WorkerProtocolVersion.Oldest)
         {
             await nodeUpdater.RecordUnsupportedVersionAsync(hello, ct);
-            throw new WorkerConnectionException($"This manager supports versions {WorkerProtocolVersion.Oldest} to {WorkerProtocolVersion.Newest} of the worker protocol, but the worker supports {hello.MinVersion} to {hello.MaxVersion}. Install the same version of Gantry on both machines. The containers of the worker keep running.") { IsRefused = true, IsOnRecord = true };
+            throw new WorkerConnectionException(
+                $"This manager supports versions {WorkerProtocolVersion.Oldest} to {WorkerProtocolVersion.Newest} of the worker protocol, but the worker supports {hello.MinVersion} to {hello.MaxVersion}. Install the same version of Gantry on both machines. The containers of the worker keep running."
+            )
+            {
+                IsRefused = true,
+                IsOnRecord = true,
+            };
         }
 
-        if (_registered.TryGetValue(hello.NodeId, out var worker) && worker.IsAnother(hello) && await IsThereAsync(hello.NodeId, ct))
+        if (
+            _registered.TryGetValue(hello.NodeId, out var worker)
+            && worker.IsAnother(hello)
+            && await IsThereAsync(hello.NodeId, ct)
+        )
             throw await RejectDuplicateWorkerAsync(worker, hello, ct);
 
         heartbeats.RecordStart(hello.NodeId);
-        _registered.AddOrUpdate(hello.NodeId, _ => new WorkerInstance(hello), (_, before) => before.IsAnother(hello) ? new WorkerInstance(hello) : before);
+        _registered.AddOrUpdate(
+            hello.NodeId,
+            _ => new WorkerInstance(hello),
+            (_, before) => before.IsAnother(hello) ? new WorkerInstance(hello) : before
+        );
         var node = await nodeUpdater.RegisterAsync(hello, ct);
         var state = store.Current;
-        return new WorkerHelloResponse(Math.Min(hello.MaxVersion, WorkerProtocolVersion.Newest), state.Settings.ClusterId.ToString(), node.Name, state.Revision.Epoch)
+        return new WorkerHelloResponse(
+            Math.Min(hello.MaxVersion, WorkerProtocolVersion.Newest),
+            state.Settings.ClusterId.ToString(),
+            node.Name,
+            state.Revision.Epoch
+        )
         {
             HeartbeatEvery = heartbeats.RecordHeartbeat(hello.NodeId, state.Settings.Liveness),
             Managers = managers(),
@@ -71,9 +99,17 @@ internal sealed class WorkerSessions(
     /// Sends the full set of assignments first, then changes, until the worker disconnects. Several commits may be
     /// combined into one message.
     /// </summary>
-    public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(
+        NodeId node,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
-        using var connection = new WorkerConnection(new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere) { Version = _registered.GetValueOrDefault(node)?.Version ?? WorkerProtocolVersion.Oldest });
+        using var connection = new WorkerConnection(
+            new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere)
+            {
+                Version = _registered.GetValueOrDefault(node)?.Version ?? WorkerProtocolVersion.Oldest,
+            }
+        );
         _connections.AddOrUpdate(node, connection, (_, before) =>
         {
             before.End();
@@ -92,11 +128,17 @@ internal sealed class WorkerSessions(
                 if (connection.Feed.BuildNext(GetSharedAssignments(), open.Token) is { } next)
                     yield return new ManagerToWorkerMessage(Assignments: next);
                 else
-                    await connection.WaitAsync(open.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                    await connection
+                        .WaitAsync(open.Token)
+                        .ConfigureAwait(
+                            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                        );
             }
 
             if (connection.Ended.IsCancellationRequested)
-                throw new WorkerConnectionException("This connection was closed, because a newer connection uses the key of this node. Each machine needs its own data directory: if you copied it, use a new one for the copy and join again.");
+                throw new WorkerConnectionException(
+                    "This connection was closed, because a newer connection uses the key of this node. Each machine needs its own data directory: if you copied it, use a new one for the copy and join again."
+                );
         }
         finally
         {
@@ -111,7 +153,9 @@ internal sealed class WorkerSessions(
     {
         // A restarted manager does not know the session: after a new hello, the worker gets the full set.
         if (!_registered.ContainsKey(node))
-            throw new WorkerConnectionException("The worker has no session with this manager yet. It must send a 'hello' request first.");
+            throw new WorkerConnectionException(
+                "The worker has no session with this manager yet. It must send a 'hello' request first."
+            );
         if (heartbeat.IsStopping)
             heartbeats.RecordStop(node);
         if (_connections.TryGetValue(node, out var connection))
@@ -129,7 +173,9 @@ internal sealed class WorkerSessions(
             }
         }
 
-        return Task.FromResult(new HeartbeatResponse { HeartbeatEvery = heartbeats.RecordHeartbeat(node, store.Current.Settings.Liveness) });
+        return Task.FromResult(
+            new HeartbeatResponse { HeartbeatEvery = heartbeats.RecordHeartbeat(node, store.Current.Settings.Liveness) }
+        );
     }
 
     public Task ReportAsync(NodeReport report, CancellationToken ct)
@@ -145,17 +191,45 @@ internal sealed class WorkerSessions(
     public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
         NodeAssignments.NeedsRegistry(store.Current, node, registryHost)
             ? Task.FromResult(openLogin(registryHost))
-            : throw new WorkerConnectionException($"Node {node} requested the login for {registryHost}, but none of its tasks uses an image from there.") { IsRefused = true };
+            : throw new WorkerConnectionException(
+                $"Node {node} requested the login for {registryHost}, but none of its tasks uses an image from there."
+            )
+            {
+                IsRefused = true,
+            };
 
     /// <exception cref="WorkerConnectionException">Neither a task nor the ingress of the node uses it.</exception>
-    public Task<SecretValue?> GetSecretAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct)
+    public Task<SecretValue?> GetSecretAsync(
+        NodeId node,
+        SecretKind kind,
+        string name,
+        int version,
+        CancellationToken ct
+    )
     {
         var state = store.Current;
-        if (!NodeAssignments.Uses(state, node, kind, name, version) && !GetSharedAssignments().Ingress.Needs(node, kind, name, version))
-            throw new WorkerConnectionException($"Node {node} requested the {SecretKindNames.Format(kind)} {name}, but none of its tasks uses it.") { IsRefused = true };
+        if (
+            !NodeAssignments.Uses(state, node, kind, name, version)
+            && !GetSharedAssignments().Ingress.Needs(node, kind, name, version)
+        )
+            throw new WorkerConnectionException(
+                $"Node {node} requested the {SecretKindNames.Format(kind)} {name}, but none of its tasks uses it."
+            )
+            {
+                IsRefused = true,
+            };
         if (kind == SecretKind.Certificate)
-            return Task.FromResult(state.FindCertificate(name) is { } certificate ? new SecretValue([.. Encoding.ASCII.GetBytes(certificate.Chain + "\n"), .. openSecret(certificate.SealedKey)]) : null);
-        return Task.FromResult(state.FindSecret(kind, name, version) is { } secret ? new SecretValue(openSecret(secret.Sealed)) : null);
+            return Task.FromResult(
+                state.FindCertificate(name) is { } certificate
+                    ? new SecretValue([
+                        .. Encoding.ASCII.GetBytes(certificate.Chain + "\n"),
+                        .. openSecret(certificate.SealedKey),
+                    ])
+                    : null
+            );
+        return Task.FromResult(
+            state.FindSecret(kind, name, version) is { } secret ? new SecretValue(openSecret(secret.Sealed)) : null
+        );
     }
 
     /// <summary>Passes the stream to the caller that requested it.</summary>
@@ -183,7 +257,9 @@ internal sealed class WorkerSessions(
 
         var name = store.Current.Find(node)?.Name ?? $"{node}";
         if (!_connections.TryGetValue(node, out var connection))
-            throw new WorkerConnectionException($"Node {name} is not connected, so its tasks cannot be reached. Run 'gantry node ls' to see how long it has been unreachable.");
+            throw new WorkerConnectionException(
+                $"Node {name} is not connected, so its tasks cannot be reached. Run 'gantry node ls' to see how long it has been unreachable."
+            );
         var opened = streams.Expect(node, request.Id);
         try
         {
@@ -192,7 +268,10 @@ internal sealed class WorkerSessions(
         }
         catch (TimeoutException ex)
         {
-            throw new WorkerConnectionException($"The worker of node {name} did not respond within {StreamOpenTimeout.TotalSeconds:0} s. Check its state with 'gantry node ls'.", ex);
+            throw new WorkerConnectionException(
+                $"The worker of node {name} did not respond within {StreamOpenTimeout.TotalSeconds:0} s. Check its state with 'gantry node ls'.",
+                ex
+            );
         }
         finally
         {
@@ -212,33 +291,52 @@ internal sealed class WorkerSessions(
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token, connection.Ended);
         try
         {
-            await using var answer = await OpenAsync(node, new WorkerStreamRequest($"there{Interlocked.Increment(ref _examined)}", WorkerStreamType.Presence), linkedCts.Token);
+            await using var answer = await OpenAsync(
+                node,
+                new WorkerStreamRequest($"there{Interlocked.Increment(ref _examined)}", WorkerStreamType.Presence),
+                linkedCts.Token
+            );
             return true;
         }
-        catch (Exception ex) when (ex is WorkerConnectionException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception ex)
+            when (ex is WorkerConnectionException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
         {
             return false;
         }
     }
 
-    private async Task<WorkerConnectionException> RejectDuplicateWorkerAsync(WorkerInstance worker, WorkerHello copy, CancellationToken ct)
+    private async Task<WorkerConnectionException> RejectDuplicateWorkerAsync(
+        WorkerInstance worker,
+        WorkerHello copy,
+        CancellationToken ct
+    )
     {
         var name = store.Current.Find(copy.NodeId)?.Name ?? copy.Hostname;
-        var rejection = $"Two machines use the key of node {name}: {worker.Address} is connected, so {copy.Address} was rejected. One data directory is a copy of the other. Delete node.key and node.json in the copy, and join that machine with its own token (gantry node token create).";
+        var rejection =
+            $"Two machines use the key of node {name}: {worker.Address} is connected, so {copy.Address} was rejected. One data directory is a copy of the other. Delete node.key and node.json in the copy, and join that machine with its own token (gantry node token create).";
         if (worker.IsNewCopy(copy))
             await nodeUpdater.RecordDuplicateWorkerAsync(copy.NodeId, rejection, ct);
         return new WorkerConnectionException(rejection) { IsRefused = true, IsOnRecord = true };
     }
 
-    // A node keeps its rules while its worker reconnects or restarts. One that is down cannot be waited for: it may be gone for good.
+    // A node keeps its rules while its worker reconnects or restarts. One that is down cannot be waited for: it may be
+    // gone for good.
     private bool IsEverywhere(long revision)
     {
         var shared = GetSharedAssignments();
-        return shared.State.Nodes.All(node => node.State is NodeState.Down or NodeState.Incompatible
-            || (_connections.TryGetValue(node.Id, out var connection) ? connection.Feed.HasApplied(shared, revision) : node.State is NodeState.Unknown));
+        return shared.State.Nodes.All(node =>
+            node.State is NodeState.Down or NodeState.Incompatible
+            || (
+                _connections.TryGetValue(node.Id, out var connection)
+                    ? connection.Feed.HasApplied(shared, revision)
+                    : node.State is NodeState.Unknown
+            )
+        );
     }
 
-    /// <summary>The shared assignments for the newest snapshot, computed by the first session that needs them.</summary>
+    /// <summary>
+    /// The shared assignments for the newest snapshot, computed by the first session that needs them.
+    /// </summary>
     private ClusterWideAssignments GetSharedAssignments()
     {
         lock (_sharingLock)
@@ -256,7 +354,7 @@ internal sealed class WorkerSessions(
     {
         try
         {
-            for (var seenRevision = ClusterRevision.None; ;)
+            for (var seenRevision = ClusterRevision.None; ; )
             {
                 await store.WaitForChangeAsync(seenRevision, CancellationToken.None);
                 var shared = GetSharedAssignments();

@@ -17,19 +17,45 @@ namespace Gantry.Manager.Hosting;
 /// <summary>Adds the control API to an application.</summary>
 internal static class ControlApiRoutes
 {
-    /// <summary>Registers the services of the control API, with all features. The host also registers an <see cref="EventIntegrityVerifier"/>.</summary>
+    /// <summary>
+    /// Registers the services of the control API, with all features. The host also registers an
+    /// <see cref="EventIntegrityVerifier"/>.
+    /// </summary>
     /// <param name="reservedPorts">Ports that this server listens on, and that stacks therefore cannot publish.</param>
-    public static IServiceCollection AddControlApi(this IServiceCollection services, ControlApiDependencies api, IdGenerator ids, EncryptionKeyStore keys, DataKeyCipher cipher, IReadOnlyList<ServerListeningPort> reservedPorts)
+    public static IServiceCollection AddControlApi(
+        this IServiceCollection services,
+        ControlApiDependencies api,
+        IdGenerator ids,
+        EncryptionKeyStore keys,
+        DataKeyCipher cipher,
+        IReadOnlyList<ServerListeningPort> reservedPorts
+    )
     {
-        // A proxy in front may not take a bare line feed for the end of a header. Kestrel has no other way to refuse it.
+        // A proxy in front may not take a bare line feed for the end of a header. Kestrel has no other way to refuse
+        // it.
         AppContext.SetSwitch("Microsoft.AspNetCore.Server.Kestrel.DisableHttp1LineFeedTerminators", true);
-        return services.AddSingleton(api).AddSingleton(api.Store).AddSingleton(api.Streams).AddSingleton(api.Authority).AddSingleton(api.Managers).AddSingleton(api.Time)
-            .AddSingleton(ids).AddSingleton(keys).AddSingleton(cipher).AddSingleton(reservedPorts)
-            .AddSingleton<WriteConcurrencyLimiter>().AddOpenApiDocument().AddFeatures();
+        return services
+            .AddSingleton(api)
+            .AddSingleton(api.Store)
+            .AddSingleton(api.Streams)
+            .AddSingleton(api.Authority)
+            .AddSingleton(api.Managers)
+            .AddSingleton(api.Time)
+            .AddSingleton(ids)
+            .AddSingleton(keys)
+            .AddSingleton(cipher)
+            .AddSingleton(reservedPorts)
+            .AddSingleton<WriteConcurrencyLimiter>()
+            .AddOpenApiDocument()
+            .AddFeatures();
     }
 
-    /// <summary>Maps everything under <c>/v1</c>, with its middleware: problem responses, access log, authorization.</summary>
-    /// <param name="authenticate">Identifies the caller by the unix socket, a token or a certificate; returns null if unknown.</param>
+    /// <summary>
+    /// Maps everything under <c>/v1</c>, with its middleware: problem responses, access log, authorization.
+    /// </summary>
+    /// <param name="authenticate">
+    /// Identifies the caller by the unix socket, a token or a certificate; returns null if unknown.
+    /// </param>
     /// <exception cref="InvalidOperationException">A route does not declare who may use it.</exception>
     public static void MapControlApi(this WebApplication app, Func<HttpContext, Caller?> authenticate)
     {
@@ -39,7 +65,11 @@ internal static class ControlApiRoutes
         var access = new AccessLog(api.Time, log.CreateLogger<AccessLog>());
         var problems = new ProblemResponseMiddleware(log.CreateLogger<ProblemResponseMiddleware>());
         var deniedRequests = new DeniedRequestRecorder(api.Store, api.Time);
-        var refusals = new DeniedNodeRequestRecorder(api.Store, api.Time, log.CreateLogger<DeniedNodeRequestRecorder>());
+        var refusals = new DeniedNodeRequestRecorder(
+            api.Store,
+            api.Time,
+            log.CreateLogger<DeniedNodeRequestRecorder>()
+        );
         var webhooks = new WebhookAuthenticator(credentials);
         var accessCheck = new RouteAccessCheck(authenticate, credentials, api.Store, api.Time, refusals.Record);
         app.Use(next => http => access.InvokeAsync(http, next));
@@ -49,12 +79,26 @@ internal static class ControlApiRoutes
         app.Use(next => http => webhooks.InvokeAsync(http, next));
         app.Use(next => http => accessCheck.InvokeAsync(http, next));
 
-        var table = new ApiRouteTable(app, api, new IdempotencyCache(api.Time), app.Services.GetRequiredService<WriteConcurrencyLimiter>(), app.Lifetime.ApplicationStopping);
+        var table = new ApiRouteTable(
+            app,
+            api,
+            new IdempotencyCache(api.Time),
+            app.Services.GetRequiredService<WriteConcurrencyLimiter>(),
+            app.Lifetime.ApplicationStopping
+        );
         foreach (var routes in app.Services.GetServices<IApiRoutes>())
             routes.Map(table);
         var rateLimiter = new NodeRateLimiter(api.Time);
         var heartbeatEndpoint = new HeartbeatEndpoint(api.Link, authenticate, api.Authority, refusals, rateLimiter);
-        new WorkerApiRoutes(api.Link, app.Services.GetRequiredService<JoinNodeOperation>(), api.Authority, api.Store, heartbeatEndpoint, refusals, rateLimiter).Map(table);
+        new WorkerApiRoutes(
+            api.Link,
+            app.Services.GetRequiredService<JoinNodeOperation>(),
+            api.Authority,
+            api.Store,
+            heartbeatEndpoint,
+            refusals,
+            rateLimiter
+        ).Map(table);
         RouteMetadata.RequireOnAllRoutes(app);
     }
 }

@@ -22,5 +22,23 @@ namespace Gantry.Manager.Hosting;
 /// <summary>The list of all features: one line for each folder in <c>Features</c>.</summary>
 internal static class FeatureRegistration
 {
-    public static IServiceCollection AddFeatures(this IServiceCollection services) => services.AddSingleton<ControlOperationExecutor>().AddCluster().AddDeployments().AddEvents().AddImages().AddIngress().AddJobs().AddNetworks().AddNodes().AddRegistries().AddSecrets().AddServices().AddStacks().AddTasks().AddTelemetry().AddUsers().AddVolumes();
+    public static IServiceCollection AddFeatures(this IServiceCollection services) =>
+        services
+            .AddSingleton<ControlOperationExecutor>()
+            .AddCluster()
+            .AddDeployments()
+            .AddEvents()
+            .AddImages()
+            .AddIngress()
+            .AddJobs()
+            .AddNetworks()
+            .AddNodes()
+            .AddRegistries()
+            .AddSecrets()
+            .AddServices()
+            .AddStacks()
+            .AddTasks()
+            .AddTelemetry()
+            .AddUsers()
+            .AddVolumes();
 }

@@ -3,7 +3,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Leadership;
 
-/// <summary>A loop that runs only on the leading manager. Ends when leadership is lost; restarts after a failure.</summary>
+/// <summary>
+/// A loop that runs only on the leading manager. Ends when leadership is lost; restarts after a failure.
+/// </summary>
 internal abstract partial class LeaderLoop(TimeProvider time, ILogger log)
 {
     /// <summary>Delay between a failure and the next attempt. Long enough not to flood the log.</summary>

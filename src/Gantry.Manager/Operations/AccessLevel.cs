@@ -19,6 +19,8 @@ internal enum AccessLevel
     /// <summary>Change credentials and the cluster's settings.</summary>
     Admin,
 
-    /// <summary>Use the worker link, for the node in the URL. No other caller may, and nodes may do nothing else.</summary>
+    /// <summary>
+    /// Use the worker link, for the node in the URL. No other caller may, and nodes may do nothing else.
+    /// </summary>
     Node,
 }

@@ -10,7 +10,8 @@ namespace Gantry.Manager.Operations;
 internal sealed record Caller(string Name, AccessLevel Access)
 {
     /// <summary>The caller's access to individual stacks beyond <see cref="Access"/>. Empty: nothing more.</summary>
-    public IReadOnlyDictionary<string, AccessLevel> Stacks { get; init; } = ReadOnlyDictionary<string, AccessLevel>.Empty;
+    public IReadOnlyDictionary<string, AccessLevel> Stacks { get; init; } =
+        ReadOnlyDictionary<string, AccessLevel>.Empty;
 
     /// <summary>
     /// The privileges that the caller may deploy without the role operator, each a <see cref="Privilege.Rule"/>.
@@ -43,7 +44,10 @@ internal sealed record Caller(string Name, AccessLevel Access)
     public string? Authority { get; init; }
 
     /// <param name="stack">Null: in the whole cluster.</param>
-    public AccessLevel GetAccessLevel(string? stack) => Stack is not null && stack != Stack ? AccessLevel.Self : stack is not null && Stacks.TryGetValue(stack, out var more) && more > Access ? more : Access;
+    public AccessLevel GetAccessLevel(string? stack) =>
+        Stack is not null && stack != Stack ? AccessLevel.Self
+        : stack is not null && Stacks.TryGetValue(stack, out var more) && more > Access ? more
+        : Access;
 
     /// <param name="stack">Null for objects that belong to no stack.</param>
     public bool CanSee(string? stack) => GetAccessLevel(stack) >= AccessLevel.Read;
@@ -56,7 +60,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <returns>Null when they may, or when no special access is needed.</returns>
     public StackChangeOutcome.Forbidden? CheckHostAccess(IEnumerable<Privilege> privileges) =>
         GetDeniedPrivileges(privileges) is { Count: > 0 } denied
-            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings, or ask a user with the role operator to deploy the stack. {FormatRuleHint(denied)}")
+            ? new StackChangeOutcome.Forbidden(
+                $"{Name} has no permission to deploy stacks that need access to the nodes themselves: {Privilege.Format(denied)}. Remove these settings, or ask a user with the role operator to deploy the stack. {FormatRuleHint(denied)}"
+            )
             : null;
 
     /// <summary>
@@ -66,7 +72,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <inheritdoc cref="CheckHostAccess"/>
     public StackChangeOutcome.Forbidden? CheckPrivilegedUse(IEnumerable<Privilege> privileges) =>
         GetDeniedPrivileges(privileges) is { Count: > 0 } denied
-            ? new StackChangeOutcome.Forbidden($"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Format(denied)}. Ask a user with the role operator. {FormatRuleHint(denied)}")
+            ? new StackChangeOutcome.Forbidden(
+                $"{Name} has no permission to use or change containers and volumes that have access to the nodes themselves: {Privilege.Format(denied)}. Ask a user with the role operator. {FormatRuleHint(denied)}"
+            )
             : null;
 
     /// <summary>
@@ -76,17 +84,28 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <returns>Null when they may.</returns>
     public StackChangeOutcome.Forbidden? CheckCrossStackAccess(IEnumerable<Privilege> foreign) =>
         Stack is not null && GetDeniedPrivileges(foreign) is { Count: > 0 } denied
-            ? new StackChangeOutcome.Forbidden($"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Format(denied)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {FormatRuleHint(denied)}")
+            ? new StackChangeOutcome.Forbidden(
+                $"{Name} only has permission to change stack {Stack}, but this deploy uses resources that do not belong to it: {Privilege.Format(denied)}. Remove them, or ask a user with a role in the whole cluster to deploy the stack. {FormatRuleHint(denied)}"
+            )
             : null;
 
-    /// <summary>Checks whether the caller may give an image a name on the nodes: all stacks that use the name would run it.</summary>
+    /// <summary>
+    /// Checks whether the caller may give an image a name on the nodes: all stacks that use the name would run it.
+    /// </summary>
     /// <returns>Why not, for display; null when they may.</returns>
     public string? CheckImageName(string image) =>
-        GetDeniedPrivileges([Privilege.Create("image.name", ImageReferenceParser.GetRepository(ImageReferenceParser.ToFamiliarName(image)))]) is { Count: > 0 } denied
+        GetDeniedPrivileges([
+            Privilege.Create(
+                "image.name",
+                ImageReferenceParser.GetRepository(ImageReferenceParser.ToFamiliarName(image))
+            ),
+        ])
+            is { Count: > 0 } denied
             ? $"The nodes know the image only by its ID, because {Name} has no permission to set the name {image} for all stacks. A deploy from this machine uses it anyway. {FormatRuleHint(denied)}"
             : null;
 
-    private List<Privilege> GetDeniedPrivileges(IEnumerable<Privilege> privileges) => Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
+    private List<Privilege> GetDeniedPrivileges(IEnumerable<Privilege> privileges) =>
+        Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
 
     // To be pasted into an administrator's shell, and the values are the caller's: they are quoted.
     private string FormatRuleHint(List<Privilege> denied) =>

@@ -6,15 +6,38 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Operations;
 
-/// <summary>What a change works with. It contains all external input, so that a dry run and the real change have the same result.</summary>
+/// <summary>
+/// What a change works with. It contains all external input, so that a dry run and the real change have the same
+/// result.
+/// </summary>
 /// <param name="Actor">Who asked for it, as shown in events and deployments.</param>
 internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset Now, IdGenerator Ids)
 {
     /// <summary>Records a requested change as a deployment; the reconcile loop then tracks its progress.</summary>
     /// <param name="service">Null: the whole stack.</param>
-    public Deployment Begin(DeploymentTrigger kind, string stack, string? service, int from, int to, int? replicas = null)
+    public Deployment Begin(
+        DeploymentTrigger kind,
+        string stack,
+        string? service,
+        int from,
+        int to,
+        int? replicas = null
+    )
     {
-        var deployment = new Deployment(Ids.CreateDeploymentId(), stack, service, kind, from, to, DeploymentState.Running, Actor.Name, Now) { Replicas = replicas };
+        var deployment = new Deployment(
+            Ids.CreateDeploymentId(),
+            stack,
+            service,
+            kind,
+            from,
+            to,
+            DeploymentState.Running,
+            Actor.Name,
+            Now
+        )
+        {
+            Replicas = replicas,
+        };
         Tx.Put(deployment);
         return deployment;
     }
@@ -31,7 +54,10 @@ internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset
     public StackChangeOutcome.Unchanged ReportUnchanged(string stack, string? service, string reason)
     {
         var newest = FindLatestDeployment(stack, service);
-        return new StackChangeOutcome.Unchanged(stack, reason) { UnderWay = newest is { State: DeploymentState.Running } ? newest.Id : null };
+        return new StackChangeOutcome.Unchanged(stack, reason)
+        {
+            UnderWay = newest is { State: DeploymentState.Running } ? newest.Id : null,
+        };
     }
 
     /// <summary>The last deployment of the whole stack, or of this service alone if that is newer.</summary>
@@ -39,5 +65,13 @@ internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset
         Tx.State.GetDeployments(stack).LastOrDefault(d => d.Service is null || d.Service == service);
 
     public void RecordEvent(string type, string message, string? stack = null, string? service = null) =>
-        Tx.AddEvent(new ClusterEvent(Now, type, message) { Stack = stack, Service = service, Actor = Actor.Name, Address = Actor.Address });
+        Tx.AddEvent(
+            new ClusterEvent(Now, type, message)
+            {
+                Stack = stack,
+                Service = service,
+                Actor = Actor.Name,
+                Address = Actor.Address,
+            }
+        );
 }

@@ -15,7 +15,11 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
 
     /// <param name="apply">Pure: may run several times, on the real transaction and on copies.</param>
     public async ValueTask<StackChangeReport> RunAsync(
-        Func<ChangeContext, StackChangeOutcome> apply, Actor actor, bool dryRun, CancellationToken ct)
+        Func<ChangeContext, StackChangeOutcome> apply,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         if (dryRun)
         {
@@ -32,21 +36,37 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
                 var context = new ChangeContext(tx, actor, time.GetUtcNow(), ids);
                 return (apply(context), tx.Base, context.Now);
             },
-            ct);
+            ct
+        );
         return new StackChangeReport(outcome, IsDryRun: false, store.Current.Revision)
         {
-            Plan = isMinimal => isMinimal && GetStackName(outcome) is { } stack ? StackStateDiffBuilder.CreateEmpty(stack, @base) : BuildPlan(apply, actor, now, @base),
+            Plan = isMinimal =>
+                isMinimal && GetStackName(outcome) is { } stack
+                    ? StackStateDiffBuilder.CreateEmpty(stack, @base)
+                    : BuildPlan(apply, actor, now, @base),
         };
     }
 
     // The plan starts from exactly the state that the change was committed on, so it shows this change and no other.
-    private StackChangePlan? BuildPlan(Func<ChangeContext, StackChangeOutcome> apply, Actor actor, DateTimeOffset now, Snapshot @base) =>
-        StackChangePlanner.Plan(@base, store.Limits, tx => GetStackName(apply(new ChangeContext(tx, actor, now, ids))), now, ids);
+    private StackChangePlan? BuildPlan(
+        Func<ChangeContext, StackChangeOutcome> apply,
+        Actor actor,
+        DateTimeOffset now,
+        Snapshot @base
+    ) =>
+        StackChangePlanner.Plan(
+            @base,
+            store.Limits,
+            tx => GetStackName(apply(new ChangeContext(tx, actor, now, ids))),
+            now,
+            ids
+        );
 
-    private static string? GetStackName(StackChangeOutcome outcome) => outcome switch
-    {
-        StackChangeOutcome.DeploymentStarted created => created.Stack,
-        StackChangeOutcome.Unchanged unchanged => unchanged.Stack,
-        _ => null,
-    };
+    private static string? GetStackName(StackChangeOutcome outcome) =>
+        outcome switch
+        {
+            StackChangeOutcome.DeploymentStarted created => created.Stack,
+            StackChangeOutcome.Unchanged unchanged => unchanged.Stack,
+            _ => null,
+        };
 }

@@ -13,28 +13,50 @@ internal static class CrossStackReferenceFinder
 {
     /// <returns>One for each such field.</returns>
     public static IEnumerable<Privilege> Find(Snapshot state, StackSpec stack) =>
-    [
-        .. stack.Networks.Where(n => n.External).Select(n => Privilege.Create($"networks.{n.Name}: external", "external.networks", n.Name)),
-        .. stack.Networks.Where(n => !n.External && state.FindNetwork(n.Name) is { } existing && existing.Stack != stack.Name).Select(n => Privilege.Create($"networks.{n.Name}: exists already", "external.networks", n.Name)),
-        .. stack.Volumes.Where(v => v.External).Select(v => Privilege.Create($"volumes.{v.Name}: external", "external.volumes", v.Name)),
-        .. stack.Volumes.Where(v => !v.External && IsOfOthers(state, stack.Name, v.Name)).Select(v => Privilege.Create($"volumes.{v.Name}: exists already", "external.volumes", v.Name)),
-        .. from service in stack.Services
-           from kind in (SecretKind[])[SecretKind.Secret, SecretKind.Config]
-           from grant in service.Container.GetGrants(kind)
-           where state.FindSecret(kind, grant.Source) is { } existing && existing.Stack != stack.Name
-           select Privilege.Create($"services.{service.Name}.{SecretKindNames.Format(kind)}s: {grant.Source}", $"external.{SecretKindNames.Format(kind)}s", grant.Source),
-        .. from service in stack.Services
-           from secret in service.Ingress.Select(r => r.BasicAuth).OfType<string>()
-           where state.FindSecret(SecretKind.Secret, secret) is { } existing && existing.Stack != stack.Name
-           select Privilege.Create($"services.{service.Name}.x-gantry.ingress.basic_auth: {secret}", "external.secrets", secret),
-    ];
+        [
+            .. stack
+                .Networks.Where(n => n.External)
+                .Select(n => Privilege.Create($"networks.{n.Name}: external", "external.networks", n.Name)),
+            .. stack
+                .Networks.Where(n =>
+                    !n.External && state.FindNetwork(n.Name) is { } existing && existing.Stack != stack.Name
+                )
+                .Select(n => Privilege.Create($"networks.{n.Name}: exists already", "external.networks", n.Name)),
+            .. stack
+                .Volumes.Where(v => v.External)
+                .Select(v => Privilege.Create($"volumes.{v.Name}: external", "external.volumes", v.Name)),
+            .. stack
+                .Volumes.Where(v => !v.External && IsOfOthers(state, stack.Name, v.Name))
+                .Select(v => Privilege.Create($"volumes.{v.Name}: exists already", "external.volumes", v.Name)),
+            .. from service in stack.Services
+            from kind in (SecretKind[])[SecretKind.Secret, SecretKind.Config]
+            from grant in service.Container.GetGrants(kind)
+            where state.FindSecret(kind, grant.Source) is { } existing && existing.Stack != stack.Name
+            select Privilege.Create(
+                $"services.{service.Name}.{SecretKindNames.Format(kind)}s: {grant.Source}",
+                $"external.{SecretKindNames.Format(kind)}s",
+                grant.Source
+            ),
+            .. from service in stack.Services
+            from secret in service.Ingress.Select(r => r.BasicAuth).OfType<string>()
+            where state.FindSecret(SecretKind.Secret, secret) is { } existing && existing.Stack != stack.Name
+            select Privilege.Create(
+                $"services.{service.Name}.x-gantry.ingress.basic_auth: {secret}",
+                "external.secrets",
+                secret
+            ),
+        ];
 
     // A volume that exists is used as it is.
     private static bool IsOfOthers(Snapshot state, string stack, string volume) =>
         state.FindVolume(volume)?.Stack != stack
-        && state.Nodes.Any(n => n.ForeignVolumes.Any(name => VolumeNameTemplate.Matches(volume, name)) || n.MadeVolumes?.Any(m => VolumeNameTemplate.Matches(volume, m.Name) && !IsLeftBy(stack, m)) == true);
+        && state.Nodes.Any(n =>
+            n.ForeignVolumes.Any(name => VolumeNameTemplate.Matches(volume, name))
+            || n.MadeVolumes?.Any(m => VolumeNameTemplate.Matches(volume, m.Name) && !IsLeftBy(stack, m)) == true
+        );
 
     // The name alone is ambiguous: shop_backup_data may be of shop or of shop_backup. It counts only for volumes
     // without the label.
-    private static bool IsLeftBy(string stack, VolumeSpec actual) => actual.Stack is { } owner ? owner == stack : actual.Name.StartsWith($"{stack}_", StringComparison.Ordinal);
+    private static bool IsLeftBy(string stack, VolumeSpec actual) =>
+        actual.Stack is { } owner ? owner == stack : actual.Name.StartsWith($"{stack}_", StringComparison.Ordinal);
 }

@@ -11,8 +11,9 @@ internal static class DryRunExtensions
         /// Like <see cref="StateStore.UpdateAsync{T}"/>; a dry run applies the change to the current state without
         /// committing it.
         /// </summary>
-        public ValueTask<T> UpdateAsync<T>(Func<Transaction, T> change, bool dryRun, CancellationToken ct) => dryRun
-            ? ValueTask.FromResult(change(new Transaction(store.Current, store.Limits, static () => { })))
-            : store.UpdateAsync(change, ct);
+        public ValueTask<T> UpdateAsync<T>(Func<Transaction, T> change, bool dryRun, CancellationToken ct) =>
+            dryRun
+                ? ValueTask.FromResult(change(new Transaction(store.Current, store.Limits, static () => { })))
+                : store.UpdateAsync(change, ct);
     }
 }

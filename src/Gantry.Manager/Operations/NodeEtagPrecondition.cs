@@ -19,12 +19,18 @@ internal sealed record NodeEtagPrecondition(string? Seen)
     /// </summary>
     public static string GetETag(Node node)
     {
-        var decided = new NodeUpdateRequest(node.Availability, new SortedDictionary<string, string>(node.Labels.ToDictionary(), StringComparer.Ordinal));
-        return StableHash.ComputeSha256Hex(JsonSerializer.SerializeToUtf8Bytes(decided, ApiJsonContext.Default.NodeUpdateRequest))[..TagLength];
+        var decided = new NodeUpdateRequest(
+            node.Availability,
+            new SortedDictionary<string, string>(node.Labels.ToDictionary(), StringComparer.Ordinal)
+        );
+        return StableHash.ComputeSha256Hex(
+            JsonSerializer.SerializeToUtf8Bytes(decided, ApiJsonContext.Default.NodeUpdateRequest)
+        )[..TagLength];
     }
 
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
-    public string? Check(Node node) => Seen is null || Seen == GetETag(node)
-        ? null
-        : $"The availability or labels of node '{node.Name}' have changed since they were read. Read them again, then retry.";
+    public string? Check(Node node) =>
+        Seen is null || Seen == GetETag(node)
+            ? null
+            : $"The availability or labels of node '{node.Name}' have changed since they were read. Read them again, then retry.";
 }

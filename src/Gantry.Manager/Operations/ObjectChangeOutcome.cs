@@ -6,9 +6,7 @@ namespace Gantry.Manager.Operations;
 /// </summary>
 internal abstract record ObjectChangeOutcome<T>
 {
-    private ObjectChangeOutcome()
-    {
-    }
+    private ObjectChangeOutcome() { }
 
     /// <param name="Item">Its current state, or what was removed; for a dry run, the state that it would have.</param>
     public sealed record Succeeded(T Item) : ObjectChangeOutcome<T>;

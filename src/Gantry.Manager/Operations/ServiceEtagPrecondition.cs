@@ -3,7 +3,9 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Operations;
 
-/// <summary>Precondition on the version of a service that the caller last read: <c>If-Match</c> with its ETag.</summary>
+/// <summary>
+/// Precondition on the version of a service that the caller last read: <c>If-Match</c> with its ETag.
+/// </summary>
 /// <param name="Seen">Null when none was given.</param>
 internal sealed record ServiceEtagPrecondition(ClusterRevision? Seen)
 {

@@ -23,7 +23,10 @@ internal static class ServiceOverrideFormatter
             yield return $"environment -{name}";
     }
 
-    /// <summary>The overrides that the next deploy discards, one sentence each. Overrides that match the new file are not listed.</summary>
+    /// <summary>
+    /// The overrides that the next deploy discards, one sentence each. Overrides that match the new file are not
+    /// listed.
+    /// </summary>
     public static IEnumerable<string> DescribeDiscarded(Service service, ServiceSpec next)
     {
         var overrides = service.Overrides;

@@ -5,9 +5,7 @@ namespace Gantry.Manager.Operations;
 /// <summary>The result of a change that a user requested. A closed set: the constructor is private.</summary>
 internal abstract record StackChangeOutcome
 {
-    private StackChangeOutcome()
-    {
-    }
+    private StackChangeOutcome() { }
 
     /// <summary>True: nothing may be committed.</summary>
     public bool IsRefusal => this is not (DeploymentStarted or Unchanged);
@@ -21,13 +19,17 @@ internal abstract record StackChangeOutcome
     /// <summary>Nothing had to change.</summary>
     public sealed record Unchanged(string Stack, string? Reason = null) : StackChangeOutcome
     {
-        /// <summary>The earlier change with the same result, if still in progress: a caller that repeats it waits for it too.</summary>
+        /// <summary>
+        /// The earlier change with the same result, if still in progress: a caller that repeats it waits for it too.
+        /// </summary>
         public DeploymentId? UnderWay { get; init; }
     }
 
     public sealed record NotFound(string Reason) : StackChangeOutcome;
 
-    /// <summary>The request is valid but conflicts with the cluster's state: something else holds what it needs.</summary>
+    /// <summary>
+    /// The request is valid but conflicts with the cluster's state: something else holds what it needs.
+    /// </summary>
     public sealed record Conflict(string Reason) : StackChangeOutcome;
 
     /// <summary>The object has changed since the caller last read it.</summary>
@@ -37,7 +39,8 @@ internal abstract record StackChangeOutcome
     public sealed record Rejected(string Reason) : StackChangeOutcome
     {
         /// <param name="problems">All reasons against it, one sentence each.</param>
-        public static Rejected FromProblems(IReadOnlyList<string> problems) => new(string.Join(" ", problems)) { Problems = problems };
+        public static Rejected FromProblems(IReadOnlyList<string> problems) =>
+            new(string.Join(" ", problems)) { Problems = problems };
 
         /// <summary>The individual reasons, if there are several.</summary>
         public IReadOnlyList<string> Problems { get; private init; } = [];

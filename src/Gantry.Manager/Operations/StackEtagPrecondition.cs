@@ -5,7 +5,9 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Operations;
 
-/// <summary>Precondition on the version of a stack that the caller last read: <c>If-Match</c> and <c>If-None-Match: *</c>.</summary>
+/// <summary>
+/// Precondition on the version of a stack that the caller last read: <c>If-Match</c> and <c>If-None-Match: *</c>.
+/// </summary>
 /// <param name="Seen">The stack's ETag; null when none was given.</param>
 /// <param name="MustExist">The stack must exist, in any version.</param>
 /// <param name="MustBeNew">The stack must not exist.</param>
@@ -19,7 +21,9 @@ internal sealed record StackEtagPrecondition(string? Seen = null, bool MustExist
         if (MustBeNew && stack is not null)
             return $"Stack '{name}' already exists at revision {stack.Revision}. To replace it, deploy without If-None-Match.";
         if (stack is null)
-            return Seen is null && !MustExist ? null : $"Stack '{name}' no longer exists. List stacks with 'gantry stack ls'.";
+            return Seen is null && !MustExist
+                ? null
+                : $"Stack '{name}' no longer exists. List stacks with 'gantry stack ls'.";
         return Seen is null || Seen == StackETag.Compute(stack)
             ? null
             : $"Stack '{name}' was changed by {stack.UpdatedBy} since it was read and is now at revision {stack.Revision}. Review the plan, then retry.";
@@ -59,6 +63,8 @@ internal readonly record struct JoinTokenEtagPrecondition(ClusterRevision? Seen)
         if (Seen is not { } seenRevision)
             return null;
         var current = id is { } token ? state.GetModifiedRevision(StoredObjectKey.FromId(token)) : null;
-        return current == seenRevision ? null : $"The request expects a join token at revision {seenRevision}, but {(current is null ? "there is none yet" : $"it is of {current}")}. List join tokens with 'gantry node token ls', then retry.";
+        return current == seenRevision
+            ? null
+            : $"The request expects a join token at revision {seenRevision}, but {(current is null ? "there is none yet" : $"it is of {current}")}. List join tokens with 'gantry node token ls', then retry.";
     }
 }

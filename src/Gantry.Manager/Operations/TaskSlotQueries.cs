@@ -8,14 +8,19 @@ namespace Gantry.Manager.Operations;
 /// <summary>Names tasks by their slots, and finds the task that stands for each slot. Pure.</summary>
 internal static class TaskSlotQueries
 {
-    /// <summary><c>stack_service.slot</c>, or <c>stack_service.node</c> by the node's name for a global service.</summary>
+    /// <summary>
+    /// <c>stack_service.slot</c>, or <c>stack_service.node</c> by the node's name for a global service.
+    /// </summary>
     public static string GetName(Snapshot state, ServiceTask task) =>
         task.Slot > 0 ? task.Name : $"{task.Stack}_{task.Service}.{FindNodeName(state, task) ?? "none"}";
 
     /// <summary>The slot of a task within its service. For a global service, the node is the slot.</summary>
-    public static (int Slot, NodeId Node) GetSlot(ServiceTask task) => (task.Slot, task.Slot > 0 ? default : task.NodeId ?? default);
+    public static (int Slot, NodeId Node) GetSlot(ServiceTask task) =>
+        (task.Slot, task.Slot > 0 ? default : task.NodeId ?? default);
 
-    /// <summary>One task per slot: the newest live one, or else the last that ended, unless it was asked to stop.</summary>
+    /// <summary>
+    /// One task per slot: the newest live one, or else the last that ended, unless it was asked to stop.
+    /// </summary>
     public static IEnumerable<ServiceTask> GetCurrentTasks(Snapshot state, Service service)
     {
         var slots = new SortedDictionary<(int Slot, NodeId Node), ServiceTask>();
@@ -27,8 +32,12 @@ internal static class TaskSlotQueries
         }
 
         // Several runs of a job may be in progress at the same time.
-        var beside = service.Spec.Mode.IsJob ? state.GetTasks(service.Id).Where(t => t.IsLive && slots[GetSlot(t)].Run != t.Run) : [];
-        return slots.Values.Where(t => !t.HasEnded || (t.State != TaskState.Shutdown && IsWanted(service, t))).Concat(beside);
+        var beside = service.Spec.Mode.IsJob
+            ? state.GetTasks(service.Id).Where(t => t.IsLive && slots[GetSlot(t)].Run != t.Run)
+            : [];
+        return slots
+            .Values.Where(t => !t.HasEnded || (t.State != TaskState.Shutdown && IsWanted(service, t)))
+            .Concat(beside);
     }
 
     public static string? FindNodeName(Snapshot state, ServiceTask task) =>
@@ -40,8 +49,11 @@ internal static class TaskSlotQueries
             return task.IsLive;
         if (task.HasEnded != other.HasEnded)
             return !task.HasEnded;
-        return (task.Revision, task.CreatedAt, task.RestartCount).CompareTo((other.Revision, other.CreatedAt, other.RestartCount)) > 0;
+        return (task.Revision, task.CreatedAt, task.RestartCount).CompareTo(
+                (other.Revision, other.CreatedAt, other.RestartCount)
+            ) > 0;
     }
 
-    private static bool IsWanted(Service service, ServiceTask task) => task.Slot == 0 || task.Slot <= service.WantedReplicas;
+    private static bool IsWanted(Service service, ServiceTask task) =>
+        task.Slot == 0 || task.Slot <= service.WantedReplicas;
 }

@@ -7,17 +7,26 @@ namespace Gantry.Manager.Operations;
 
 /// <summary>Opens streams to workers on request: logs, exec, usage.</summary>
 /// <param name="open">Throws <see cref="WorkerConnectionException"/> when the node's worker cannot be reached.</param>
-internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open, IdGenerator ids)
+internal sealed class WorkerStreamOpener(
+    Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open,
+    IdGenerator ids
+)
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     /// <param name="createRequest">Creates the request from the stream's id.</param>
     /// <exception cref="WorkerConnectionException">The node's worker cannot be reached.</exception>
-    public Task<Stream> OpenAsync(NodeId node, Func<string, WorkerStreamRequest> createRequest, CancellationToken ct) => open(node, createRequest(ids.CreateTaskId().ToString()), ct);
+    public Task<Stream> OpenAsync(NodeId node, Func<string, WorkerStreamRequest> createRequest, CancellationToken ct) =>
+        open(node, createRequest(ids.CreateTaskId().ToString()), ct);
 
     /// <summary>Like <see cref="OpenAsync"/>, for short responses that are read as one text.</summary>
     /// <param name="maxLength">Maximum length in bytes; the rest is cut off.</param>
-    public async Task<ReadOnlyMemory<byte>> ReadAsync(NodeId node, Func<string, WorkerStreamRequest> createRequest, int maxLength, CancellationToken ct)
+    public async Task<ReadOnlyMemory<byte>> ReadAsync(
+        NodeId node,
+        Func<string, WorkerStreamRequest> createRequest,
+        int maxLength,
+        CancellationToken ct
+    )
     {
         await using var stream = await OpenAsync(node, createRequest, ct);
         var answer = new byte[maxLength];
@@ -51,5 +60,6 @@ internal sealed class WorkerStreamOpener(Func<NodeId, WorkerStreamRequest, Cance
     }
 
     /// <summary>Nodes whose worker is connected.</summary>
-    public static IEnumerable<Node> GetReachableNodes(Snapshot state) => state.Nodes.Where(n => n.State is NodeState.Ready);
+    public static IEnumerable<Node> GetReachableNodes(Snapshot state) =>
+        state.Nodes.Where(n => n.State is NodeState.Ready);
 }

@@ -4,7 +4,11 @@ namespace Gantry.Manager.State;
 
 /// <summary>The changes of one commit.</summary>
 /// <param name="replaced">Objects before and after, in the order in which the transaction first wrote them.</param>
-internal sealed class ChangeSet(ClusterRevision revision, IReadOnlyList<(object? Old, object? New)> replaced, IReadOnlyList<ClusterEvent> events)
+internal sealed class ChangeSet(
+    ClusterRevision revision,
+    IReadOnlyList<(object? Old, object? New)> replaced,
+    IReadOnlyList<ClusterEvent> events
+)
 {
     public ClusterRevision Revision => revision;
 

@@ -3,8 +3,12 @@ using System.Globalization;
 
 namespace Gantry.Manager.State;
 
-/// <summary>A version of the cluster's state. Printed as <c>epoch.number</c>; users and tools treat it as one opaque token.</summary>
-/// <param name="Epoch">Incremented when the store is restored or moved: numbers of different epochs are never compared.</param>
+/// <summary>
+/// A version of the cluster's state. Printed as <c>epoch.number</c>; users and tools treat it as one opaque token.
+/// </summary>
+/// <param name="Epoch">
+/// Incremented when the store is restored or moved: numbers of different epochs are never compared.
+/// </param>
 /// <param name="Number">Incremented with every commit.</param>
 internal readonly record struct ClusterRevision(long Epoch, long Number) : IComparable<ClusterRevision>
 {
@@ -19,7 +23,11 @@ internal readonly record struct ClusterRevision(long Epoch, long Number) : IComp
     {
         revision = None;
         var dot = text?.IndexOf('.', StringComparison.Ordinal) ?? -1;
-        if (dot < 0 || !TryParseNumber(text.AsSpan(0, dot), out var epoch) || !TryParseNumber(text.AsSpan(dot + 1), out var number))
+        if (
+            dot < 0
+            || !TryParseNumber(text.AsSpan(0, dot), out var epoch)
+            || !TryParseNumber(text.AsSpan(dot + 1), out var number)
+        )
             return false;
 
         revision = new ClusterRevision(epoch, number);
@@ -28,7 +36,8 @@ internal readonly record struct ClusterRevision(long Epoch, long Number) : IComp
 
     public bool IsAfter(ClusterRevision other) => CompareTo(other) > 0;
 
-    public int CompareTo(ClusterRevision other) => Epoch == other.Epoch ? Number.CompareTo(other.Number) : Epoch.CompareTo(other.Epoch);
+    public int CompareTo(ClusterRevision other) =>
+        Epoch == other.Epoch ? Number.CompareTo(other.Number) : Epoch.CompareTo(other.Epoch);
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Epoch}.{Number}");
 

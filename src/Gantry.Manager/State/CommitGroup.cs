@@ -38,7 +38,8 @@ internal sealed class CommitGroup(Snapshot durable, CommitSizeLimits limits)
 
     public WriteBatch ToBatch() => new(durable.Revision, Newest, CollectWrites(), CollectEvents());
 
-    public List<ChangeSet> ToChangeSets() => [.. _accepted.Select(a => ChangeSet.FromTransaction(a.Ahead.Revision, a.Transaction))];
+    public List<ChangeSet> ToChangeSets() =>
+        [.. _accepted.Select(a => ChangeSet.FromTransaction(a.Ahead.Revision, a.Transaction))];
 
     public void Complete()
     {
@@ -69,14 +70,17 @@ internal sealed class CommitGroup(Snapshot durable, CommitSizeLimits limits)
             if (positions is null || positions.TryAdd(next.Write.Key, writes.Count))
                 writes.Add(next);
             else if (positions[next.Write.Key] is var index)
-                writes[index] = next with { Write = next.Write with { Old = writes[index].Write.Old, Guard = writes[index].Write.Guard } };
+                writes[index] = next with
+                {
+                    Write = next.Write with { Old = writes[index].Write.Old, Guard = writes[index].Write.Guard },
+                };
         }
     }
 
     private List<EventBatch> CollectEvents() =>
-    [
-        .. from accepted in _accepted
-           where accepted.Transaction.Events.Count > 0
-           select new EventBatch(accepted.Ahead.Revision.Number, accepted.Transaction.Events),
-    ];
+        [
+            .. from accepted in _accepted
+            where accepted.Transaction.Events.Count > 0
+            select new EventBatch(accepted.Ahead.Revision.Number, accepted.Transaction.Events),
+        ];
 }

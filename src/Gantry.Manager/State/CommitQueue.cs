@@ -10,14 +10,18 @@ namespace Gantry.Manager.State;
 internal sealed class CommitQueue(Snapshot durable)
 {
     private readonly Lock _lock = new();
-    private readonly Channel<CommitRequest> _requests = Channel.CreateUnbounded<CommitRequest>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly Channel<CommitRequest> _requests = Channel.CreateUnbounded<CommitRequest>(
+        new UnboundedChannelOptions { SingleReader = true }
+    );
     private Snapshot _pendingState = durable;
     private Task _aheadSaved = Task.CompletedTask;
 
     /// <summary>The newest state including everything that was accepted, durable or not.</summary>
     public Snapshot Ahead => Volatile.Read(ref _pendingState);
 
-    /// <summary>Returns <see cref="Ahead"/>, and a task that completes when it is durable, or fails if it never will be.</summary>
+    /// <summary>
+    /// Returns <see cref="Ahead"/>, and a task that completes when it is durable, or fails if it never will be.
+    /// </summary>
     public (Snapshot State, Task Saved) GetAhead()
     {
         lock (_lock)
@@ -39,7 +43,10 @@ internal sealed class CommitQueue(Snapshot durable)
         {
             var request = new CommitRequest(tx, _pendingState);
             if (!_requests.Writer.TryWrite(request))
-                throw new ObjectDisposedException(nameof(StateStore), "The store is closing; the change was not saved.");
+                throw new ObjectDisposedException(
+                    nameof(StateStore),
+                    "The store is closing; the change was not saved."
+                );
             Volatile.Write(ref _pendingState, request.Ahead);
             if (request.Conflict is null)
                 _aheadSaved = request.Answer;
@@ -54,7 +61,11 @@ internal sealed class CommitQueue(Snapshot durable)
     public CommitGroup DequeueGroup(Snapshot durable, CommitSizeLimits limits)
     {
         var group = new CommitGroup(durable, limits);
-        while (_requests.Reader.TryPeek(out var next) && group.CanAccept(next.Transaction) && _requests.Reader.TryRead(out var request))
+        while (
+            _requests.Reader.TryPeek(out var next)
+            && group.CanAccept(next.Transaction)
+            && _requests.Reader.TryRead(out var request)
+        )
             group.Add(request);
         return group;
     }

@@ -2,7 +2,9 @@ using Gantry.Manager.State.Tables;
 
 namespace Gantry.Manager.State;
 
-/// <summary>A transaction that was checked against everything accepted before it, and the task that returns its result.</summary>
+/// <summary>
+/// A transaction that was checked against everything accepted before it, and the task that returns its result.
+/// </summary>
 internal sealed class CommitRequest
 {
     // Continuations must not run on the loop: it owns the state, and callers may take their time.
@@ -13,7 +15,8 @@ internal sealed class CommitRequest
     {
         Transaction = transaction;
         Conflict = FindConflict(transaction, pendingState);
-        Ahead = Conflict is not null ? pendingState
+        Ahead =
+            Conflict is not null ? pendingState
             : ReferenceEquals(transaction.Base, pendingState) ? transaction.State
             : Rebase(transaction, pendingState);
     }
@@ -53,7 +56,10 @@ internal sealed class CommitRequest
             if (pendingState.Read(write.Key).ModifiedAt != write.Guard)
                 return CreateConflictError(write.Key);
             if (FindClaimHolder(pendingState, write) is { } holder && holder != FindClaimHolder(tx.Base, write))
-                return new StoreConflictException(write.Key, $"Conflict: {holder.Key} already uses {holder.Claim}, which {write.Key} needs too.");
+                return new StoreConflictException(
+                    write.Key,
+                    $"Conflict: {holder.Key} already uses {holder.Claim}, which {write.Key} needs too."
+                );
         }
 
         foreach (var key in tx.Expectations)
@@ -70,7 +76,10 @@ internal sealed class CommitRequest
 
     // Unique claims need not be keys: two objects that claim the same thing concurrently must conflict too.
     private static ResourceClaimHolder? FindClaimHolder(Snapshot snapshot, StoreWrite write) =>
-        snapshot.Tables.Claims.FindOther(write.Key, ObjectTypeRegistry.GetDescriptor(write.Key.Kind).GetClaims(write.Value));
+        snapshot.Tables.Claims.FindOther(
+            write.Key,
+            ObjectTypeRegistry.GetDescriptor(write.Key.Kind).GetClaims(write.Value)
+        );
 
     private static Snapshot Rebase(Transaction tx, Snapshot pendingState)
     {

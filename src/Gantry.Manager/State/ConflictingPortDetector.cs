@@ -2,7 +2,9 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.State;
 
-/// <summary>Finds published ports of a service that another process holds on nodes where the service runs. Pure.</summary>
+/// <summary>
+/// Finds published ports of a service that another process holds on nodes where the service runs. Pure.
+/// </summary>
 internal static class ConflictingPortDetector
 {
     /// <returns>User-facing text, without a full stop; null when there is no conflict.</returns>
@@ -10,14 +12,17 @@ internal static class ConflictingPortDetector
     {
         if (service.Spec.Ports.Count == 0 || service.IsStopped || service.IsRemoved)
             return null;
-        var conflicts = from task in state.GetTasks(service.Id)
-                   where task.IsLive
-                   let node = task.NodeId is { } id ? state.Find(id) : null
-                   where node is not null
-                   from port in node.HeldPorts
-                   where port.Stack == service.Stack && port.Service == service.Name
-                       && service.PublishedPorts.Any(p => p.Published == port.Port && p.Protocol == port.Protocol)
-                   select $"port {port.Port}/{port.Protocol} of node {node.Name} is in use by {port.Holder}";
+        var conflicts =
+            from task in state.GetTasks(service.Id)
+            where task.IsLive
+            let node = task.NodeId is { } id ? state.Find(id) : null
+            where node is not null
+            from port in node.HeldPorts
+            where
+                port.Stack == service.Stack
+                && port.Service == service.Name
+                && service.PublishedPorts.Any(p => p.Published == port.Port && p.Protocol == port.Protocol)
+            select $"port {port.Port}/{port.Protocol} of node {node.Name} is in use by {port.Holder}";
         return conflicts.FirstOrDefault();
     }
 }

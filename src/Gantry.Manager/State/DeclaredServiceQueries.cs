@@ -2,12 +2,16 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.State;
 
-/// <summary>Finds the services that an operation must respect. A deploy is accepted before its services are created. Pure.</summary>
+/// <summary>
+/// Finds the services that an operation must respect. A deploy is accepted before its services are created. Pure.
+/// </summary>
 internal static class DeclaredServiceQueries
 {
     extension(Snapshot state)
     {
-        /// <summary>Returns the full names of the matching services in deploys that have not been applied yet.</summary>
+        /// <summary>
+        /// Returns the full names of the matching services in deploys that have not been applied yet.
+        /// </summary>
         public IEnumerable<string> FindPendingServices(Func<ServiceSpec, bool> matches) =>
             from stack in state.Stacks
             where !stack.IsRemoved && stack.AppliedRevision != stack.Revision
@@ -17,9 +21,12 @@ internal static class DeclaredServiceQueries
 
         /// <summary>Returns the full names of the matching services that exist or are about to, in order.</summary>
         public List<string> FindDeclaredServices(Func<ServiceSpec, bool> matches) =>
-        [
-            .. state.Services.Where(service => !service.IsRemoved && matches(service.Spec)).Select(service => service.FullName)
-                .Union(state.FindPendingServices(matches)).Order(StringComparer.Ordinal),
-        ];
+            [
+                .. state
+                    .Services.Where(service => !service.IsRemoved && matches(service.Spec))
+                    .Select(service => service.FullName)
+                    .Union(state.FindPendingServices(matches))
+                    .Order(StringComparer.Ordinal),
+            ];
     }
 }

@@ -15,7 +15,9 @@ internal interface IStateBackend : IAsyncDisposable
     /// <exception cref="StoreUnavailableException">Nothing was saved.</exception>
     Task CommitAsync(WriteBatch batch);
 
-    /// <summary>Reads whole batches, oldest first; at least as many events as the query's limit, if there are that many.</summary>
+    /// <summary>
+    /// Reads whole batches, oldest first; at least as many events as the query's limit, if there are that many.
+    /// </summary>
     Task<IReadOnlyList<EventBatch>> ReadEventsAsync(EventQuery query, CancellationToken ct);
 
     /// <summary>Reads batches as they are stored, oldest first, without checking them.</summary>

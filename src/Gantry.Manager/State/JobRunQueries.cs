@@ -15,10 +15,18 @@ internal static class JobRunQueries
     public static IEnumerable<JobRun> GetCurrentRuns(Snapshot state, Service service)
     {
         var wasDeployed = false;
-        foreach (var run in state.GetRuns(service.Id).Reverse().Where(r => r.State != JobRunState.Skipped || r.Trigger == JobTrigger.Rollback))
+        foreach (
+            var run in state
+                .GetRuns(service.Id)
+                .Reverse()
+                .Where(r => r.State != JobRunState.Skipped || r.Trigger == JobTrigger.Rollback)
+        )
         {
             // A run that a rollback has skipped no longer counts once a user has asked for it (--run-jobs).
-            if ((run.Revision != service.Revision && !IsEquivalentRevision(state, service, run.Revision)) || (wasDeployed && run.Trigger == JobTrigger.Rollback))
+            if (
+                (run.Revision != service.Revision && !IsEquivalentRevision(state, service, run.Revision))
+                || (wasDeployed && run.Trigger == JobTrigger.Rollback)
+            )
                 yield break;
             wasDeployed |= run.Trigger == JobTrigger.Deploy;
             yield return run;
@@ -48,7 +56,10 @@ internal static class JobRunQueries
 
     /// <returns>The deciding run if it did not succeed and no other will follow; otherwise null.</returns>
     public static JobRun? FindFinalFailure(Snapshot state, Service service) =>
-        FindDecidingRun(state, service) is { State: JobRunState.Failed or JobRunState.Cancelled } run && !IsToBeRepeated(service, run) ? run : null;
+        FindDecidingRun(state, service) is { State: JobRunState.Failed or JobRunState.Cancelled } run
+        && !IsToBeRepeated(service, run)
+            ? run
+            : null;
 
     private static bool IsEquivalentRevision(Snapshot state, Service service, int earlier) =>
         state.FindRevision(service.Id, service.Revision)?.Container is { Secrets.Count: > 0 } now
@@ -56,9 +67,15 @@ internal static class JobRunQueries
         && CanonicalJson.ComputeHash(WithoutVersions(then)) == CanonicalJson.ComputeHash(WithoutVersions(now));
 
     private static ContainerSpec WithoutVersions(ContainerSpec container) =>
-        container with { Secrets = [.. container.Secrets.Select(s => s with { Version = 0 })] };
+        container with
+        {
+            Secrets = [.. container.Secrets.Select(s => s with { Version = 0 })],
+        };
 
-    /// <summary>Whether a deploy or a change of the service was made after the run had failed or was cancelled: it wants another one.</summary>
+    /// <summary>
+    /// Whether a deploy or a change of the service was made after the run had failed or was cancelled: it wants another
+    /// one.
+    /// </summary>
     public static bool IsToBeRepeated(Service service, JobRun run) =>
         run.State is JobRunState.Failed or JobRunState.Cancelled && run.FinishedAt < service.UpdatedAt;
 
@@ -68,11 +85,25 @@ internal static class JobRunQueries
 
     /// <summary>The next run of the service, not stored yet.</summary>
     public static JobRun CreateNextRun(Snapshot state, Service service, JobTrigger trigger, DateTimeOffset now) =>
-        new(service.Id, (state.GetRuns(service.Id).LastOrDefault()?.Number ?? 0) + 1, service.Stack, service.Name, service.Revision, trigger, JobRunState.Queued, now);
+        new(
+            service.Id,
+            (state.GetRuns(service.Id).LastOrDefault()?.Number ?? 0) + 1,
+            service.Stack,
+            service.Name,
+            service.Revision,
+            trigger,
+            JobRunState.Queued,
+            now
+        );
 
-    /// <summary>How much later than in its schedule a service runs. The same in every process, so that intervals stay regular.</summary>
+    /// <summary>
+    /// How much later than in its schedule a service runs. The same in every process, so that intervals stay regular.
+    /// </summary>
     public static TimeSpan GetJitter(Service service, CronPolicy cron) =>
-        cron.Jitter > TimeSpan.Zero ? TimeSpan.FromSeconds(StableHash.Compute(service.FullName) % (ulong)Math.Max(1, cron.Jitter.TotalSeconds)) : TimeSpan.Zero;
+        cron.Jitter > TimeSpan.Zero
+            ? TimeSpan.FromSeconds(StableHash.Compute(service.FullName) % (ulong)Math.Max(1, cron.Jitter.TotalSeconds))
+            : TimeSpan.Zero;
 
-    public static JobRun? FindLatestRun(Snapshot state, Service service) => state.GetRuns(service.Id).LastOrDefault(r => r.State != JobRunState.Skipped);
+    public static JobRun? FindLatestRun(Snapshot state, Service service) =>
+        state.GetRuns(service.Id).LastOrDefault(r => r.State != JobRunState.Skipped);
 }

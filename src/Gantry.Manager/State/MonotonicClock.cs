@@ -13,10 +13,14 @@ internal sealed class MonotonicClock : TimeProvider
     /// </summary>
     private static readonly TimeSpan MaxClockLead = TimeSpan.FromHours(12);
 
-    /// <summary>Time servers constantly make corrections smaller than this, and no wait needs to be more exact.</summary>
+    /// <summary>
+    /// Time servers constantly make corrections smaller than this, and no wait needs to be more exact.
+    /// </summary>
     private static readonly TimeSpan JumpThreshold = TimeSpan.FromSeconds(10);
 
-    /// <summary>The clock's speed while it catches up: an hour is made up for in ten, and no wait takes noticeably longer.</summary>
+    /// <summary>
+    /// The clock's speed while it catches up: an hour is made up for in ten, and no wait takes noticeably longer.
+    /// </summary>
     private const double CatchUpRate = 0.9;
 
     private readonly TimeProvider _systemClock;
@@ -36,9 +40,19 @@ internal sealed class MonotonicClock : TimeProvider
     }
 
     public static MonotonicClock FromSnapshot(Snapshot state, TimeProvider systemClock) =>
-        new(systemClock, state.Tasks.SelectMany(t => new[] { t.CreatedAt, t.EndedAt ?? t.CreatedAt }).Concat(state.Deployments.Select(d => d.CreatedAt)).Concat(state.JobRuns.Select(r => r.CreatedAt)).DefaultIfEmpty().Max());
+        new(
+            systemClock,
+            state
+                .Tasks.SelectMany(t => new[] { t.CreatedAt, t.EndedAt ?? t.CreatedAt })
+                .Concat(state.Deployments.Select(d => d.CreatedAt))
+                .Concat(state.JobRuns.Select(r => r.CreatedAt))
+                .DefaultIfEmpty()
+                .Max()
+        );
 
-    /// <summary>Start of the period without clock changes or interruptions. Durations that began earlier are unreliable.</summary>
+    /// <summary>
+    /// Start of the period without clock changes or interruptions. Durations that began earlier are unreliable.
+    /// </summary>
     public DateTimeOffset RunsSince
     {
         get

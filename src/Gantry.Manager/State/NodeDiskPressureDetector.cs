@@ -24,9 +24,10 @@ internal static class NodeDiskPressureDetector
         usedBytes > 0 && bytes > 0 && GetUsedShare(usedBytes, bytes) >= (wasFull ? RecoveredShare : FullShare);
 
     /// <returns>What is wrong with the node, for display; null when nothing is.</returns>
-    public static string? FindProblem(Node node) => node is { Problem: null, IsDiskFull: true }
-        ? $"disk {GetUsedShare(node.Usage.DiskUsedBytes, node.Facts.DiskBytes) * 100:0} % full: it cannot pull new images"
-        : node.Problem;
+    public static string? FindProblem(Node node) =>
+        node is { Problem: null, IsDiskFull: true }
+            ? $"disk {GetUsedShare(node.Usage.DiskUsedBytes, node.Facts.DiskBytes) * 100:0} % full: it cannot pull new images"
+            : node.Problem;
 
     private static double GetUsedShare(long usedBytes, long bytes) => (double)usedBytes / bytes;
 }

@@ -24,18 +24,21 @@ internal static class NodeLossTracker
 
     /// <returns>The task's node, if it is not reporting on the task; null when the task has ended.</returns>
     public static Node? FindUnreachableNode(Snapshot state, ServiceTask task) =>
-        task is { HasEnded: false, NodeId: { } id } && state.Find(id) is { } node && (IsSilent(node) || node.State is NodeState.Down or NodeState.EngineDown or NodeState.Incompatible)
+        task is { HasEnded: false, NodeId: { } id }
+        && state.Find(id) is { } node
+        && (IsSilent(node) || node.State is NodeState.Down or NodeState.EngineDown or NodeState.Incompatible)
             ? node
             : null;
 
-    public static Node MarkDown(Node node, DateTimeOffset now) => node with
-    {
-        State = NodeState.Down,
-        StateSince = now,
-        Problem = "unreachable: its tasks are replaced on other nodes",
-        Losses = [.. GetRecentLosses(node, now), now],
-        SettledAt = null,
-    };
+    public static Node MarkDown(Node node, DateTimeOffset now) =>
+        node with
+        {
+            State = NodeState.Down,
+            StateSince = now,
+            Problem = "unreachable: its tasks are replaced on other nodes",
+            Losses = [.. GetRecentLosses(node, now), now],
+            SettledAt = null,
+        };
 
     /// <param name="node">The node in its new state.</param>
     public static Node MarkReturned(Node node, DateTimeOffset now)
@@ -44,14 +47,21 @@ internal static class NodeLossTracker
         if (losses.Count < 2)
             return node;
         var settles = now + (FirstProbation * (1 << Math.Min(losses.Count - 2, MaxDoublings)));
-        return node with { SettledAt = settles, Problem = $"became unreachable {losses.Count} times in {LossWindow.TotalMinutes:0} minutes: no new tasks until {settles:HH:mm:ss} UTC" };
+        return node with
+        {
+            SettledAt = settles,
+            Problem =
+                $"became unreachable {losses.Count} times in {LossWindow.TotalMinutes:0} minutes: no new tasks until {settles:HH:mm:ss} UTC",
+        };
     }
 
     /// <summary>
     /// Whether a flapping node has now been stable for long enough. A time further in the future than possible was
     /// stored before the clock was set back, and is ignored.
     /// </summary>
-    public static bool HasSettled(Node node, DateTimeOffset now) => node.SettledAt <= now || node.SettledAt > now + MaxProbation;
+    public static bool HasSettled(Node node, DateTimeOffset now) =>
+        node.SettledAt <= now || node.SettledAt > now + MaxProbation;
 
-    private static List<DateTimeOffset> GetRecentLosses(Node node, DateTimeOffset now) => [.. node.Losses.Where(l => now - l < LossWindow && l <= now)];
+    private static List<DateTimeOffset> GetRecentLosses(Node node, DateTimeOffset now) =>
+        [.. node.Losses.Where(l => now - l < LossWindow && l <= now)];
 }

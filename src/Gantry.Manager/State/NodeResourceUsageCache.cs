@@ -22,10 +22,13 @@ internal sealed class NodeResourceUsageCache
     public NodeReport? FindReport(NodeId node) => _reports.GetValueOrDefault(node);
 
     /// <returns>The usage last reported by the node, or else the stored one.</returns>
-    public NodeResourceUsage GetUsage(Node node) => _reports.TryGetValue(node.Id, out var report) ? report.Usage : node.Usage;
+    public NodeResourceUsage GetUsage(Node node) =>
+        _reports.TryGetValue(node.Id, out var report) ? report.Usage : node.Usage;
 
     /// <summary>What the node's ingress has answered since it started.</summary>
-    public IReadOnlyList<ServiceIngressTraffic> GetIngressTraffic(NodeId node) => _reports.TryGetValue(node, out var report) ? report.Ingress : [];
+    public IReadOnlyList<ServiceIngressTraffic> GetIngressTraffic(NodeId node) =>
+        _reports.TryGetValue(node, out var report) ? report.Ingress : [];
 
-    public IReadOnlyList<TaskCgroupUsage> GetTaskUsage(NodeId node) => _reports.TryGetValue(node, out var report) ? report.Tasks : [];
+    public IReadOnlyList<TaskCgroupUsage> GetTaskUsage(NodeId node) =>
+        _reports.TryGetValue(node, out var report) ? report.Tasks : [];
 }

@@ -3,7 +3,9 @@ using Gantry.Manager.State.Tables;
 
 namespace Gantry.Manager.State;
 
-/// <summary>One object before and after a commit. Match it as <c>Change.Of&lt;ServiceTask&gt; { New: { } task }</c>.</summary>
+/// <summary>
+/// One object before and after a commit. Match it as <c>Change.Of&lt;ServiceTask&gt; { New: { } task }</c>.
+/// </summary>
 internal abstract record ObjectChange
 {
     private ObjectChange(StoredObjectKey key) => Key = key;
@@ -15,7 +17,11 @@ internal abstract record ObjectChange
     /// <param name="old">Null when it was created.</param>
     /// <param name="new">Null when it was removed.</param>
     internal static ObjectChange Create(object? old, object? @new) =>
-        ObjectTypeRegistry.GetDescriptor(@new ?? old ?? throw new UnreachableException("A change has neither an old nor a new object.")).CreateChange(old, @new);
+        ObjectTypeRegistry
+            .GetDescriptor(
+                @new ?? old ?? throw new UnreachableException("A change has neither an old nor a new object.")
+            )
+            .CreateChange(old, @new);
 
     /// <param name="Old">Null when it was created.</param>
     /// <param name="New">Null when it was removed.</param>
@@ -23,6 +29,7 @@ internal abstract record ObjectChange
         where T : class
     {
         /// <summary>The latest known version: the new one, or the one that was removed.</summary>
-        public T Latest => New ?? Old ?? throw new UnreachableException($"The change of {Key} has neither an old nor a new object.");
+        public T Latest =>
+            New ?? Old ?? throw new UnreachableException($"The change of {Key} has neither an old nor a new object.");
     }
 }

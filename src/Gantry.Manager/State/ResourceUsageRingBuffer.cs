@@ -9,8 +9,8 @@ internal sealed class ResourceUsageRingBuffer(TimeSpan step, TimeSpan reach)
     private const int Measures = 6;
     private const double CoresPerUnit = 1e-6;
 
-    // Each amount is a logarithm in two bytes: up to 2^65 and off by 0.04 %, which no chart can show. A float would need
-    // twice the memory. 0 stands for a step without data.
+    // Each amount is a logarithm in two bytes: up to 2^65 and off by 0.04 %, which no chart can show. A float would
+    // need twice the memory. 0 stands for a step without data.
     private const double UnitsPerDoubling = 1000;
 
     private readonly ushort[] _means = new ushort[(int)(reach / step) * Measures];
@@ -47,7 +47,8 @@ internal sealed class ResourceUsageRingBuffer(TimeSpan step, TimeSpan reach)
     }
 
     /// <returns>One for each step, also for those without data.</returns>
-    public IReadOnlyList<double?> ReadCpu(DateTimeOffset now, TimeSpan last) => [.. EnumerateSteps(now, last).Select(number => GetPoint(number)?.CpuCores)];
+    public IReadOnlyList<double?> ReadCpu(DateTimeOffset now, TimeSpan last) =>
+        [.. EnumerateSteps(now, last).Select(number => GetPoint(number)?.CpuCores)];
 
     private IEnumerable<long> EnumerateSteps(DateTimeOffset now, TimeSpan last)
     {
@@ -81,7 +82,8 @@ internal sealed class ResourceUsageRingBuffer(TimeSpan step, TimeSpan reach)
                 Unpack(slot[2]),
                 Unpack(slot[3]),
                 Unpack(slot[4]),
-                Unpack(slot[5]));
+                Unpack(slot[5])
+            );
     }
 
     private static void Write(Span<ushort> slot, ResourceUsageSample mean)
@@ -98,7 +100,8 @@ internal sealed class ResourceUsageRingBuffer(TimeSpan step, TimeSpan reach)
 
     private long GetStepNumber(DateTimeOffset now) => (now - DateTimeOffset.UnixEpoch).Ticks / step.Ticks;
 
-    private static ushort Pack(double amount) => (ushort)Math.Min(ushort.MaxValue, 1 + Math.Round(Math.Log2(1 + Math.Max(0, amount)) * UnitsPerDoubling));
+    private static ushort Pack(double amount) =>
+        (ushort)Math.Min(ushort.MaxValue, 1 + Math.Round(Math.Log2(1 + Math.Max(0, amount)) * UnitsPerDoubling));
 
     private static double Unpack(ushort packed) => Math.Round(Math.Pow(2, (packed - 1) / UnitsPerDoubling) - 1);
 }

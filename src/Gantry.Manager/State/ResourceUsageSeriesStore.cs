@@ -17,8 +17,8 @@ internal sealed class ResourceUsageSeriesStore
     private DateTimeOffset _recordedAt;
 
     /// <summary>
-    /// Adds what nodes reported last, once per <see cref="ResourceUsageSeries.SampleInterval"/>. Nodes that send no heartbeats are
-    /// left out, and removed nodes and services are forgotten.
+    /// Adds what nodes reported last, once per <see cref="ResourceUsageSeries.SampleInterval"/>. Nodes that send no
+    /// heartbeats are left out, and removed nodes and services are forgotten.
     /// </summary>
     public void Record(Snapshot state, NodeResourceUsageCache usages, DateTimeOffset now)
     {
@@ -29,15 +29,24 @@ internal sealed class ResourceUsageSeriesStore
             ResourceUsageSample? cluster = null;
             foreach (var node in state.Nodes)
             {
-                if (node.State is not (NodeState.Ready or NodeState.EngineDown) || usages.FindReport(node.Id) is not { } report)
+                if (
+                    node.State is not (NodeState.Ready or NodeState.EngineDown)
+                    || usages.FindReport(node.Id) is not { } report
+                )
                     continue;
-                var sample = ResourceUsageSample.Create(report.Usage.CpuShare * node.Facts.Cpus, report.Usage.MemoryUsedBytes, report.Usage.Io);
+                var sample = ResourceUsageSample.Create(
+                    report.Usage.CpuShare * node.Facts.Cpus,
+                    report.Usage.MemoryUsedBytes,
+                    report.Usage.Io
+                );
                 cluster = (cluster ?? default) + sample;
                 GetOrAddSeries(_nodes, node.Id).Add(now, sample);
                 foreach (var load in report.Tasks)
                 {
                     if (state.Find(load.Id) is { HasEnded: false } task && task.NodeId == node.Id)
-                        services[task.ServiceId] = services.GetValueOrDefault(task.ServiceId) + ResourceUsageSample.Create(load.CpuShare, load.MemoryBytes, load.Io);
+                        services[task.ServiceId] =
+                            services.GetValueOrDefault(task.ServiceId)
+                            + ResourceUsageSample.Create(load.CpuShare, load.MemoryBytes, load.Io);
                 }
             }
 
@@ -57,19 +66,30 @@ internal sealed class ResourceUsageSeriesStore
             return _cluster.Read(_recordedAt, last);
     }
 
-    public ResourceUsageHistory GetHistory(NodeId node, TimeSpan last) => Read(_nodes, node, series => series.Read(_recordedAt, last));
+    public ResourceUsageHistory GetHistory(NodeId node, TimeSpan last) =>
+        Read(_nodes, node, series => series.Read(_recordedAt, last));
 
-    public ResourceUsageHistory GetHistory(ServiceId service, TimeSpan last) => Read(_services, service, series => series.Read(_recordedAt, last));
+    public ResourceUsageHistory GetHistory(ServiceId service, TimeSpan last) =>
+        Read(_services, service, series => series.Read(_recordedAt, last));
 
     /// <returns>Null if no task of the service runs.</returns>
-    public ResourceUsagePoint? GetLatest(ServiceId service) => GetHistory(service, ResourceUsageSeries.SampleInterval).Points is [.., var latest] ? latest : null;
+    public ResourceUsagePoint? GetLatest(ServiceId service) =>
+        GetHistory(service, ResourceUsageSeries.SampleInterval).Points is [.., var latest] ? latest : null;
 
-    /// <summary>Cores in use in each five minutes of the last hour, oldest first; null for those without data.</summary>
-    public IReadOnlyList<double?> GetCpuLastHour(NodeId node) => Read(_nodes, node, series => series.GetCpuLastHour(_recordedAt));
+    /// <summary>
+    /// Cores in use in each five minutes of the last hour, oldest first; null for those without data.
+    /// </summary>
+    public IReadOnlyList<double?> GetCpuLastHour(NodeId node) =>
+        Read(_nodes, node, series => series.GetCpuLastHour(_recordedAt));
 
-    public IReadOnlyList<double?> GetCpuLastHour(ServiceId service) => Read(_services, service, series => series.GetCpuLastHour(_recordedAt));
+    public IReadOnlyList<double?> GetCpuLastHour(ServiceId service) =>
+        Read(_services, service, series => series.GetCpuLastHour(_recordedAt));
 
-    private TResult Read<TId, TResult>(Dictionary<TId, ResourceUsageSeries> all, TId id, Func<ResourceUsageSeries, TResult> read)
+    private TResult Read<TId, TResult>(
+        Dictionary<TId, ResourceUsageSeries> all,
+        TId id,
+        Func<ResourceUsageSeries, TResult> read
+    )
         where TId : notnull
     {
         lock (_lock)
@@ -94,15 +114,43 @@ internal sealed class ResourceUsageSeriesStore
 
 /// <summary>Usage at one moment, or the sum or mean of several.</summary>
 /// <param name="Received">Bytes per second, like the following.</param>
-internal readonly record struct ResourceUsageSample(double CpuCores, double MemoryBytes, double Received, double Sent, double Read, double Written)
+internal readonly record struct ResourceUsageSample(
+    double CpuCores,
+    double MemoryBytes,
+    double Received,
+    double Sent,
+    double Read,
+    double Written
+)
 {
     /// <param name="io">Null counts as none.</param>
-    public static ResourceUsageSample Create(double cpuCores, long memoryBytes, IoRates? io) => new(
-        cpuCores, memoryBytes, io?.ReceivedBytesPerSecond ?? 0, io?.SentBytesPerSecond ?? 0, io?.ReadBytesPerSecond ?? 0, io?.WrittenBytesPerSecond ?? 0);
+    public static ResourceUsageSample Create(double cpuCores, long memoryBytes, IoRates? io) =>
+        new(
+            cpuCores,
+            memoryBytes,
+            io?.ReceivedBytesPerSecond ?? 0,
+            io?.SentBytesPerSecond ?? 0,
+            io?.ReadBytesPerSecond ?? 0,
+            io?.WrittenBytesPerSecond ?? 0
+        );
 
-    public static ResourceUsageSample operator +(ResourceUsageSample a, ResourceUsageSample b) => new(
-        a.CpuCores + b.CpuCores, a.MemoryBytes + b.MemoryBytes, a.Received + b.Received, a.Sent + b.Sent, a.Read + b.Read, a.Written + b.Written);
+    public static ResourceUsageSample operator +(ResourceUsageSample a, ResourceUsageSample b) =>
+        new(
+            a.CpuCores + b.CpuCores,
+            a.MemoryBytes + b.MemoryBytes,
+            a.Received + b.Received,
+            a.Sent + b.Sent,
+            a.Read + b.Read,
+            a.Written + b.Written
+        );
 
-    public static ResourceUsageSample operator /(ResourceUsageSample sum, int count) => new(
-        sum.CpuCores / count, sum.MemoryBytes / count, sum.Received / count, sum.Sent / count, sum.Read / count, sum.Written / count);
+    public static ResourceUsageSample operator /(ResourceUsageSample sum, int count) =>
+        new(
+            sum.CpuCores / count,
+            sum.MemoryBytes / count,
+            sum.Received / count,
+            sum.Sent / count,
+            sum.Read / count,
+            sum.Written / count
+        );
 }

@@ -26,7 +26,12 @@ internal static class ServiceRevisionExtensions
             else
             {
                 service = service with { Revision = revisions.Count == 0 ? 1 : revisions[^1].Number + 1 };
-                tx.Put(new ServiceRevision(service.Id, service.Revision, hash, container, now) { FileSpec = service.FileSpec });
+                tx.Put(
+                    new ServiceRevision(service.Id, service.Revision, hash, container, now)
+                    {
+                        FileSpec = service.FileSpec,
+                    }
+                );
             }
 
             if (!service.IsSkipped)

@@ -12,32 +12,48 @@ internal static class ServiceRollbackExtensions
     extension(Transaction tx)
     {
         /// <summary>
-        /// The revision from before the current update, or else the last one other than the current one, that had a task
-        /// that worked. Null: there is none.
+        /// The revision from before the current update, or else the last one other than the current one, that had a
+        /// task that worked. Null: there is none.
         /// </summary>
         public ServiceRevision? FindLastWorkingRevision(Service service)
         {
             var isToRunOn = service.Spec.Restart.Condition == RestartCondition.Any;
-            var worked = tx.State.GetTasks(service.Id)
-                .Where(t => t.Revision != service.Revision && t.HasWorked && !(t.HasCompleted && isToRunOn && t.EndedAt - t.InServiceSince < TaskStabilityCheck.MinStableTime))
+            var worked = tx
+                .State.GetTasks(service.Id)
+                .Where(t =>
+                    t.Revision != service.Revision
+                    && t.HasWorked
+                    && !(t.HasCompleted && isToRunOn && t.EndedAt - t.InServiceSince < TaskStabilityCheck.MinStableTime)
+                )
                 .MaxBy(t => (t.Revision == service.Rollout?.FromRevision, t.CreatedAt));
             return worked is null ? null : tx.State.FindRevision(service.Id, worked.Revision);
         }
 
         /// <summary>Whether the action would change the update of the service. False while it has none.</summary>
-        public bool Allows(Service service, RolloutAction action) => service is { Rollout: { } rollout, IsRemoved: false } && action switch
-        {
-            RolloutAction.Pause => !rollout.IsPaused && !service.IsRollingBack,
-            RolloutAction.Resume => rollout.IsPaused,
-            RolloutAction.Promote => rollout.StepReachedAt is not null && rollout.StepsDone < service.Release.Steps.Count,
-            RolloutAction.Abort => !service.IsRollingBack && tx.FindLastWorkingRevision(service) is not null,
-            RolloutAction.Unrecognized or _ => false,
-        };
+        public bool Allows(Service service, RolloutAction action) =>
+            service is { Rollout: { } rollout, IsRemoved: false }
+            && action switch
+            {
+                RolloutAction.Pause => !rollout.IsPaused && !service.IsRollingBack,
+                RolloutAction.Resume => rollout.IsPaused,
+                RolloutAction.Promote => rollout.StepReachedAt is not null
+                    && rollout.StepsDone < service.Release.Steps.Count,
+                RolloutAction.Abort => !service.IsRollingBack && tx.FindLastWorkingRevision(service) is not null,
+                RolloutAction.Unrecognized or _ => false,
+            };
 
-        /// <summary>Tasks of the revision that still run are left alone. A number of replicas set by a user is kept.</summary>
+        /// <summary>
+        /// Tasks of the revision that still run are left alone. A number of replicas set by a user is kept.
+        /// </summary>
         /// <param name="reason">Why, for display.</param>
         /// <param name="isRequested">A user asked for it: no deployment has failed.</param>
-        public Service RollBack(Service service, ServiceRevision to, string reason, DateTimeOffset now, bool isRequested = false) =>
+        public Service RollBack(
+            Service service,
+            ServiceRevision to,
+            string reason,
+            DateTimeOffset now,
+            bool isRequested = false
+        ) =>
             tx.PutRevised(
                 service with
                 {
@@ -50,7 +66,8 @@ internal static class ServiceRollbackExtensions
                     HaltReason = null,
                     UpdatedAt = now,
                 },
-                now);
+                now
+            );
     }
 
     /// <summary>
@@ -58,5 +75,7 @@ internal static class ServiceRollbackExtensions
     /// </summary>
     /// <returns>The rollout with which a rollback begins; null if it begins like any update.</returns>
     public static Rollout? CreateRolloutBackTo(this Service service, int revision, DateTimeOffset now) =>
-        service.ServingRevision == revision ? new Rollout(service.Revision, revision, now) { StepReachedAt = now, IsRollback = true } : null;
+        service.ServingRevision == revision
+            ? new Rollout(service.Revision, revision, now) { StepReachedAt = now, IsRollback = true }
+            : null;
 }

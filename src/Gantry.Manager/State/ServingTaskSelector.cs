@@ -22,7 +22,9 @@ internal static class ServingTaskSelector
             : tasks.FindAll(t => IsWanted(state, t) && (t with { LostAt = null }).IsServing(onlyRevision));
     }
 
-    /// <summary>Whether the node has missed its heartbeats, so that the state of its tasks may be out of date.</summary>
+    /// <summary>
+    /// Whether the node has missed its heartbeats, so that the state of its tasks may be out of date.
+    /// </summary>
     public static bool IsSilent(Node node) => node.State is NodeState.Suspected or NodeState.Down;
 
     /// <summary>Whether a worker still reports on the task.</summary>
@@ -30,11 +32,17 @@ internal static class ServingTaskSelector
         !task.IsLost && FindNode(state, task) is { } node && !IsSilent(node);
 
     /// <summary>
-    /// Whether the task should run. A lost one counts until its replacement starts, so that clients never write to both.
+    /// Whether the task should run. A lost one counts until its replacement starts, so that clients never write to
+    /// both.
     /// </summary>
     public static bool IsWanted(Snapshot state, ServiceTask task) =>
         task is { Desired: <= DesiredTaskState.Running, HasEnded: false }
-        && !(task.IsLost && state.GetTasks(task.ServiceId).Any(t => t.Slot == task.Slot && t is { IsLive: true, State: >= TaskState.Starting }));
+        && !(
+            task.IsLost
+            && state
+                .GetTasks(task.ServiceId)
+                .Any(t => t.Slot == task.Slot && t is { IsLive: true, State: >= TaskState.Starting })
+        );
 
     private static Node? FindNode(Snapshot state, ServiceTask task) => task.NodeId is { } id ? state.Find(id) : null;
 }

@@ -17,10 +17,13 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.State;
 
-/// <summary>The cluster's state at one revision. Immutable: read it from any thread, and keep it as long as needed.</summary>
+/// <summary>
+/// The cluster's state at one revision. Immutable: read it from any thread, and keep it as long as needed.
+/// </summary>
 /// <remarks>
-/// Every enumeration has one order, the same in every process: names by ordinal, ids by <see cref="Model.Ids.RandomId"/>,
-/// revisions by number, tasks of a service by slot and age, deployments of a stack by age.
+/// Every enumeration has one order, the same in every process: names by ordinal, ids by
+/// <see cref="Model.Ids.RandomId"/>, revisions by number, tasks of a service by slot and age, deployments of a stack by
+/// age.
 /// </remarks>
 internal sealed class Snapshot
 {
@@ -34,7 +37,8 @@ internal sealed class Snapshot
 
     public ClusterRevision Revision { get; }
 
-    public ClusterSettings Settings => Tables.Settings.Find(StoredObjectKey.Settings.Name)
+    public ClusterSettings Settings =>
+        Tables.Settings.Find(StoredObjectKey.Settings.Name)
         ?? throw new InvalidOperationException("Cannot read the cluster settings, because the store is not open.");
 
     public IEnumerable<Stack> Stacks => Tables.Stacks.Values;
@@ -75,9 +79,11 @@ internal sealed class Snapshot
     public IEnumerable<EventSeal> EventSeals => Tables.EventSeals.Values;
 
     /// <summary>The objects of all kinds that have an encrypted value.</summary>
-    public IEnumerable<IEncryptedObject> EncryptedObjects => ObjectTypeRegistry.FindAll<IEncryptedObject>()
-        .SelectMany(kind => kind.GetTable(Tables).Rows, (_, row) => (IEncryptedObject)row.Value!)
-        .Where(stored => stored.Ciphertext.Length > 0);
+    public IEnumerable<IEncryptedObject> EncryptedObjects =>
+        ObjectTypeRegistry
+            .FindAll<IEncryptedObject>()
+            .SelectMany(kind => kind.GetTable(Tables).Rows, (_, row) => (IEncryptedObject)row.Value!)
+            .Where(stored => stored.Ciphertext.Length > 0);
 
     internal StateTables Tables { get; }
 
@@ -106,7 +112,9 @@ internal sealed class Snapshot
 
     public IEnumerable<ServiceTask> GetTasksOnNode(NodeId id) => Tables.TaskIndex.GetByNode(id);
 
-    /// <summary>Returns a different object whenever any task of the service has changed: compare by reference.</summary>
+    /// <summary>
+    /// Returns a different object whenever any task of the service has changed: compare by reference.
+    /// </summary>
     public object? GetTasksChangeToken(ServiceId id) => Tables.TaskIndex.GetChangeToken(id);
 
     /// <summary>Like <see cref="GetTasksChangeToken"/>, for the tasks on a node.</summary>
@@ -159,19 +167,23 @@ internal sealed class Snapshot
     public Credential? Find(CredentialId id) => Tables.Credentials.Find(id.Value);
 
     /// <returns>The newest version; null when there is none.</returns>
-    public StoredSecretVersion? FindSecret(SecretKind kind, string name) => GetSecretVersions(kind, name).LastOrDefault();
+    public StoredSecretVersion? FindSecret(SecretKind kind, string name) =>
+        GetSecretVersions(kind, name).LastOrDefault();
 
-    public StoredSecretVersion? FindSecret(SecretKind kind, string name, int version) => Tables.Secrets.Find(StoredObjectKey.GetSecretOwner(kind, name), version);
+    public StoredSecretVersion? FindSecret(SecretKind kind, string name, int version) =>
+        Tables.Secrets.Find(StoredObjectKey.GetSecretOwner(kind, name), version);
 
     /// <summary>Oldest first.</summary>
-    public IEnumerable<StoredSecretVersion> GetSecretVersions(SecretKind kind, string name) => Tables.Secrets.GetByOwner(StoredObjectKey.GetSecretOwner(kind, name));
+    public IEnumerable<StoredSecretVersion> GetSecretVersions(SecretKind kind, string name) =>
+        Tables.Secrets.GetByOwner(StoredObjectKey.GetSecretOwner(kind, name));
 
     public ImageInventory? FindImageInventory(NodeId id) => Tables.Images.Find(id.Value);
 
     public JoinToken? Find(JoinTokenId id) => Tables.JoinTokens.Find(id.Value);
 
     /// <returns>Another object than the claimant that holds one of these; null when all are free.</returns>
-    public ResourceClaimHolder? FindClaim(StoredObjectKey claimant, IReadOnlyList<ExclusiveResourceClaim> claims) => Tables.Claims.FindOther(claimant, claims);
+    public ResourceClaimHolder? FindClaim(StoredObjectKey claimant, IReadOnlyList<ExclusiveResourceClaim> claims) =>
+        Tables.Claims.FindOther(claimant, claims);
 
     /// <summary>The revision that last changed the object, for If-Match. Null when there is no such object.</summary>
     public ClusterRevision? GetModifiedRevision(StoredObjectKey key)

@@ -9,7 +9,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.State;
 
-/// <summary>The cluster's state: an immutable snapshot, transactions on it, and a watch. A single loop applies all changes.</summary>
+/// <summary>
+/// The cluster's state: an immutable snapshot, transactions on it, and a watch. A single loop applies all changes.
+/// </summary>
 internal sealed partial class StateStore : IAsyncDisposable
 {
     private const int MaxAttempts = 64;
@@ -19,7 +21,12 @@ internal sealed partial class StateStore : IAsyncDisposable
     private readonly ILogger<StateStore> _log;
     private readonly WatchCache _window;
     private readonly CommitQueue _commits;
-    [SuppressMessage("Usage", "CA2213", Justification = "It has no wait handle, and updates that wait for it must learn that the store is closed.")]
+
+    [SuppressMessage(
+        "Usage",
+        "CA2213",
+        Justification = "It has no wait handle, and updates that wait for it must learn that the store is closed."
+    )]
     private readonly SemaphoreSlim _updateLock = new(1);
     private readonly Task _loop;
     private Snapshot _current;
@@ -44,13 +51,24 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// <summary>Invalid task state transitions refused since the start. Anything but 0 indicates a bug.</summary>
     public long IllegalMoves => Interlocked.Read(ref _illegalMoves);
 
-    /// <summary>Opens the store and takes ownership of the backend: it is disposed with the store, or when opening fails.</summary>
+    /// <summary>
+    /// Opens the store and takes ownership of the backend: it is disposed with the store, or when opening fails.
+    /// </summary>
     /// <exception cref="StoreOpenException">Damaged, newer, foreign or in use; nothing was changed.</exception>
-    public static Task<StateStore> OpenAsync(IStateBackend backend, TimeProvider time, ILogger<StateStore> log, CancellationToken ct) =>
-        OpenAsync(backend, IdGenerator.CreateSecure(), time, log, ct);
+    public static Task<StateStore> OpenAsync(
+        IStateBackend backend,
+        TimeProvider time,
+        ILogger<StateStore> log,
+        CancellationToken ct
+    ) => OpenAsync(backend, IdGenerator.CreateSecure(), time, log, ct);
 
     public static async Task<StateStore> OpenAsync(
-        IStateBackend backend, IdGenerator ids, TimeProvider time, ILogger<StateStore> log, CancellationToken ct)
+        IStateBackend backend,
+        IdGenerator ids,
+        TimeProvider time,
+        ILogger<StateStore> log,
+        CancellationToken ct
+    )
     {
         try
         {
@@ -80,7 +98,9 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     /// <summary>Commits the transaction. Durable and visible when it returns. Cancelled means not committed.</summary>
     /// <returns>The state right after this commit; the current state for an empty transaction.</returns>
-    /// <exception cref="StoreConflictException">Something that it wrote or expected has changed since its base.</exception>
+    /// <exception cref="StoreConflictException">
+    /// Something that it wrote or expected has changed since its base.
+    /// </exception>
     /// <exception cref="StoreUnavailableException">It could not be made durable; nothing of it is visible.</exception>
     public async ValueTask<Snapshot> CommitAsync(Transaction tx, CancellationToken ct)
     {
@@ -94,9 +114,9 @@ internal sealed partial class StateStore : IAsyncDisposable
     }
 
     /// <summary>
-    /// Runs the change on the newest state and commits it. Updates run one at a time, and each sees all earlier ones, so
-    /// whatever a change has checked still holds at its commit. It runs again if a worker's report was written to the same
-    /// object meanwhile, so it must only read and write the transaction; an exception aborts it.
+    /// Runs the change on the newest state and commits it. Updates run one at a time, and each sees all earlier ones,
+    /// so whatever a change has checked still holds at its commit. It runs again if a worker's report was written to
+    /// the same object meanwhile, so it must only read and write the transaction; an exception aborts it.
     /// </summary>
     /// <returns>The result of the change, when it and everything that it has read are durable.</returns>
     /// <exception cref="StoreUnavailableException">It could not be made durable; nothing of it is visible.</exception>
@@ -117,15 +137,19 @@ internal sealed partial class StateStore : IAsyncDisposable
     }
 
     /// <summary>Like <see cref="UpdateAsync{T}"/>, for a change without a result.</summary>
-    public async ValueTask UpdateAsync(Action<Transaction> change, CancellationToken ct) => await UpdateAsync(
-        tx =>
-        {
-            change(tx);
-            return true;
-        },
-        ct);
+    public async ValueTask UpdateAsync(Action<Transaction> change, CancellationToken ct) =>
+        await UpdateAsync(
+            tx =>
+            {
+                change(tx);
+                return true;
+            },
+            ct
+        );
 
-    /// <summary>Completes when there is a newer revision. Only a hint: read <see cref="Current"/> for the actual state.</summary>
+    /// <summary>
+    /// Completes when there is a newer revision. Only a hint: read <see cref="Current"/> for the actual state.
+    /// </summary>
     public async Task WaitForChangeAsync(ClusterRevision after, CancellationToken ct)
     {
         while (!_isClosed)
@@ -141,7 +165,12 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     /// <summary>Like <see cref="WaitForChangeAsync"/>, with a timeout.</summary>
     /// <returns>False when the time has passed without a change.</returns>
-    public async Task<bool> TryWaitForChangeAsync(ClusterRevision after, TimeSpan timeout, TimeProvider time, CancellationToken ct)
+    public async Task<bool> TryWaitForChangeAsync(
+        ClusterRevision after,
+        TimeSpan timeout,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         using var idleCts = new CancellationTokenSource(timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, idleCts.Token);
@@ -158,11 +187,17 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     /// <summary>Returns the changes after a revision, without waiting.</summary>
     /// <exception cref="RevisionCompactedException">The revision is too old or foreign.</exception>
-    public IReadOnlyList<ChangeSet> GetChangesAfter(ClusterRevision after) => [.. _window.GetChangesAfter(after, Current.Revision)];
+    public IReadOnlyList<ChangeSet> GetChangesAfter(ClusterRevision after) =>
+        [.. _window.GetChangesAfter(after, Current.Revision)];
 
     /// <summary>Every change after a revision, in order, without gaps, as long as the store is open.</summary>
-    /// <exception cref="RevisionCompactedException">The revision is too old or foreign, or the watcher too slow.</exception>
-    public async IAsyncEnumerable<ChangeSet> WatchAsync(ClusterRevision after, [EnumeratorCancellation] CancellationToken ct)
+    /// <exception cref="RevisionCompactedException">
+    /// The revision is too old or foreign, or the watcher too slow.
+    /// </exception>
+    public async IAsyncEnumerable<ChangeSet> WatchAsync(
+        ClusterRevision after,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         while (!_isClosed)
         {
@@ -191,8 +226,12 @@ internal sealed partial class StateStore : IAsyncDisposable
     }
 
     /// <inheritdoc cref="IStateBackend.ReadEventRowsAsync"/>
-    public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(long after, long until, int limit, CancellationToken ct) =>
-        _backend.ReadEventRowsAsync(after, until, limit, ct);
+    public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(
+        long after,
+        long until,
+        int limit,
+        CancellationToken ct
+    ) => _backend.ReadEventRowsAsync(after, until, limit, ct);
 
     /// <inheritdoc cref="IStateBackend.RemoveEventsAsync"/>
     public Task RemoveEventsAsync(long until, CancellationToken ct) => _backend.RemoveEventsAsync(until, ct);
@@ -220,7 +259,9 @@ internal sealed partial class StateStore : IAsyncDisposable
             catch (JsonException ex)
             {
                 throw new StoreOpenException(
-                    $"Cannot read an object of kind {row.Kind} from the database (revision {row.ModifiedAt}): {ex.Message} Restore the database from a backup.", ex);
+                    $"Cannot read an object of kind {row.Kind} from the database (revision {row.ModifiedAt}): {ex.Message} Restore the database from a backup.",
+                    ex
+                );
             }
         }
 
@@ -237,7 +278,10 @@ internal sealed partial class StateStore : IAsyncDisposable
     }
 
     /// <returns>False if the change has read a commit that was then not saved.</returns>
-    private async ValueTask<(bool IsCommitted, T Result)> TryUpdateAsync<T>(Func<Transaction, T> change, CancellationToken ct)
+    private async ValueTask<(bool IsCommitted, T Result)> TryUpdateAsync<T>(
+        Func<Transaction, T> change,
+        CancellationToken ct
+    )
     {
         T result;
         Task<bool> committing;
@@ -277,7 +321,8 @@ internal sealed partial class StateStore : IAsyncDisposable
         if (tx.Operations > Limits.Operations || (tx.Writes.Count > 1 && tx.Bytes > Limits.Bytes))
         {
             throw new InvalidOperationException(
-                $"The transaction is too large: it has {tx.Operations} operations and {tx.Bytes} bytes. Commit it when IsFull is true.");
+                $"The transaction is too large: it has {tx.Operations} operations and {tx.Bytes} bytes. Commit it when IsFull is true."
+            );
         }
     }
 
@@ -287,7 +332,8 @@ internal sealed partial class StateStore : IAsyncDisposable
         return state;
     }
 
-    private Transaction BeginOn(Snapshot state) => new(state, _backend.Limits, () => Interlocked.Increment(ref _illegalMoves));
+    private Transaction BeginOn(Snapshot state) =>
+        new(state, _backend.Limits, () => Interlocked.Increment(ref _illegalMoves));
 
     private async Task CommitAllAsync()
     {
@@ -311,7 +357,8 @@ internal sealed partial class StateStore : IAsyncDisposable
         }
         catch (Exception ex)
         {
-            // Last resort of the loop: the failure is reported to the callers of this group, and the next group may succeed.
+            // Last resort of the loop: the failure is reported to the callers of this group, and the next group may
+            // succeed.
             _commits.Fail(group, ex, _current);
         }
     }

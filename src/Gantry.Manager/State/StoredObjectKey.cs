@@ -5,7 +5,9 @@ using Gantry.Model.Secrets;
 
 namespace Gantry.Manager.State;
 
-/// <summary>Identifies one object in the store, of any kind: by a name or an id, and for revisions also a number.</summary>
+/// <summary>
+/// Identifies one object in the store, of any kind: by a name or an id, and for revisions also a number.
+/// </summary>
 internal readonly record struct StoredObjectKey
 {
     private StoredObjectKey(StoredObjectKind kind, string name, RandomId id, int number)
@@ -40,11 +42,13 @@ internal readonly record struct StoredObjectKey
 
     public static StoredObjectKey FromStack(string name) => FromName(StoredObjectKind.Stack, name);
 
-    public static StoredObjectKey FromStackRevision(string stack, int number) => FromName(StoredObjectKind.StackRevision, stack, number);
+    public static StoredObjectKey FromStackRevision(string stack, int number) =>
+        FromName(StoredObjectKind.StackRevision, stack, number);
 
     public static StoredObjectKey FromId(ServiceId id) => new(StoredObjectKind.Service, "", id.Value, 0);
 
-    public static StoredObjectKey FromRevision(ServiceId id, int number) => new(StoredObjectKind.ServiceRevision, "", id.Value, number);
+    public static StoredObjectKey FromRevision(ServiceId id, int number) =>
+        new(StoredObjectKind.ServiceRevision, "", id.Value, number);
 
     public static StoredObjectKey FromId(TaskId id) => new(StoredObjectKind.Task, "", id.Value, 0);
 
@@ -61,12 +65,14 @@ internal readonly record struct StoredObjectKey
     /// <summary>The key of a node's inventory of images.</summary>
     public static StoredObjectKey FromImages(NodeId id) => new(StoredObjectKind.ImageInventory, "", id.Value, 0);
 
-    public static StoredObjectKey FromSecret(SecretKind kind, string name, int version) => FromName(StoredObjectKind.Secret, GetSecretOwner(kind, name), version);
+    public static StoredObjectKey FromSecret(SecretKind kind, string name, int version) =>
+        FromName(StoredObjectKind.Secret, GetSecretOwner(kind, name), version);
 
     /// <summary>The part of a secret's or config's key that all its versions share.</summary>
     public static string GetSecretOwner(SecretKind kind, string name) => $"{kind}/{name}";
 
-    public static StoredObjectKey FromRun(ServiceId id, int number) => new(StoredObjectKind.JobRun, "", id.Value, number);
+    public static StoredObjectKey FromRun(ServiceId id, int number) =>
+        new(StoredObjectKind.JobRun, "", id.Value, number);
 
     public static StoredObjectKey FromRegistry(string host) => FromName(StoredObjectKind.Registry, host);
 
@@ -78,13 +84,19 @@ internal readonly record struct StoredObjectKey
 
     public static StoredObjectKey FromId(CredentialId id) => new(StoredObjectKind.Credential, "", id.Value, 0);
 
-    /// <param name="after">The revision number after which the seal begins. Padded, so that seals are ordered as text.</param>
-    public static StoredObjectKey FromEventSeal(long after) => FromName(StoredObjectKind.EventSeal, after.ToString("D19", CultureInfo.InvariantCulture));
+    /// <param name="after">
+    /// The revision number after which the seal begins. Padded, so that seals are ordered as text.
+    /// </param>
+    public static StoredObjectKey FromEventSeal(long after) =>
+        FromName(StoredObjectKind.EventSeal, after.ToString("D19", CultureInfo.InvariantCulture));
 
     public static StoredObjectKey FromObject(object entity) => ObjectTypeRegistry.GetDescriptor(entity).GetKey(entity);
 
     public bool Equals(StoredObjectKey other) =>
-        Kind == other.Kind && Number == other.Number && Id == other.Id && string.Equals(Name, other.Name, StringComparison.Ordinal);
+        Kind == other.Kind
+        && Number == other.Number
+        && Id == other.Id
+        && string.Equals(Name, other.Name, StringComparison.Ordinal);
 
     // Transactions look up hundreds of thousands of keys per second, nearly all of them ids, which are already random.
     public override int GetHashCode() =>
@@ -92,5 +104,6 @@ internal readonly record struct StoredObjectKey
 
     public override string ToString() => $"{ObjectTypeRegistry.GetDescriptor(Kind).Name} '{Text}'";
 
-    public static StoredObjectKey FromName(StoredObjectKind kind, string name, int number = 0) => new(kind, name, default, number);
+    public static StoredObjectKey FromName(StoredObjectKind kind, string name, int number = 0) =>
+        new(kind, name, default, number);
 }

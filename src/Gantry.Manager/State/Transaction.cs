@@ -43,9 +43,12 @@ internal sealed class Transaction
     public ServiceTask? Find(TaskId id) => _builder.Current.Tasks.Find(id.Value);
 
     /// <summary>As <see cref="Find(TaskId)"/>.</summary>
-    public ServiceRevision? FindRevision(ServiceId id, int number) => _builder.Current.ServiceRevisions.Find(id.Value, number);
+    public ServiceRevision? FindRevision(ServiceId id, int number) =>
+        _builder.Current.ServiceRevisions.Find(id.Value, number);
 
-    /// <summary>The number of operations that count towards the backend's limit: writes, expectations, and one for the events.</summary>
+    /// <summary>
+    /// The number of operations that count towards the backend's limit: writes, expectations, and one for the events.
+    /// </summary>
     public int Operations => _writes.Count + _expectations.Count + (_events.Count > 0 ? 1 : 0);
 
     /// <summary>
@@ -57,7 +60,9 @@ internal sealed class Transaction
     /// <summary>How many more operations fit until it is full.</summary>
     public int Room => (_limits.Operations * 3 / 4) - Operations;
 
-    /// <summary>State changes that <see cref="Allows"/> refused. Counted at the commit, because an update may run several times.</summary>
+    /// <summary>
+    /// State changes that <see cref="Allows"/> refused. Counted at the commit, because an update may run several times.
+    /// </summary>
     public int RefusedMoves { get; private set; }
 
     public bool IsEmpty => _writes.Count == 0 && _events.Count == 0;
@@ -78,11 +83,15 @@ internal sealed class Transaction
         var declared = ObjectTypeRegistry.GetDescriptor(entity);
         var key = declared.GetKey(entity);
         if (_builder.Current.Claims.FindOther(key, declared.GetClaims(entity)) is { } taken)
-            throw new InvalidOperationException($"Conflict: the {taken.Key} already uses {taken.Claim}, which the {key} needs too.");
+            throw new InvalidOperationException(
+                $"Conflict: the {taken.Key} already uses {taken.Claim}, which the {key} needs too."
+            );
         Write(key, entity);
     }
 
-    /// <exception cref="InvalidOperationException">The transition from the task's stored state is not allowed.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The transition from the task's stored state is not allowed.
+    /// </exception>
     public void Put(ServiceTask task)
     {
         var key = StoredObjectKey.FromId(task.Id);
@@ -115,7 +124,9 @@ internal sealed class Transaction
         _state = null;
     }
 
-    /// <summary>Makes the commit fail if somebody changes or removes the object first: for objects that were read and relied on.</summary>
+    /// <summary>
+    /// Makes the commit fail if somebody changes or removes the object first: for objects that were read and relied on.
+    /// </summary>
     public void ExpectUnchanged(StoredObjectKey key)
     {
         ThrowIfSealed();
@@ -139,7 +150,9 @@ internal sealed class Transaction
         _isSealed = true;
     }
 
-    /// <summary>Whether the task may change to this state. A refused transition is counted, and must not be put.</summary>
+    /// <summary>
+    /// Whether the task may change to this state. A refused transition is counted, and must not be put.
+    /// </summary>
     public bool Allows(ServiceTask task, TaskState next)
     {
         var isAllowed = TaskTransitions.CanTransition(task.State, next);
@@ -150,12 +163,16 @@ internal sealed class Transaction
 
     private void CheckMove(ServiceTask previous, ServiceTask task)
     {
-        if (TaskTransitions.CanTransition(previous.State, task.State) && TaskTransitions.CanTransition(previous.Desired, task.Desired))
+        if (
+            TaskTransitions.CanTransition(previous.State, task.State)
+            && TaskTransitions.CanTransition(previous.Desired, task.Desired)
+        )
             return;
 
         _countIllegalMove();
         throw new InvalidOperationException(
-            $"Invalid state change of task {task.Id} ({task.Name}): from {previous.State}, desired {previous.Desired}, to {task.State}, desired {task.Desired}.");
+            $"Invalid state change of task {task.Id} ({task.Name}): from {previous.State}, desired {previous.Desired}, to {task.State}, desired {task.Desired}."
+        );
     }
 
     private void Write(in StoredObjectKey key, object? value) => Write(key, _builder.Read(key), value);
@@ -166,14 +183,22 @@ internal sealed class Transaction
         if (Equals(current.Value, value))
             return;
 
-        var bytes = value is null || _limits.Bytes is null ? null : ObjectTypeRegistry.GetDescriptor(key.Kind).Write(value);
+        var bytes =
+            value is null || _limits.Bytes is null ? null : ObjectTypeRegistry.GetDescriptor(key.Kind).Write(value);
         var earlier = _writes.Find(key, out var slot);
         _bytes += (bytes?.Length ?? 0) - (earlier?.Bytes?.Length ?? 0);
 
         // First write of this key: the current value is still the one in the base.
-        _writes.Put(slot, earlier is null
-            ? new StoreWrite(key, current.Value, value, current.ModifiedAt, bytes)
-            : earlier with { Value = value, Bytes = bytes });
+        _writes.Put(
+            slot,
+            earlier is null
+                ? new StoreWrite(key, current.Value, value, current.ModifiedAt, bytes)
+                : earlier with
+                {
+                    Value = value,
+                    Bytes = bytes,
+                }
+        );
         _builder.Set(key, current.Value, value, Base.Revision.Number + 1);
         _state = null;
     }

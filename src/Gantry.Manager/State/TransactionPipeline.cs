@@ -1,7 +1,12 @@
 namespace Gantry.Manager.State;
 
-/// <summary>Runs updates one after the other, preparing each while the previous one is being saved. Not thread-safe.</summary>
-/// <remarks>Only for reports of workers: conflicts are found per object, so a change must not rely on any that it does not write.</remarks>
+/// <summary>
+/// Runs updates one after the other, preparing each while the previous one is being saved. Not thread-safe.
+/// </summary>
+/// <remarks>
+/// Only for reports of workers: conflicts are found per object, so a change must not rely on any that it does not
+/// write.
+/// </remarks>
 internal sealed class TransactionPipeline(StateStore store)
 {
     private Task _last = Task.CompletedTask;
@@ -25,13 +30,15 @@ internal sealed class TransactionPipeline(StateStore store)
     }
 
     /// <summary>Like <see cref="AddAsync{T}"/>, for a change without a result.</summary>
-    public async ValueTask<Task> AddAsync(Action<Transaction> change, CancellationToken ct) => await AddAsync(
-        tx =>
-        {
-            change(tx);
-            return true;
-        },
-        ct);
+    public async ValueTask<Task> AddAsync(Action<Transaction> change, CancellationToken ct) =>
+        await AddAsync(
+            tx =>
+            {
+                change(tx);
+                return true;
+            },
+            ct
+        );
 
     private async Task<T> CommitAsync<T>(Transaction tx, T result, Func<Transaction, T> change, CancellationToken ct)
     {

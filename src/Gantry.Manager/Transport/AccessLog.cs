@@ -18,7 +18,13 @@ internal sealed partial class AccessLog(TimeProvider time, ILogger<AccessLog> lo
         var startedAt = time.GetTimestamp();
         await next(http);
         var caller = http.Features.Get<Caller>()?.Name ?? "-";
-        LogAnswered(http.Request.Method, http.Request.Path, http.Response.StatusCode, caller, (long)time.GetElapsedTime(startedAt).TotalMilliseconds);
+        LogAnswered(
+            http.Request.Method,
+            http.Request.Path,
+            http.Response.StatusCode,
+            caller,
+            (long)time.GetElapsedTime(startedAt).TotalMilliseconds
+        );
     }
 
     [LoggerMessage(LogLevel.Debug, "{Method} {Path} {Status} {Caller} {Milliseconds} ms")]

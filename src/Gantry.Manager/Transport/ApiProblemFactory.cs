@@ -13,13 +13,17 @@ internal static class ApiProblemFactory
     public static ApiProblemException CreateFullNameNotFound(string kind, string name) =>
         CreateNotFound($"No {kind} '{name}' found. List them with their full names: GET /v1/{kind}s.");
 
-    public static ApiProblemException CreateInvalidRequest(string detail) => Create(400, "Bad request", "invalid_request", detail);
+    public static ApiProblemException CreateInvalidRequest(string detail) =>
+        Create(400, "Bad request", "invalid_request", detail);
 
-    public static ApiProblemException CreateUnauthorized(string detail) => Create(401, "Not authenticated", "unauthorized", detail);
+    public static ApiProblemException CreateUnauthorized(string detail) =>
+        Create(401, "Not authenticated", "unauthorized", detail);
 
-    public static ApiProblemException CreateLoginFailed(string detail) => Create(401, "Login failed", "registry_login_failed", detail);
+    public static ApiProblemException CreateLoginFailed(string detail) =>
+        Create(401, "Login failed", "registry_login_failed", detail);
 
-    public static ApiProblemException CreateWrongPassword(string detail) => Create(401, "Login failed", "login_failed", detail);
+    public static ApiProblemException CreateWrongPassword(string detail) =>
+        Create(401, "Login failed", "login_failed", detail);
 
     public static ApiProblemException CreateForbidden(string detail) => Create(403, "Not allowed", "forbidden", detail);
 
@@ -33,42 +37,73 @@ internal static class ApiProblemFactory
 
     public static ApiProblemException CreateNotFound(string detail) => Create(404, "Not found", "not_found", detail);
 
-    public static ApiProblemException CreateMethodNotAllowed(string detail) => Create(405, "Method not allowed", "invalid_request", detail);
+    public static ApiProblemException CreateMethodNotAllowed(string detail) =>
+        Create(405, "Method not allowed", "invalid_request", detail);
 
     public static ApiProblemException CreateConflict(string detail) => Create(409, "Conflict", "conflict", detail);
 
-    public static ApiProblemException CreateAmbiguous(string detail) => Create(409, "Ambiguous name", "ambiguous_name", detail);
+    public static ApiProblemException CreateAmbiguous(string detail) =>
+        Create(409, "Ambiguous name", "ambiguous_name", detail);
 
-    public static ApiProblemException CreateRevisionGone(string detail) => Create(410, "Revision gone", "revision_gone", detail);
+    public static ApiProblemException CreateRevisionGone(string detail) =>
+        Create(410, "Revision gone", "revision_gone", detail);
 
     public static ApiProblemException CreateLogsGone(string detail) => Create(410, "Logs gone", "logs_gone", detail);
 
-    public static ApiProblemException CreatePreconditionFailed(string detail) => Create(412, "Changed in the meantime", "precondition_failed", detail);
+    public static ApiProblemException CreatePreconditionFailed(string detail) =>
+        Create(412, "Changed in the meantime", "precondition_failed", detail);
 
     public static ApiProblemException CreateTooLarge(string detail) => Create(413, "Too large", "too_large", detail);
 
-    public static ApiProblemException CreateMisdirected(string detail) => Create(421, "Unknown host name", "unknown_host", detail);
+    public static ApiProblemException CreateMisdirected(string detail) =>
+        Create(421, "Unknown host name", "unknown_host", detail);
 
-    public static ApiProblemException CreateUnsupportedMediaType() => Create(415, "Unsupported media type", "invalid_request", "Send application/json.");
+    public static ApiProblemException CreateUnsupportedMediaType() =>
+        Create(415, "Unsupported media type", "invalid_request", "Send application/json.");
 
     public static ApiProblemException CreateRefused(string detail) => Create(422, "Refused", "refused", detail);
 
-    public static ApiProblemException CreateRefused(IReadOnlyList<string> problems) => new(new ApiProblem(
-        "Refused", 422, $"Rejected for {problems.Count} reasons. Nothing was changed.", "refused", problems));
+    public static ApiProblemException CreateRefused(IReadOnlyList<string> problems) =>
+        new(
+            new ApiProblem(
+                "Refused",
+                422,
+                $"Rejected for {problems.Count} reasons. Nothing was changed.",
+                "refused",
+                problems
+            )
+        );
 
-    public static ApiProblemException CreateInvalidCompose(IReadOnlyList<string> problems) => new(new ApiProblem(
-        "Invalid compose file", 422, "The compose files have errors. Nothing was changed.", "invalid_compose", problems));
+    public static ApiProblemException CreateInvalidCompose(IReadOnlyList<string> problems) =>
+        new(
+            new ApiProblem(
+                "Invalid compose file",
+                422,
+                "The compose files have errors. Nothing was changed.",
+                "invalid_compose",
+                problems
+            )
+        );
 
-    public static ApiProblemException CreateTooManyRequests(string detail) => Create(429, "Too many requests", "too_many_requests", detail);
+    public static ApiProblemException CreateTooManyRequests(string detail) =>
+        Create(429, "Too many requests", "too_many_requests", detail);
 
-    public static ApiProblemException CreateInternalError() => Create(
-        500, "Internal error", "internal", "The server failed to process this request; see its log for the reason. The change may or may not have been made: check before you retry.");
+    public static ApiProblemException CreateInternalError() =>
+        Create(
+            500,
+            "Internal error",
+            "internal",
+            "The server failed to process this request; see its log for the reason. The change may or may not have been made: check before you retry."
+        );
 
-    public static ApiProblemException CreateWorkerUnreachable(string detail) => Create(503, "Worker unreachable", "worker_unreachable", detail);
+    public static ApiProblemException CreateWorkerUnreachable(string detail) =>
+        Create(503, "Worker unreachable", "worker_unreachable", detail);
 
-    public static ApiProblemException CreateSecretsLocked(string detail) => Create(503, "Secrets locked", "secrets_locked", detail);
+    public static ApiProblemException CreateSecretsLocked(string detail) =>
+        Create(503, "Secrets locked", "secrets_locked", detail);
 
-    public static ApiProblemException CreateStoreUnavailable(string detail) => Create(503, "Store unavailable", "store_unavailable", detail);
+    public static ApiProblemException CreateStoreUnavailable(string detail) =>
+        Create(503, "Store unavailable", "store_unavailable", detail);
 
     public static ApiProblemException CreateStoreFull(string detail) => Create(507, "Store full", "store_full", detail);
 

@@ -13,10 +13,19 @@ namespace Gantry.Manager.Transport;
 
 /// <summary>Registers routes. Each must declare who may use it and what it returns, or it is not served.</summary>
 /// <param name="stopping">Signals that the server is shutting down: streams end, and their clients reconnect.</param>
-internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDependencies api, IdempotencyCache idempotencyCache, WriteConcurrencyLimiter writeLimiter, CancellationToken stopping)
+internal sealed class ApiRouteTable(
+    IEndpointRouteBuilder routes,
+    ControlApiDependencies api,
+    IdempotencyCache idempotencyCache,
+    WriteConcurrencyLimiter writeLimiter,
+    CancellationToken stopping
+)
 {
     /// <summary>For resources that can only be watched from their current state on, not resumed.</summary>
-    public static readonly (string, string) WatchFlag = ("watch", "If true, streams server-sent events: first the current state, then every change.");
+    public static readonly (string, string) WatchFlag = (
+        "watch",
+        "If true, streams server-sent events: first the current state, then every change."
+    );
 
     /// <summary>Query parameters of lists that can be watched.</summary>
     public static readonly IReadOnlyList<(string, string)> WatchQuery =
@@ -26,16 +35,28 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     ];
 
     /// <summary>Headers that a resumed watch reads in addition to its query.</summary>
-    public static readonly IReadOnlyList<(string, string)> WatchHeaders = [("Last-Event-ID", "With watch=true: ID of the last event received. The stream continues after this event.")];
+    public static readonly IReadOnlyList<(string, string)> WatchHeaders =
+    [
+        ("Last-Event-ID", "With watch=true: ID of the last event received. The stream continues after this event."),
+    ];
 
     /// <summary>Headers for objects that may only be created once.</summary>
-    public static readonly IReadOnlyList<(string, string)> CreationHeaders = [("If-None-Match", "Set to * to only create the object: returns 412 if it already exists.")];
+    public static readonly IReadOnlyList<(string, string)> CreationHeaders =
+    [
+        ("If-None-Match", "Set to * to only create the object: returns 412 if it already exists."),
+    ];
 
-    private static readonly (string, string)[] ChangeQuery = [("dryRun", "If true, returns what would change, without changing anything.")];
+    private static readonly (string, string)[] ChangeQuery =
+    [
+        ("dryRun", "If true, returns what would change, without changing anything."),
+    ];
 
     private static readonly (string, string)[] ChangeHeaders =
     [
-        ("Idempotency-Key", "Unique key for this request. Repeating the request with the same key within ten minutes returns the first response without changing anything again."),
+        (
+            "Idempotency-Key",
+            "Unique key for this request. Repeating the request with the same key within ten minutes returns the first response without changing anything again."
+        ),
         ("If-Match", "ETag from your last read; returns 412 if the object has changed since then."),
     ];
 
@@ -45,12 +66,26 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     /// <summary>Maps a list that can be watched.</summary>
     /// <param name="getList">Creates the feed from the query.</param>
     /// <param name="problems">Statuses for errors in the query or the URL.</param>
-    public void List<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> getList, int[] problems, params (string, string)[] query)
-        where T : class =>
-        List(AccessLevel.Read, pattern, summary, getList, problems, query);
+    public void List<T>(
+        string pattern,
+        string summary,
+        Func<HttpContext, WatchableList<T>> getList,
+        int[] problems,
+        params (string, string)[] query
+    )
+        where T : class => List(AccessLevel.Read, pattern, summary, getList, problems, query);
 
-    /// <param name="access">Below <see cref="AccessLevel.Read"/>, the feed itself must contain only what the caller may see.</param>
-    public void List<T>(AccessLevel access, string pattern, string summary, Func<HttpContext, WatchableList<T>> getList, int[] problems, params (string, string)[] query)
+    /// <param name="access">
+    /// Below <see cref="AccessLevel.Read"/>, the feed itself must contain only what the caller may see.
+    /// </param>
+    public void List<T>(
+        AccessLevel access,
+        string pattern,
+        string summary,
+        Func<HttpContext, WatchableList<T>> getList,
+        int[] problems,
+        params (string, string)[] query
+    )
         where T : class =>
         MapStream(pattern, ListRule<T>(summary, problems, query) with { Access = access }, (http, ct) =>
         {
@@ -58,50 +93,118 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
             if (http.WantsEvents)
                 return new ListWatchStream<T>(requested, api.Store, api.Time).RunAsync(http, http.ResumesAfter, ct);
             var state = api.Store.Current;
-            return WriteAsync(http, new ListResponse<T>([.. requested.List(state)], state.Revision.ToString()), requested.ListType);
+            return WriteAsync(
+                http,
+                new ListResponse<T>([.. requested.List(state)], state.Revision.ToString()),
+                requested.ListType
+            );
         });
 
     public void List<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> getList)
-        where T : class =>
-        List(pattern, summary, getList, []);
+        where T : class => List(pattern, summary, getList, []);
 
     /// <param name="read">
     /// Returns the item and its ETag; a null ETag is omitted. The ETag is only for conditional changes (If-Match):
     /// observed values, such as the number of running tasks, change without it, so it must never lead to a 304.
     /// </param>
-    public void MapItem<T>(string pattern, string summary, Func<HttpContext, Snapshot, (T Item, string? ETag)> read, JsonTypeInfo<T> type) =>
-        MapItem(AccessLevel.Read, pattern, summary, read, type);
+    public void MapItem<T>(
+        string pattern,
+        string summary,
+        Func<HttpContext, Snapshot, (T Item, string? ETag)> read,
+        JsonTypeInfo<T> type
+    ) => MapItem(AccessLevel.Read, pattern, summary, read, type);
 
-    public void MapItem<T>(AccessLevel access, string pattern, string summary, Func<HttpContext, Snapshot, (T Item, string? ETag)> read, JsonTypeInfo<T> type) =>
-        Map([HttpMethods.Get], pattern, new RouteMetadata(access, summary) { Response = typeof(T), Problems = GetLookupErrorStatuses(pattern) }, http =>
-        {
-            var (item, etag) = read(http, api.Store.Current);
-            http.Response.Headers.ETag = etag;
-            return WriteAsync(http, item, type);
-        });
+    public void MapItem<T>(
+        AccessLevel access,
+        string pattern,
+        string summary,
+        Func<HttpContext, Snapshot, (T Item, string? ETag)> read,
+        JsonTypeInfo<T> type
+    ) =>
+        Map(
+            [HttpMethods.Get],
+            pattern,
+            new RouteMetadata(access, summary) { Response = typeof(T), Problems = GetLookupErrorStatuses(pattern) },
+            http =>
+            {
+                var (item, etag) = read(http, api.Store.Current);
+                http.Response.Headers.ETag = etag;
+                return WriteAsync(http, item, type);
+            }
+        );
 
     /// <summary>Like <c>One</c>, for responses that are cached in serialized form.</summary>
-    public void MapCached(string pattern, string summary, Type type, Func<HttpContext, Snapshot, (byte[] Page, string ETag)> read) =>
-        Map([HttpMethods.Get], pattern, new RouteMetadata(AccessLevel.Read, summary) { Response = type, Problems = GetLookupErrorStatuses(pattern) }, http =>
-        {
-            var (page, etag) = read(http, api.Store.Current);
-            http.Response.Headers.ETag = etag;
-            return WriteAsync(http, new ApiResponse(StatusCodes.Status200OK, page));
-        });
+    public void MapCached(
+        string pattern,
+        string summary,
+        Type type,
+        Func<HttpContext, Snapshot, (byte[] Page, string ETag)> read
+    ) =>
+        Map(
+            [HttpMethods.Get],
+            pattern,
+            new RouteMetadata(AccessLevel.Read, summary)
+            {
+                Response = type,
+                Problems = GetLookupErrorStatuses(pattern),
+            },
+            http =>
+            {
+                var (page, etag) = read(http, api.Store.Current);
+                http.Response.Headers.ETag = etag;
+                return WriteAsync(http, new ApiResponse(StatusCodes.Status200OK, page));
+            }
+        );
 
     public void Read<T>(
-        string pattern, string summary, Func<HttpContext, CancellationToken, Task<T>> read, JsonTypeInfo<T> type, params (string, string)[] query) =>
-        Read(AccessLevel.Read, StackScopedRoleAccess.None, pattern, summary, read, type, query);
+        string pattern,
+        string summary,
+        Func<HttpContext, CancellationToken, Task<T>> read,
+        JsonTypeInfo<T> type,
+        params (string, string)[] query
+    ) => Read(AccessLevel.Read, StackScopedRoleAccess.None, pattern, summary, read, type, query);
 
     public void Read<T>(
-        AccessLevel access, StackScopedRoleAccess use, string pattern, string summary, Func<HttpContext, CancellationToken, Task<T>> read, JsonTypeInfo<T> type, params (string, string)[] query) =>
-        Map([HttpMethods.Get], pattern, new RouteMetadata(access, summary) { ForStacks = use, Response = typeof(T), Query = query, Problems = query.Length > 0 ? [404, 409] : GetLookupErrorStatuses(pattern) }, async http =>
-            await WriteAsync(http, await read(http, http.RequestAborted), type));
+        AccessLevel access,
+        StackScopedRoleAccess use,
+        string pattern,
+        string summary,
+        Func<HttpContext, CancellationToken, Task<T>> read,
+        JsonTypeInfo<T> type,
+        params (string, string)[] query
+    ) =>
+        Map(
+            [HttpMethods.Get],
+            pattern,
+            new RouteMetadata(access, summary)
+            {
+                ForStacks = use,
+                Response = typeof(T),
+                Query = query,
+                Problems = query.Length > 0 ? [404, 409] : GetLookupErrorStatuses(pattern),
+            },
+            async http => await WriteAsync(http, await read(http, http.RequestAborted), type)
+        );
 
     /// <summary>Maps a response whose query names nothing, so that only the path can be wrong about a name.</summary>
-    public void Read<T>(string pattern, string summary, Func<HttpContext, T> read, JsonTypeInfo<T> type, params (string, string)[] query) =>
-        Map([HttpMethods.Get], pattern, new RouteMetadata(AccessLevel.Read, summary) { Response = typeof(T), Query = query, Problems = GetLookupErrorStatuses(pattern) }, http =>
-            WriteAsync(http, read(http), type));
+    public void Read<T>(
+        string pattern,
+        string summary,
+        Func<HttpContext, T> read,
+        JsonTypeInfo<T> type,
+        params (string, string)[] query
+    ) =>
+        Map(
+            [HttpMethods.Get],
+            pattern,
+            new RouteMetadata(AccessLevel.Read, summary)
+            {
+                Response = typeof(T),
+                Query = query,
+                Problems = GetLookupErrorStatuses(pattern),
+            },
+            http => WriteAsync(http, read(http), type)
+        );
 
     /// <summary>Maps a change that creates a deployment.</summary>
     /// <param name="headers">In addition to those that every change reads.</param>
@@ -111,33 +214,57 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
         string summary,
         Func<MutatingApiRequest, ValueTask<StackChangeReport>> change,
         IReadOnlyList<(string, string)>? headers = null,
-        params (string, string)[] query) =>
+        params (string, string)[] query
+    ) =>
         MapMutation(
             method,
             pattern,
             new RouteMetadata(AccessLevel.Write, summary)
             {
                 Query = query,
-                Headers = [("Prefer", "return=minimal: the plan in the response only names the stack, which saves seconds for ten thousand tasks. A dry run ignores it."), .. headers ?? []],
+                Headers =
+                [
+                    (
+                        "Prefer",
+                        "return=minimal: the plan in the response only names the stack, which saves seconds for ten thousand tasks. A dry run ignores it."
+                    ),
+                    .. headers ?? [],
+                ],
                 Request = typeof(TRequest) == typeof(EmptyRequestBody) ? null : typeof(TRequest),
                 Response = typeof(StackChangeResponse),
             },
-            async request => ChangeResponseMapper.ToResponse(await change(request), request.WantsMinimum));
+            async request => ChangeResponseMapper.ToResponse(await change(request), request.WantsMinimum)
+        );
 
     /// <summary>
     /// Maps any other change. Like all changes, it must respect <see cref="MutatingApiRequest.IsDryRun"/> and
     /// <c>If-Match</c>.
     /// </summary>
-    public void MapMutation(string method, string pattern, RouteMetadata metadata, Func<MutatingApiRequest, Task<ApiResponse>> change) =>
+    public void MapMutation(
+        string method,
+        string pattern,
+        RouteMetadata metadata,
+        Func<MutatingApiRequest, Task<ApiResponse>> change
+    ) =>
         Map(
             [method],
             pattern,
-            metadata with { Query = [.. ChangeQuery, .. metadata.Query], Headers = [.. ChangeHeaders, .. metadata.Headers], Problems = ChangeProblems },
-            http => HandleMutationAsync(http, metadata, change));
+            metadata with
+            {
+                Query = [.. ChangeQuery, .. metadata.Query],
+                Headers = [.. ChangeHeaders, .. metadata.Headers],
+                Problems = ChangeProblems,
+            },
+            http => HandleMutationAsync(http, metadata, change)
+        );
 
     /// <summary>Maps a response that may continue until the client disconnects.</summary>
-    public void MapStream(string pattern, RouteMetadata metadata, Func<HttpContext, CancellationToken, Task> stream, params string[] methods) =>
-        Map(methods.Length > 0 ? methods : [HttpMethods.Get], pattern, metadata, async http =>
+    public void MapStream(
+        string pattern,
+        RouteMetadata metadata,
+        Func<HttpContext, CancellationToken, Task> stream,
+        params string[] methods
+    ) => Map(methods.Length > 0 ? methods : [HttpMethods.Get], pattern, metadata, async http =>
         {
             using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
             try
@@ -155,8 +282,13 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     /// Maps a route of the worker link. It is not part of the documented API: workers of one release talk to managers
     /// of the same and the next release.
     /// </summary>
-    public void MapWorkerRoute(string method, string pattern, AccessLevel access, string summary, Func<HttpContext, CancellationToken, Task> answer) =>
-        MapStream(pattern, new RouteMetadata(access, summary) { IsLink = true }, answer, method);
+    public void MapWorkerRoute(
+        string method,
+        string pattern,
+        AccessLevel access,
+        string summary,
+        Func<HttpContext, CancellationToken, Task> answer
+    ) => MapStream(pattern, new RouteMetadata(access, summary) { IsLink = true }, answer, method);
 
     public static async Task WriteAsync<T>(HttpContext http, T value, JsonTypeInfo<T> type)
     {
@@ -164,32 +296,40 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
         await JsonSerializer.SerializeAsync(http.Response.BodyWriter, value, type, http.RequestAborted);
     }
 
-    private static RouteMetadata ListRule<T>(string summary, int[] problems, (string, string)[] query) => new(AccessLevel.Read, summary)
-    {
-        Query = [.. query, .. WatchQuery],
-        Headers = WatchHeaders,
-        CanWatch = true,
-        ForStacks = StackScopedRoleAccess.Filtered,
-        Problems = [.. problems, 410],
-        Response = typeof(ListResponse<T>),
-    };
+    private static RouteMetadata ListRule<T>(string summary, int[] problems, (string, string)[] query) =>
+        new(AccessLevel.Read, summary)
+        {
+            Query = [.. query, .. WatchQuery],
+            Headers = WatchHeaders,
+            CanWatch = true,
+            ForStacks = StackScopedRoleAccess.Filtered,
+            Problems = [.. problems, 410],
+            Response = typeof(ListResponse<T>),
+        };
 
     // A stack has one name; other objects can be given by part of their name, which may be ambiguous.
-    private static int[] GetLookupErrorStatuses(string pattern) => pattern.Contains("{service}", StringComparison.Ordinal)
-        || pattern.Contains("{task}", StringComparison.Ordinal) || pattern.Contains("{node}", StringComparison.Ordinal)
-        ? [404, 409]
-        : pattern.Contains('{') ? [404] : [];
+    private static int[] GetLookupErrorStatuses(string pattern) =>
+        pattern.Contains("{service}", StringComparison.Ordinal)
+        || pattern.Contains("{task}", StringComparison.Ordinal)
+        || pattern.Contains("{node}", StringComparison.Ordinal)
+            ? [404, 409]
+        : pattern.Contains('{') ? [404]
+        : [];
 
-    private async Task HandleMutationAsync(HttpContext http, RouteMetadata metadata, Func<MutatingApiRequest, Task<ApiResponse>> change)
+    private async Task HandleMutationAsync(
+        HttpContext http,
+        RouteMetadata metadata,
+        Func<MutatingApiRequest, Task<ApiResponse>> change
+    )
     {
         var request = await MutatingApiRequest.ReadAsync(http);
         if (metadata.Request is null)
             request.RejectBody();
         await WriteAsync(http, await idempotencyCache.ExecuteOnceAsync(request, async () =>
-        {
-            using var lease = await writeLimiter.BeginAsync(metadata.IsExclusive, request.Aborted);
-            return await change(request);
-        }));
+            {
+                using var lease = await writeLimiter.BeginAsync(metadata.IsExclusive, request.Aborted);
+                return await change(request);
+            }));
     }
 
     private static Task WriteAsync(HttpContext http, ApiResponse response)
@@ -206,6 +346,9 @@ internal sealed class ApiRouteTable(IEndpointRouteBuilder routes, ControlApiDepe
     private void Map(string[] methods, string pattern, RouteMetadata metadata, RequestDelegate handler)
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"{methods[0]} {pattern}");
-        routes.MapMethods(pattern, methods, handler).WithMetadata([metadata, handler.Method, .. metadata.GetOpenApiMetadata()]).WithDisplayName(name);
+        routes
+            .MapMethods(pattern, methods, handler)
+            .WithMetadata([metadata, handler.Method, .. metadata.GetOpenApiMetadata()])
+            .WithDisplayName(name);
     }
 }

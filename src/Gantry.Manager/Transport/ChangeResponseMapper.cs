@@ -9,38 +9,54 @@ namespace Gantry.Manager.Transport;
 internal static class ChangeResponseMapper
 {
     /// <param name="isMinimal">The client does not need to know what changes.</param>
-    public static ApiResponse ToResponse(StackChangeReport report, bool isMinimal) => report.Outcome switch
-    {
-        StackChangeOutcome.DeploymentStarted or StackChangeOutcome.Unchanged => ToSuccessResponse(report, isMinimal),
-        StackChangeOutcome.NotFound(var reason) => throw ApiProblemFactory.CreateNotFound(reason),
-        StackChangeOutcome.Conflict(var reason) => throw ApiProblemFactory.CreateConflict(reason),
-        StackChangeOutcome.PreconditionFailed(var reason) => throw ApiProblemFactory.CreatePreconditionFailed(reason),
-        StackChangeOutcome.Rejected { Problems: { Count: > 1 } problems } => throw ApiProblemFactory.CreateRefused(problems),
-        StackChangeOutcome.Rejected(var reason) => throw ApiProblemFactory.CreateRefused(reason),
-        StackChangeOutcome.Forbidden(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
-        StackChangeOutcome.InvalidCompose(var problems) => throw ApiProblemFactory.CreateInvalidCompose(problems),
-        _ => throw new UnreachableException($"Unexpected result of the change: {report.Outcome}."),
-    };
+    public static ApiResponse ToResponse(StackChangeReport report, bool isMinimal) =>
+        report.Outcome switch
+        {
+            StackChangeOutcome.DeploymentStarted or StackChangeOutcome.Unchanged => ToSuccessResponse(
+                report,
+                isMinimal
+            ),
+            StackChangeOutcome.NotFound(var reason) => throw ApiProblemFactory.CreateNotFound(reason),
+            StackChangeOutcome.Conflict(var reason) => throw ApiProblemFactory.CreateConflict(reason),
+            StackChangeOutcome.PreconditionFailed(var reason) => throw ApiProblemFactory.CreatePreconditionFailed(
+                reason
+            ),
+            StackChangeOutcome.Rejected { Problems: { Count: > 1 } problems } => throw ApiProblemFactory.CreateRefused(
+                problems
+            ),
+            StackChangeOutcome.Rejected(var reason) => throw ApiProblemFactory.CreateRefused(reason),
+            StackChangeOutcome.Forbidden(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
+            StackChangeOutcome.InvalidCompose(var problems) => throw ApiProblemFactory.CreateInvalidCompose(problems),
+            _ => throw new UnreachableException($"Unexpected result of the change: {report.Outcome}."),
+        };
 
     /// <exception cref="ApiProblemException">Nothing was changed.</exception>
-    public static T GetResultOrThrow<T>(ObjectChangeOutcome<T> outcome) => outcome switch
-    {
-        ObjectChangeOutcome<T>.Succeeded(var item) => item,
-        ObjectChangeOutcome<T>.NotFound(var reason) => throw ApiProblemFactory.CreateNotFound(reason),
-        ObjectChangeOutcome<T>.PreconditionFailed(var reason) => throw ApiProblemFactory.CreatePreconditionFailed(reason),
-        ObjectChangeOutcome<T>.LoginFailed(var reason) => throw ApiProblemFactory.CreateLoginFailed(reason),
-        ObjectChangeOutcome<T>.Rejected(var reason) => throw ApiProblemFactory.CreateRefused(reason),
-        ObjectChangeOutcome<T>.Forbidden(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
-        _ => throw new UnreachableException($"Unexpected result of the change: {outcome}."),
-    };
+    public static T GetResultOrThrow<T>(ObjectChangeOutcome<T> outcome) =>
+        outcome switch
+        {
+            ObjectChangeOutcome<T>.Succeeded(var item) => item,
+            ObjectChangeOutcome<T>.NotFound(var reason) => throw ApiProblemFactory.CreateNotFound(reason),
+            ObjectChangeOutcome<T>.PreconditionFailed(var reason) => throw ApiProblemFactory.CreatePreconditionFailed(
+                reason
+            ),
+            ObjectChangeOutcome<T>.LoginFailed(var reason) => throw ApiProblemFactory.CreateLoginFailed(reason),
+            ObjectChangeOutcome<T>.Rejected(var reason) => throw ApiProblemFactory.CreateRefused(reason),
+            ObjectChangeOutcome<T>.Forbidden(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
+            _ => throw new UnreachableException($"Unexpected result of the change: {outcome}."),
+        };
 
     private static ApiResponse ToSuccessResponse(StackChangeReport report, bool isMinimal)
     {
         var plan = report.Plan(isMinimal) ?? throw new UnreachableException("A successful change has no plan.");
         var warnings = report.Warnings.Union(report.Outcome.Warnings);
-        List<string> notes = report.Outcome is StackChangeOutcome.Unchanged { Reason: { } reason } ? [.. warnings, reason] : [.. warnings];
+        List<string> notes = report.Outcome is StackChangeOutcome.Unchanged { Reason: { } reason }
+            ? [.. warnings, reason]
+            : [.. warnings];
         var response = new StackChangeResponse(report.DeploymentId, report.Revision.ToString(), plan, notes);
         var status = report.DeploymentId is null ? 200 : 202;
-        return new ApiResponse(status, JsonSerializer.SerializeToUtf8Bytes(response, ApiJsonContext.Default.StackChangeResponse));
+        return new ApiResponse(
+            status,
+            JsonSerializer.SerializeToUtf8Bytes(response, ApiJsonContext.Default.StackChangeResponse)
+        );
     }
 }

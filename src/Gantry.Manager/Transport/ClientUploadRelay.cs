@@ -5,8 +5,16 @@ internal static class ClientUploadRelay
 {
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
-    /// <param name="respondAsync">Passes on the answers, up to the last one. Cancelled when the client leaves without it.</param>
-    public static async Task RelayAsync(Stream client, Stream worker, Func<CancellationToken, Task> respondAsync, TimeProvider time, CancellationToken ct)
+    /// <param name="respondAsync">
+    /// Passes on the answers, up to the last one. Cancelled when the client leaves without it.
+    /// </param>
+    public static async Task RelayAsync(
+        Stream client,
+        Stream worker,
+        Func<CancellationToken, Task> respondAsync,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var sending = client.CopyToAsync(worker, stopCts.Token);

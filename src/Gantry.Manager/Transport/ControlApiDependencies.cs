@@ -17,7 +17,8 @@ internal sealed record ControlApiDependencies(
     IManagerClient Link,
     NodeResourceUsageCache Usages,
     Func<IReadOnlyList<string>> Managers,
-    TimeProvider Time);
+    TimeProvider Time
+);
 
 /// <summary>What the server knows about itself.</summary>
 /// <param name="NodeId">This server's own node; null until its worker has connected, and when it has none.</param>
@@ -27,7 +28,8 @@ internal sealed record ServerRuntimeStatus(
     string StoreBackend,
     DateTimeOffset StartedAt,
     Func<NodeId?> NodeId,
-    Func<CancellationToken, Task<IReadOnlyList<ServerSelfCheckResult>>> Checks)
+    Func<CancellationToken, Task<IReadOnlyList<ServerSelfCheckResult>>> Checks
+)
 {
     /// <summary>Returns the URL of the web UI.</summary>
     public Func<string> PageAddress { get; init; } = () => "";

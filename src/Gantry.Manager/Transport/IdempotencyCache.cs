@@ -33,7 +33,12 @@ internal sealed class IdempotencyCache(TimeProvider time)
         }
     }
 
-    private async Task<ApiResponse> ChangeAsync(MutatingApiRequest request, string key, CachedResponse cached, Func<Task<ApiResponse>> change)
+    private async Task<ApiResponse> ChangeAsync(
+        MutatingApiRequest request,
+        string key,
+        CachedResponse cached,
+        Func<Task<ApiResponse>> change
+    )
     {
         try
         {
@@ -70,10 +75,16 @@ internal sealed class IdempotencyCache(TimeProvider time)
             {
                 return known.Fingerprint == fingerprint
                     ? (known, false)
-                    : throw ApiProblemFactory.CreateRefused($"Idempotency-Key '{key.Key}' was already used for a different request within the last ten minutes. Use a new key.");
+                    : throw ApiProblemFactory.CreateRefused(
+                        $"Idempotency-Key '{key.Key}' was already used for a different request within the last ten minutes. Use a new key."
+                    );
             }
 
-            var cached = new CachedResponse(fingerprint, time.GetUtcNow(), new TaskCompletionSource<ApiResponse?>(TaskCreationOptions.RunContinuationsAsynchronously));
+            var cached = new CachedResponse(
+                fingerprint,
+                time.GetUtcNow(),
+                new TaskCompletionSource<ApiResponse?>(TaskCreationOptions.RunContinuationsAsynchronously)
+            );
             _retained[key] = cached;
             _order.Enqueue(key);
             return (cached, true);
@@ -117,7 +128,11 @@ internal sealed class IdempotencyCache(TimeProvider time)
         }
     }
 
-    private sealed class CachedResponse(string fingerprint, DateTimeOffset timestamp, TaskCompletionSource<ApiResponse?> response)
+    private sealed class CachedResponse(
+        string fingerprint,
+        DateTimeOffset timestamp,
+        TaskCompletionSource<ApiResponse?> response
+    )
     {
         public string Fingerprint => fingerprint;
 

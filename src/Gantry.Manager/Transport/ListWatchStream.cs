@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Transport;
 
-/// <summary>Streams one list to one client: first the whole list, then changes, until the client or the server ends it.</summary>
+/// <summary>
+/// Streams one list to one client: first the whole list, then changes, until the client or the server ends it.
+/// </summary>
 internal sealed class ListWatchStream<T>(WatchableList<T> list, StateStore store, TimeProvider time)
     where T : class
 {
@@ -15,7 +17,9 @@ internal sealed class ListWatchStream<T>(WatchableList<T> list, StateStore store
     private readonly HashSet<string> _known = [];
     private bool _knowsAll;
 
-    /// <exception cref="RevisionCompactedException">The client was disconnected for too long: nothing was sent.</exception>
+    /// <exception cref="RevisionCompactedException">
+    /// The client was disconnected for too long: nothing was sent.
+    /// </exception>
     public async Task RunAsync(HttpContext http, ClusterRevision? after, CancellationToken ct)
     {
         var events = new ServerSentEventWriter(http.Response);
@@ -39,11 +43,20 @@ internal sealed class ListWatchStream<T>(WatchableList<T> list, StateStore store
         var items = list.List(state).ToList();
         _known.UnionWith(items.Select(list.IdOf));
         _knowsAll = true;
-        await events.SendListAsync(state.Revision, new ListResponse<T>(items, state.Revision.ToString()), list.ListType, ct);
+        await events.SendListAsync(
+            state.Revision,
+            new ListResponse<T>(items, state.Revision.ToString()),
+            list.ListType,
+            ct
+        );
         return state.Revision;
     }
 
-    private async Task<ClusterRevision> SendNextChangesAsync(ServerSentEventWriter events, ClusterRevision revision, CancellationToken ct)
+    private async Task<ClusterRevision> SendNextChangesAsync(
+        ServerSentEventWriter events,
+        ClusterRevision revision,
+        CancellationToken ct
+    )
     {
         if (!await store.TryWaitForChangeAsync(revision, KeepAliveInterval, time, ct))
         {

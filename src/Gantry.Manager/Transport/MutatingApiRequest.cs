@@ -29,11 +29,14 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
     public bool IsDryRun => Http.GetQueryFlag("dryRun");
 
     /// <summary>RFC 7240.</summary>
-    public bool WantsMinimum => Http.Request.Headers["Prefer"].Any(p => p?.Contains("return=minimal", StringComparison.Ordinal) == true);
+    public bool WantsMinimum =>
+        Http.Request.Headers["Prefer"].Any(p => p?.Contains("return=minimal", StringComparison.Ordinal) == true);
 
     public Actor Actor => Caller.Actor;
 
-    /// <exception cref="InvalidOperationException">The route is public, so there is no caller. Changes are never public.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The route is public, so there is no caller. Changes are never public.
+    /// </exception>
     public Caller Caller => Http.Caller;
 
     /// <summary>Null when the client sent none.</summary>
@@ -43,7 +46,9 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
         {
             var key = Http.Request.Headers["Idempotency-Key"].ToString();
             if (key.Length > MaxKeyLength)
-                throw ApiProblemFactory.CreateInvalidRequest($"The Idempotency-Key has {key.Length} characters; the limit is {MaxKeyLength}.");
+                throw ApiProblemFactory.CreateInvalidRequest(
+                    $"The Idempotency-Key has {key.Length} characters; the limit is {MaxKeyLength}."
+                );
             return key.Length > 0 ? key : null;
         }
     }
@@ -55,7 +60,8 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
         {
             var request = Http.Request;
             using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-            var head = $"{request.Method}\n{request.Path}\n{request.QueryString}\n{request.Headers.IfMatch}\n{request.Headers.IfNoneMatch}\n";
+            var head =
+                $"{request.Method}\n{request.Path}\n{request.QueryString}\n{request.Headers.IfMatch}\n{request.Headers.IfNoneMatch}\n";
             hash.AppendData(Encoding.UTF8.GetBytes(head));
             hash.AppendData(Body.Span);
             return Convert.ToHexStringLower(hash.GetHashAndReset());
@@ -89,7 +95,9 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
     public void RejectPrecondition(string subject)
     {
         if (Seen is not null)
-            throw ApiProblemFactory.CreatePreconditionFailed($"{subject} has no ETag: send the request without If-Match.");
+            throw ApiProblemFactory.CreatePreconditionFailed(
+                $"{subject} has no ETag: send the request without If-Match."
+            );
     }
 
     public T Read<T>() => RequestParser.Read<T>(Body);
@@ -98,7 +106,9 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
     public void RejectBody()
     {
         if (Body.Span[Ascii.Trim(Body.Span)] is not ([] or [(byte)'{', (byte)'}']))
-            throw ApiProblemFactory.CreateInvalidRequest($"{Http.Request.Method} {Http.Request.Path} does not accept a body; it only uses the path and the headers.");
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"{Http.Request.Method} {Http.Request.Path} does not accept a body; it only uses the path and the headers."
+            );
     }
 
     public static async Task<MutatingApiRequest> ReadAsync(HttpContext http)
@@ -106,7 +116,10 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
         var length = http.Request.ContentLength;
         if (length > MaxDrainedBytes)
             throw CreateTooLargeError();
-        if (http.Features.Get<Caller>() is not null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+        if (
+            http.Features.Get<Caller>() is not null
+            && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit
+        )
             limit.MaxRequestBodySize = MaxDrainedBytes;
         using var body = new MemoryStream((int)Math.Min(length ?? 0, RequestParser.MaxBodyBytes));
         var buffer = new byte[BufferBytes];
@@ -121,7 +134,9 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
         if (total > RequestParser.MaxBodyBytes)
             throw CreateTooLargeError();
         var bytes = body.ToArray();
-        return http.Features.Get<RequestSignature>() is { } signature && signature.Body != RequestSignature.ComputeHash(bytes)
+        return
+            http.Features.Get<RequestSignature>() is { } signature
+            && signature.Body != RequestSignature.ComputeHash(bytes)
             ? throw ApiProblemFactory.CreateUnauthorized("The request body does not match the signature.")
             : new MutatingApiRequest(http, bytes);
     }
@@ -132,15 +147,20 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
             return null;
         return ClusterRevision.TryParse(text, out var revision)
             ? revision
-            : throw ApiProblemFactory.CreatePreconditionFailed($"If-Match '{text}' is not a valid ETag of a {subject}. Use the ETag that the server returned for the {subject}.");
+            : throw ApiProblemFactory.CreatePreconditionFailed(
+                $"If-Match '{text}' is not a valid ETag of a {subject}. Use the ETag that the server returned for the {subject}."
+            );
     }
 
-    private static BadHttpRequestException CreateTooLargeError() => new("Too large", StatusCodes.Status413PayloadTooLarge);
+    private static BadHttpRequestException CreateTooLargeError() =>
+        new("Too large", StatusCodes.Status413PayloadTooLarge);
 
     private static string? ParseETag(string header)
     {
         if (header.Contains(',', StringComparison.Ordinal))
-            throw ApiProblemFactory.CreateInvalidRequest($"If-Match contains several ETags ({header}). Send only the ETag that the server returned for the object.");
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"If-Match contains several ETags ({header}). Send only the ETag that the server returned for the object."
+            );
         return header is "" or "*" ? null : header.Replace("W/", "", StringComparison.Ordinal).Trim('"', ' ');
     }
 }

@@ -10,20 +10,47 @@ namespace Gantry.Manager.Transport;
 internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> All, IReadOnlyList<string> Missing)
     where T : class
 {
-    /// <param name="createRequest">Creates the request from the stream's id. The worker answers with one <typeparamref name="T"/> as JSON.</param>
+    /// <param name="createRequest">
+    /// Creates the request from the stream's id. The worker answers with one <typeparamref name="T"/> as JSON.
+    /// </param>
     /// <param name="maxLength">Maximum length of an answer in bytes.</param>
-    public static async Task<NodeQueryResults<T>> ReadAsync(ControlApiDependencies api, Func<string, WorkerStreamRequest> createRequest, int maxLength, CancellationToken ct)
+    public static async Task<NodeQueryResults<T>> ReadAsync(
+        ControlApiDependencies api,
+        Func<string, WorkerStreamRequest> createRequest,
+        int maxLength,
+        CancellationToken ct
+    )
     {
-        var nodes = WorkerStreamOpener.GetReachableNodes(api.Store.Current).OrderBy(n => n.Name, StringComparer.Ordinal).ToList();
-        var answers = nodes.Zip(await Task.WhenAll(nodes.Select(n => QueryNodeAsync(api, n, createRequest, maxLength, ct)))).ToList();
-        var away = api.Store.Current.Nodes.Where(n => n.State is not (NodeState.Ready or NodeState.Unknown)).Select(n => n.Name);
+        var nodes = WorkerStreamOpener
+            .GetReachableNodes(api.Store.Current)
+            .OrderBy(n => n.Name, StringComparer.Ordinal)
+            .ToList();
+        var answers = nodes
+            .Zip(await Task.WhenAll(nodes.Select(n => QueryNodeAsync(api, n, createRequest, maxLength, ct))))
+            .ToList();
+        var away = api
+            .Store.Current.Nodes.Where(n => n.State is not (NodeState.Ready or NodeState.Unknown))
+            .Select(n => n.Name);
         return new NodeQueryResults<T>(
             [.. from result in answers where result.Second is not null select (result.First, result.Second)],
-            [.. answers.Where(a => a.Second is null).Select(a => a.First.Name).Concat(away).Order(StringComparer.Ordinal)]);
+            [
+                .. answers
+                    .Where(a => a.Second is null)
+                    .Select(a => a.First.Name)
+                    .Concat(away)
+                    .Order(StringComparer.Ordinal),
+            ]
+        );
     }
 
     /// <returns>Null if the node did not answer.</returns>
-    private static async Task<T?> QueryNodeAsync(ControlApiDependencies api, Node node, Func<string, WorkerStreamRequest> createRequest, int maxLength, CancellationToken ct)
+    private static async Task<T?> QueryNodeAsync(
+        ControlApiDependencies api,
+        Node node,
+        Func<string, WorkerStreamRequest> createRequest,
+        int maxLength,
+        CancellationToken ct
+    )
     {
         try
         {

@@ -22,37 +22,57 @@ internal static class ObjectNameResolver
     extension(Snapshot state)
     {
         public Stack ResolveStack(string text) =>
-            state.FindStack(text) ?? throw ApiProblemFactory.CreateNotFound($"Stack '{text}' not found. List stacks with 'gantry stack ls'.");
+            state.FindStack(text)
+            ?? throw ApiProblemFactory.CreateNotFound($"Stack '{text}' not found. List stacks with 'gantry stack ls'.");
 
         /// <summary>
         /// The stack that a list is filtered by; null for all. The stack need not exist: a watched list may be of a
         /// stack that is deployed later.
         /// </summary>
         public string? GetStackFilter(HttpContext http) =>
-            http.GetQueryText("stack") is { } name && !http.WantsEvents ? state.ResolveStack(name).Name : http.GetQueryText("stack");
+            http.GetQueryText("stack") is { } name && !http.WantsEvents
+                ? state.ResolveStack(name).Name
+                : http.GetQueryText("stack");
 
         /// <param name="caller">
         /// Services that this caller may not see are hidden, even from ambiguity errors. Null hides nothing.
         /// </param>
         public Service ResolveService(string text, Caller? caller = null)
         {
-            if (RandomId.TryParse(text, out var id) && state.Find(new ServiceId(id)) is { } existing && CanSee(caller, existing.Stack))
+            if (
+                RandomId.TryParse(text, out var id)
+                && state.Find(new ServiceId(id)) is { } existing
+                && CanSee(caller, existing.Stack)
+            )
                 return existing;
             var services = state.Services.Where(s => CanSee(caller, s.Stack)).ToList();
             return GetSingleMatch("service", text, [.. services.Where(s => s.FullName == text)], s => s.FullName)
                 ?? GetSingleMatch("service", text, [.. services.Where(s => s.Name == text)], s => s.FullName)
-                ?? GetSingleMatch("service", text, [.. services.Where(s => IsPrefix(text, s.Id.Value))], s => $"{s.FullName} ({s.Id})")
-                ?? throw ApiProblemFactory.CreateNotFound($"Service '{text}' not found. List services with 'gantry service ls'.");
+                ?? GetSingleMatch("service", text, [.. services.Where(s => IsPrefix(text, s.Id.Value))], s =>
+                    $"{s.FullName} ({s.Id})"
+                )
+                ?? throw ApiProblemFactory.CreateNotFound(
+                    $"Service '{text}' not found. List services with 'gantry service ls'."
+                );
         }
 
         /// <inheritdoc cref="ResolveService"/>
         public ServiceTask ResolveTask(string text, Caller? caller = null)
         {
-            if (RandomId.TryParse(text, out var id) && state.Find(new TaskId(id)) is { } existing && CanSee(caller, existing.Stack))
+            if (
+                RandomId.TryParse(text, out var id)
+                && state.Find(new TaskId(id)) is { } existing
+                && CanSee(caller, existing.Stack)
+            )
                 return existing;
             var services = state.Services.Where(s => CanSee(caller, s.Stack)).ToList();
             return FindTaskByName(state, services, text)
-                ?? GetSingleMatch("task", text, [.. state.Tasks.Where(t => IsPrefix(text, t.Id.Value) && CanSee(caller, t.Stack))], t => $"{TaskSlotQueries.GetName(state, t)} ({t.Id})")
+                ?? GetSingleMatch(
+                    "task",
+                    text,
+                    [.. state.Tasks.Where(t => IsPrefix(text, t.Id.Value) && CanSee(caller, t.Stack))],
+                    t => $"{TaskSlotQueries.GetName(state, t)} ({t.Id})"
+                )
                 ?? throw CreateTaskNotFoundError(services, text);
         }
 
@@ -61,26 +81,45 @@ internal static class ObjectNameResolver
             if (RandomId.TryParse(text, out var id) && state.Find(new NodeId(id)) is { } existing)
                 return existing;
             return state.FindNode(text)
-                ?? GetSingleMatch("node", text, [.. state.Nodes.Where(n => IsPrefix(text, n.Id.Value))], n => $"{n.Name} ({n.Id})")
-                ?? throw ApiProblemFactory.CreateNotFound($"Node '{text}' not found. List nodes with 'gantry node ls'.");
+                ?? GetSingleMatch("node", text, [.. state.Nodes.Where(n => IsPrefix(text, n.Id.Value))], n =>
+                    $"{n.Name} ({n.Id})"
+                )
+                ?? throw ApiProblemFactory.CreateNotFound(
+                    $"Node '{text}' not found. List nodes with 'gantry node ls'."
+                );
         }
 
         public JoinToken ResolveJoinToken(string text)
         {
             if (RandomId.TryParse(text, out var id) && state.Find(new JoinTokenId(id)) is { } known)
                 return known;
-            return GetSingleMatch("join token", text, [.. state.JoinTokens.Where(t => IsPrefix(text, t.Id.Value))], t => t.Id.ToString())
-                ?? throw ApiProblemFactory.CreateNotFound($"Join token '{text}' not found. List join tokens with 'gantry node token ls'.");
+            return GetSingleMatch("join token", text, [.. state.JoinTokens.Where(t => IsPrefix(text, t.Id.Value))], t =>
+                t.Id.ToString()
+            )
+                ?? throw ApiProblemFactory.CreateNotFound(
+                    $"Join token '{text}' not found. List join tokens with 'gantry node token ls'."
+                );
         }
 
         /// <inheritdoc cref="ResolveService"/>
         public Deployment ResolveDeployment(string text, Caller? caller = null)
         {
-            if (RandomId.TryParse(text, out var id) && state.Find(new DeploymentId(id)) is { } known && CanSee(caller, known.Stack))
+            if (
+                RandomId.TryParse(text, out var id)
+                && state.Find(new DeploymentId(id)) is { } known
+                && CanSee(caller, known.Stack)
+            )
                 return known;
-            return GetSingleMatch("deployment", text, [.. state.Deployments.Where(d => IsPrefix(text, d.Id.Value) && CanSee(caller, d.Stack))], d => $"{d.Id} of {d.Stack}")
+            return GetSingleMatch(
+                "deployment",
+                text,
+                [.. state.Deployments.Where(d => IsPrefix(text, d.Id.Value) && CanSee(caller, d.Stack))],
+                d => $"{d.Id} of {d.Stack}"
+            )
                 ?? state.GetDeployments(text).LastOrDefault(d => CanSee(caller, d.Stack))
-                ?? throw ApiProblemFactory.CreateNotFound($"Deployment '{text}' not found. List deployments with 'gantry deployment ls'.");
+                ?? throw ApiProblemFactory.CreateNotFound(
+                    $"Deployment '{text}' not found. List deployments with 'gantry deployment ls'."
+                );
         }
     }
 
@@ -108,7 +147,10 @@ internal static class ObjectNameResolver
             return null;
 
         return TaskSlotQueries.GetCurrentTasks(state, service).FirstOrDefault(t => IsSlot(state, t, slot))
-            ?? state.GetTasks(service.Id).Where(t => IsSlot(state, t, slot)).MaxBy(t => (t.Revision, t.CreatedAt, t.RestartCount));
+            ?? state
+                .GetTasks(service.Id)
+                .Where(t => IsSlot(state, t, slot))
+                .MaxBy(t => (t.Revision, t.CreatedAt, t.RestartCount));
     }
 
     // Commands that accept a service or a task look for the task last.
@@ -117,15 +159,22 @@ internal static class ObjectNameResolver
         if (int.TryParse(text[(text.LastIndexOf('.') + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out _))
             return ApiProblemFactory.CreateNotFound($"Task '{text}' not found. List tasks with 'gantry ps'.");
         return services.Find(s => s.FullName == text || s.Name == text) is { } service
-            ? ApiProblemFactory.CreateNotFound($"'{text}' is a service, not a task. List its tasks with 'gantry service ps {service.FullName}'.")
-            : ApiProblemFactory.CreateNotFound($"Service or task '{text}' not found. List them with 'gantry service ls' and 'gantry ps'.");
+            ? ApiProblemFactory.CreateNotFound(
+                $"'{text}' is a service, not a task. List its tasks with 'gantry service ps {service.FullName}'."
+            )
+            : ApiProblemFactory.CreateNotFound(
+                $"Service or task '{text}' not found. List them with 'gantry service ls' and 'gantry ps'."
+            );
     }
 
     private static bool IsSlot(Snapshot state, ServiceTask task, string slot) =>
-        task.Slot > 0 ? task.Slot.ToString() == slot : task.NodeId is { } node && (state.Find(node)?.Name == slot || node.ToString() == slot);
+        task.Slot > 0
+            ? task.Slot.ToString() == slot
+            : task.NodeId is { } node && (state.Find(node)?.Name == slot || node.ToString() == slot);
 
     private static bool IsPrefix(string text, RandomId id) =>
-        text.Length is >= MinPrefixLength and < RandomId.Length && id.ToString().StartsWith(text, StringComparison.Ordinal);
+        text.Length is >= MinPrefixLength and < RandomId.Length
+        && id.ToString().StartsWith(text, StringComparison.Ordinal);
 
     private static T? GetSingleMatch<T>(string kind, string text, List<T> found, Func<T, string> getName)
         where T : class
@@ -134,6 +183,8 @@ internal static class ObjectNameResolver
             return found.FirstOrDefault();
         var names = string.Join(", ", found.Select(getName).Order(StringComparer.Ordinal).Take(MaxCandidates));
         var more = found.Count > MaxCandidates ? $" and {found.Count - MaxCandidates} more" : "";
-        throw ApiProblemFactory.CreateAmbiguous($"'{text}' is ambiguous: it matches {found.Count} {kind}s: {names}{more}. Use one of these.");
+        throw ApiProblemFactory.CreateAmbiguous(
+            $"'{text}' is ambiguous: it matches {found.Count} {kind}s: {names}{more}. Use one of these."
+        );
     }
 }

@@ -9,7 +9,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Transport;
 
-/// <summary>Turns every failure of a request into a problem document: never an empty response, never a stack trace.</summary>
+/// <summary>
+/// Turns every failure of a request into a problem document: never an empty response, never a stack trace.
+/// </summary>
 internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseMiddleware> log)
 {
     private const int ClientClosedRequest = 499;
@@ -19,7 +21,11 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
         try
         {
             await next(http);
-            if (!http.Response.HasStarted && http.Response.ContentLength is null && GetProblemForStatus(http) is { } bare)
+            if (
+                !http.Response.HasStarted
+                && http.Response.ContentLength is null
+                && GetProblemForStatus(http) is { } bare
+            )
                 await WriteAsync(http, bare);
         }
         catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
@@ -52,17 +58,30 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
         var body = JsonSerializer.SerializeToUtf8Bytes(problem, ApiJsonContext.Default.ApiProblem);
         response.ContentType = "application/problem+json";
         response.ContentLength = body.Length;
-        return HttpMethods.IsHead(http.Request.Method) ? Task.CompletedTask : response.Body.WriteAsync(body, http.RequestAborted).AsTask();
+        return HttpMethods.IsHead(http.Request.Method)
+            ? Task.CompletedTask
+            : response.Body.WriteAsync(body, http.RequestAborted).AsTask();
     }
 
-    private static ApiProblem? GetProblemForStatus(HttpContext http) => http.Response.StatusCode switch
-    {
-        404 => ApiProblemFactory.CreateNotFound($"{http.Request.Path} not found. All paths are in /openapi/v1.json on the telemetry address (port 4002).").Problem,
-        405 => ApiProblemFactory.CreateMethodNotAllowed($"{http.Request.Path} does not support {http.Request.Method}; it supports {http.Response.Headers.Allow}.").Problem,
-        415 => ApiProblemFactory.CreateUnsupportedMediaType().Problem,
-        >= 400 and var status => ApiProblemFactory.Create(status, "Bad request", "invalid_request", "The request is invalid.").Problem,
-        _ => null,
-    };
+    private static ApiProblem? GetProblemForStatus(HttpContext http) =>
+        http.Response.StatusCode switch
+        {
+            404 => ApiProblemFactory
+                .CreateNotFound(
+                    $"{http.Request.Path} not found. All paths are in /openapi/v1.json on the telemetry address (port 4002)."
+                )
+                .Problem,
+            405 => ApiProblemFactory
+                .CreateMethodNotAllowed(
+                    $"{http.Request.Path} does not support {http.Request.Method}; it supports {http.Response.Headers.Allow}."
+                )
+                .Problem,
+            415 => ApiProblemFactory.CreateUnsupportedMediaType().Problem,
+            >= 400 and var status => ApiProblemFactory
+                .Create(status, "Bad request", "invalid_request", "The request is invalid.")
+                .Problem,
+            _ => null,
+        };
 
     private ApiProblem ToProblem(HttpContext http, Exception failure)
     {
@@ -72,26 +91,43 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
         return ApiProblemFactory.CreateInternalError().Problem;
     }
 
-    private static ApiProblemException? ExplainRequestFailure(HttpContext http, Exception failure) => failure switch
-    {
-        ApiProblemException known => known,
-        JsonException => ApiProblemFactory.CreateInvalidRequest($"Invalid body for {http.Request.Path}: {GetFirstSentence(failure.Message)}"),
-        BadHttpRequestException { StatusCode: 413 } => ApiProblemFactory.CreateTooLarge($"The body is larger than the limit of {RequestParser.MaxBodyBytes >> 20} MiB."),
-        BadHttpRequestException bad => ApiProblemFactory.Create(bad.StatusCode, "Bad request", "invalid_request", bad.Message),
-        WorkerConnectionException => ApiProblemFactory.CreateWorkerUnreachable(failure.Message),
-        _ => null,
-    };
+    private static ApiProblemException? ExplainRequestFailure(HttpContext http, Exception failure) =>
+        failure switch
+        {
+            ApiProblemException known => known,
+            JsonException => ApiProblemFactory.CreateInvalidRequest(
+                $"Invalid body for {http.Request.Path}: {GetFirstSentence(failure.Message)}"
+            ),
+            BadHttpRequestException { StatusCode: 413 } => ApiProblemFactory.CreateTooLarge(
+                $"The body is larger than the limit of {RequestParser.MaxBodyBytes >> 20} MiB."
+            ),
+            BadHttpRequestException bad => ApiProblemFactory.Create(
+                bad.StatusCode,
+                "Bad request",
+                "invalid_request",
+                bad.Message
+            ),
+            WorkerConnectionException => ApiProblemFactory.CreateWorkerUnreachable(failure.Message),
+            _ => null,
+        };
 
-    private static ApiProblemException? ExplainStoreFailure(Exception failure) => failure switch
-    {
-        RevisionCompactedException => ApiProblemFactory.CreateRevisionGone(failure.Message),
-        StoreConflictException => ApiProblemFactory.CreateConflict($"{failure.Message} Read the latest version, then retry."),
-        StoreUnavailableException { Trouble: StoreFailureReason.Full } => ApiProblemFactory.CreateStoreFull(failure.Message),
-        StoreUnavailableException => ApiProblemFactory.CreateStoreUnavailable(failure.Message),
-        SecretsLockedException => ApiProblemFactory.CreateSecretsLocked(failure.Message),
-        AuthenticationTagMismatchException => ApiProblemFactory.CreateRefused("The request needs a stored value that cannot be decrypted. Run 'gantry health' to see which."),
-        _ => null,
-    };
+    private static ApiProblemException? ExplainStoreFailure(Exception failure) =>
+        failure switch
+        {
+            RevisionCompactedException => ApiProblemFactory.CreateRevisionGone(failure.Message),
+            StoreConflictException => ApiProblemFactory.CreateConflict(
+                $"{failure.Message} Read the latest version, then retry."
+            ),
+            StoreUnavailableException { Trouble: StoreFailureReason.Full } => ApiProblemFactory.CreateStoreFull(
+                failure.Message
+            ),
+            StoreUnavailableException => ApiProblemFactory.CreateStoreUnavailable(failure.Message),
+            SecretsLockedException => ApiProblemFactory.CreateSecretsLocked(failure.Message),
+            AuthenticationTagMismatchException => ApiProblemFactory.CreateRefused(
+                "The request needs a stored value that cannot be decrypted. Run 'gantry health' to see which."
+            ),
+            _ => null,
+        };
 
     // The rest names types and paths within the server.
     private static string GetFirstSentence(string message)

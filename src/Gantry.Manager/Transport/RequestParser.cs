@@ -16,25 +16,33 @@ internal static class RequestParser
 {
     public const long MaxBodyBytes = 16 << 20;
 
-    /// <summary>The only text that distinguishes this error of the serializer from others; its full message names server types.</summary>
+    /// <summary>
+    /// The only text that distinguishes this error of the serializer from others; its full message names server types.
+    /// </summary>
     private const string UnknownMember = "could not be mapped to any";
 
     // The types themselves are lenient: clients and stores use them too, and may read data of newer servers.
-    private static readonly JsonSerializerOptions StrictOptions =
-        new(ApiJsonContext.Default.Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
+    private static readonly JsonSerializerOptions StrictOptions = new(ApiJsonContext.Default.Options)
+    {
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    };
 
     extension(HttpContext http)
     {
         public string GetRouteText(string name) => http.Request.RouteValues[name] as string ?? "";
 
-        public string? GetQueryText(string name) => http.Request.Query.TryGetValue(name, out var values) ? GetSingleValue(name, values) : null;
+        public string? GetQueryText(string name) =>
+            http.Request.Query.TryGetValue(name, out var values) ? GetSingleValue(name, values) : null;
 
-        public bool GetQueryFlag(string name) => http.GetQueryText(name) switch
-        {
-            null or "false" or "0" => false,
-            "true" or "1" or "" => true,
-            var other => throw ApiProblemFactory.CreateInvalidRequest($"Query parameter '{name}' must be true or false, not '{other}'."),
-        };
+        public bool GetQueryFlag(string name) =>
+            http.GetQueryText(name) switch
+            {
+                null or "false" or "0" => false,
+                "true" or "1" or "" => true,
+                var other => throw ApiProblemFactory.CreateInvalidRequest(
+                    $"Query parameter '{name}' must be true or false, not '{other}'."
+                ),
+            };
 
         public int? GetQueryNumber(string name, int max)
         {
@@ -42,7 +50,9 @@ internal static class RequestParser
                 return null;
             return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= max
                 ? number
-                : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' must be a number from 0 to {max}, but it is '{text}'.");
+                : throw ApiProblemFactory.CreateInvalidRequest(
+                    $"'{name}' must be a number from 0 to {max}, but it is '{text}'."
+                );
         }
 
         /// <returns>Null if it is not set.</returns>
@@ -52,25 +62,41 @@ internal static class RequestParser
                 return null;
             return ApiDurationParser.TryParse(text, out var span) && span >= min && span <= max
                 ? span
-                : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' must be a duration from {min.TotalMinutes:0}m to {max.TotalHours:0}h, such as 90m, but it is '{text}'.");
+                : throw ApiProblemFactory.CreateInvalidRequest(
+                    $"'{name}' must be a duration from {min.TotalMinutes:0}m to {max.TotalHours:0}h, such as 90m, but it is '{text}'."
+                );
         }
 
         public DateTimeOffset? GetQueryTime(string name)
         {
             if (http.GetQueryText(name) is not { Length: > 0 } text)
                 return null;
-            if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
+            if (
+                DateTimeOffset.TryParse(
+                    text,
+                    CultureInfo.InvariantCulture,
+                    DateTimeStyles.AssumeUniversal,
+                    out var time
+                )
+            )
                 return time;
-            return decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) && seconds < 100_000_000_000
+            return
+                decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
+                && seconds < 100_000_000_000
                 ? DateTimeOffset.UnixEpoch + TimeSpan.FromTicks((long)(seconds * TimeSpan.TicksPerSecond))
-                : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' must be a time such as 2026-01-31T12:00:00Z, or seconds since 1970, but it is '{text}'.");
+                : throw ApiProblemFactory.CreateInvalidRequest(
+                    $"'{name}' must be a time such as 2026-01-31T12:00:00Z, or seconds since 1970, but it is '{text}'."
+                );
         }
 
         /// <summary>Who sent the request, on a route that needs credentials.</summary>
         public Caller Caller => http.Features.GetRequiredFeature<Caller>();
 
-        public bool WantsEvents => http.GetQueryFlag("watch") ||
-            http.Request.Headers.Accept.Any(a => a?.Contains("text/event-stream", StringComparison.OrdinalIgnoreCase) == true);
+        public bool WantsEvents =>
+            http.GetQueryFlag("watch")
+            || http.Request.Headers.Accept.Any(a =>
+                a?.Contains("text/event-stream", StringComparison.OrdinalIgnoreCase) == true
+            );
 
         /// <summary>The revision from which a watch resumes; null when it starts with the list.</summary>
         public ClusterRevision? ResumesAfter => http.LastEvent ?? ParseRevision(http.GetQueryText("since"));
@@ -85,7 +111,9 @@ internal static class RequestParser
             return null;
         return ClusterRevision.TryParse(text, out var revision)
             ? revision
-            : throw ApiProblemFactory.CreateInvalidRequest($"'{text}' is not a valid revision. Use a revision that the API returned in a list or an event.");
+            : throw ApiProblemFactory.CreateInvalidRequest(
+                $"'{text}' is not a valid revision. Use a revision that the API returned in a list or an event."
+            );
     }
 
     /// <summary>
@@ -105,10 +133,13 @@ internal static class RequestParser
                 throw ApiProblemFactory.CreateInvalidRequest(fault);
             return read ?? throw ApiProblemFactory.CreateInvalidRequest("The body is null.");
         }
-        catch (JsonException ex) when (ex.Path?.Length > 2 && ex.Message.Contains(UnknownMember, StringComparison.Ordinal))
+        catch (JsonException ex)
+            when (ex.Path?.Length > 2 && ex.Message.Contains(UnknownMember, StringComparison.Ordinal))
         {
             var known = string.Join(", ", type.Properties.Select(p => p.Name));
-            throw ApiProblemFactory.CreateInvalidRequest($"Unknown field '{ex.Path[2..]}' in the request body. Fields: {known}.");
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"Unknown field '{ex.Path[2..]}' in the request body. Fields: {known}."
+            );
         }
         catch (JsonException) when (FindBodyError(body, type) is { } fault)
         {
@@ -130,7 +161,8 @@ internal static class RequestParser
         }
     }
 
-    private static string GetSingleValue(string name, StringValues values) => values.Count == 1
-        ? values.ToString()
-        : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' is set {values.Count} times: set it once.");
+    private static string GetSingleValue(string name, StringValues values) =>
+        values.Count == 1
+            ? values.ToString()
+            : throw ApiProblemFactory.CreateInvalidRequest($"'{name}' is set {values.Count} times: set it once.");
 }

@@ -3,7 +3,9 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Gantry.Manager.Transport;
 
-/// <summary>What every route declares: who may use it, and its OpenAPI summary. A route without a rule is not served.</summary>
+/// <summary>
+/// What every route declares: who may use it, and its OpenAPI summary. A route without a rule is not served.
+/// </summary>
 internal sealed record RouteMetadata(AccessLevel Access, string Summary)
 {
     /// <summary>Query parameters: name and meaning.</summary>
@@ -42,8 +44,14 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// <exception cref="InvalidOperationException">A route does not declare who may use it.</exception>
     public static void RequireOnAllRoutes(IEndpointRouteBuilder routes)
     {
-        var missing = routes.DataSources.SelectMany(s => s.Endpoints).Where(e => e.Metadata.GetMetadata<RouteMetadata>() is null).Select(e => e.DisplayName).ToList();
+        var missing = routes
+            .DataSources.SelectMany(s => s.Endpoints)
+            .Where(e => e.Metadata.GetMetadata<RouteMetadata>() is null)
+            .Select(e => e.DisplayName)
+            .ToList();
         if (missing.Count > 0)
-            throw new InvalidOperationException($"API routes without a {nameof(RouteMetadata)}: {string.Join(", ", missing)}. Add one to each route to define who may use it.");
+            throw new InvalidOperationException(
+                $"API routes without a {nameof(RouteMetadata)}: {string.Join(", ", missing)}. Add one to each route to define who may use it."
+            );
     }
 }

@@ -17,19 +17,27 @@ internal sealed class ServerSentEventWriter(HttpResponse response)
         response.Headers["X-Accel-Buffering"] = "no";
     }
 
-    public Task SendListAsync<T>(ClusterRevision revision, T list, JsonTypeInfo<T> type, CancellationToken ct) => SendAsync("list", revision, list, type, ct);
+    public Task SendListAsync<T>(ClusterRevision revision, T list, JsonTypeInfo<T> type, CancellationToken ct) =>
+        SendAsync("list", revision, list, type, ct);
 
     /// <summary>
     /// Sends several changes. Only the last one carries the revision, so that a client disconnected earlier receives
     /// all of them again.
     /// </summary>
-    public async Task SendChangesAsync<T>(ClusterRevision revision, IReadOnlyList<T> changes, JsonTypeInfo<T> type, CancellationToken ct)
+    public async Task SendChangesAsync<T>(
+        ClusterRevision revision,
+        IReadOnlyList<T> changes,
+        JsonTypeInfo<T> type,
+        CancellationToken ct
+    )
     {
         for (var i = 0; i < changes.Count; i++)
             await SendAsync("change", i == changes.Count - 1 ? revision : null, changes[i], type, ct);
     }
 
-    /// <summary>Keeps the connection alive, and tells the client the current revision even if nothing relevant changed.</summary>
+    /// <summary>
+    /// Keeps the connection alive, and tells the client the current revision even if nothing relevant changed.
+    /// </summary>
     public async Task SendKeepAliveAsync(ClusterRevision revision, CancellationToken ct)
     {
         await response.WriteAsync($": alive\nid: {revision}\n\n", ct);
@@ -38,7 +46,13 @@ internal sealed class ServerSentEventWriter(HttpResponse response)
 
     public Task FlushAsync(CancellationToken ct) => response.Body.FlushAsync(ct);
 
-    private async Task SendAsync<T>(string name, ClusterRevision? upTo, T data, JsonTypeInfo<T> type, CancellationToken ct)
+    private async Task SendAsync<T>(
+        string name,
+        ClusterRevision? upTo,
+        T data,
+        JsonTypeInfo<T> type,
+        CancellationToken ct
+    )
     {
         await response.WriteAsync(upTo is { } id ? $"event: {name}\nid: {id}\ndata: " : $"event: {name}\ndata: ", ct);
         await response.Body.WriteAsync(JsonSerializer.SerializeToUtf8Bytes(data, type), ct);

@@ -14,11 +14,13 @@ internal sealed record WatchableList<T>(
     Func<Snapshot, string, T?> Find,
     Func<Snapshot, ObjectChange, IEnumerable<string>> Touched,
     JsonTypeInfo<ListResponse<T>> ListType,
-    JsonTypeInfo<WatchEvent<T>> ChangeType)
+    JsonTypeInfo<WatchEvent<T>> ChangeType
+)
     where T : class
 {
     /// <summary>
-    /// Returns what a caller who has roles in single stacks may see of an item; null: nothing. Null: they may not use the list.
+    /// Returns what a caller who has roles in single stacks may see of an item; null: nothing. Null: they may not use
+    /// the list.
     /// </summary>
     public Func<Snapshot, T, Caller, T?>? PartFor { get; init; }
 
@@ -27,7 +29,10 @@ internal sealed record WatchableList<T>(
     {
         if (caller.Access >= AccessLevel.Read && (caller.Stack is null || PartFor is null))
             return this;
-        var partFor = PartFor ?? throw ApiProblemFactory.CreateForbidden($"{caller.Name} only has access to the stacks {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))}, but this list covers the whole cluster.");
+        var partFor = PartFor
+            ?? throw ApiProblemFactory.CreateForbidden(
+                $"{caller.Name} only has access to the stacks {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))}, but this list covers the whole cluster."
+            );
         return this with
         {
             List = state => List(state).Select(item => partFor(state, item, caller)).OfType<T>(),

@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Gantry.Model.Api;
 
-/// <summary>Durations as people write them on the command line and in URLs: <c>90s</c>, <c>1h30m</c>, <c>2d</c>.</summary>
+/// <summary>
+/// Durations as people write them on the command line and in URLs: <c>90s</c>, <c>1h30m</c>, <c>2d</c>.
+/// </summary>
 public static class ApiDurationParser
 {
     private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(3650);
@@ -30,14 +32,15 @@ public static class ApiDurationParser
         return text.Length > 0;
     }
 
-    private static TimeSpan? ParseUnit(ReadOnlySpan<char> unit) => unit switch
-    {
-        "ms" => TimeSpan.FromMilliseconds(1),
-        "s" => TimeSpan.FromSeconds(1),
-        "m" => TimeSpan.FromMinutes(1),
-        "h" => TimeSpan.FromHours(1),
-        "d" => TimeSpan.FromDays(1),
-        "w" => TimeSpan.FromDays(7),
-        _ => null,
-    };
+    private static TimeSpan? ParseUnit(ReadOnlySpan<char> unit) =>
+        unit switch
+        {
+            "ms" => TimeSpan.FromMilliseconds(1),
+            "s" => TimeSpan.FromSeconds(1),
+            "m" => TimeSpan.FromMinutes(1),
+            "h" => TimeSpan.FromHours(1),
+            "d" => TimeSpan.FromDays(1),
+            "w" => TimeSpan.FromDays(7),
+            _ => null,
+        };
 }

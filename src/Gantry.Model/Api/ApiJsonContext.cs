@@ -9,7 +9,8 @@ namespace Gantry.Model.Api;
     GenerationMode = JsonSourceGenerationMode.Metadata,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     RespectNullableAnnotations = true,
-    RespectRequiredConstructorParameters = true)]
+    RespectRequiredConstructorParameters = true
+)]
 [JsonSerializable(typeof(ListResponse<StackItem>))]
 [JsonSerializable(typeof(ListResponse<ServiceItem>))]
 [JsonSerializable(typeof(ListResponse<TaskItem>))]

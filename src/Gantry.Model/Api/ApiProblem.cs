@@ -6,4 +6,10 @@ namespace Gantry.Model.Api;
 /// <param name="Problems">
 /// The individual problems, if there are several. Those of compose files are formatted, with position and hint.
 /// </param>
-public sealed record ApiProblem(string Title, int Status, string Detail, string Code, IReadOnlyList<string>? Problems = null);
+public sealed record ApiProblem(
+    string Title,
+    int Status,
+    string Detail,
+    string Code,
+    IReadOnlyList<string>? Problems = null
+);

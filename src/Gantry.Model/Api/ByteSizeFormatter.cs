@@ -16,7 +16,12 @@ public static class ByteSizeFormatter
             unit++;
         }
 
-        var digits = value switch { < 10 => "0.##", < 100 => "0.#", _ => "0" };
+        var digits = value switch
+        {
+            < 10 => "0.##",
+            < 100 => "0.#",
+            _ => "0",
+        };
         return value.ToString(digits) + Units[unit];
     }
 }

@@ -11,15 +11,22 @@ public sealed record ClusterItem(
     string AddressPool,
     int MostNodes,
     IReadOnlyList<NodeAddressPool> Nodes,
-    DateTimeOffset CreatedAt)
+    DateTimeOffset CreatedAt
+)
 {
-    public HeartbeatSettings Liveness { get; init => field = value ?? HeartbeatSettings.Default; } = HeartbeatSettings.Default;
+    public HeartbeatSettings Liveness
+    {
+        get;
+        init => field = value ?? HeartbeatSettings.Default;
+    } = HeartbeatSettings.Default;
 
     public RebalanceMode Rebalance { get; init; } = RebalanceMode.Manual;
 
     public NodeTrafficEncryptionMode Mesh { get; init; } = NodeTrafficEncryptionMode.WireGuard;
 
-    /// <summary>Lifetime of a node's certificate; it is renewed after two thirds. Zero when the server is too old to report it.</summary>
+    /// <summary>
+    /// Lifetime of a node's certificate; it is renewed after two thirds. Zero when the server is too old to report it.
+    /// </summary>
     public TimeSpan NodeCertificateLife { get; init; }
 
     /// <inheritdoc cref="ClusterSettings.ImageRateMbits"/>
@@ -31,7 +38,9 @@ public sealed record ClusterItem(
 
 /// <summary>A node's part of the address pool. Each network used by its tasks takes one subnet of it.</summary>
 /// <param name="Range">CIDR; null when the pool has no part for this node.</param>
-/// <param name="Blocked">Subnets that are never allocated, because a foreign network or interface on the node overlaps them.</param>
+/// <param name="Blocked">
+/// Subnets that are never allocated, because a foreign network or interface on the node overlaps them.
+/// </param>
 public sealed record NodeAddressPool(string Node, string? Range, int Used, int Blocked, int Total);
 
 /// <summary>The cluster's CA, which nodes and clients use to verify managers, and managers to verify nodes.</summary>
@@ -44,7 +53,13 @@ public sealed record CaItem(string Fingerprint, DateTimeOffset ValidUntil, CaRot
 /// <param name="Following">How many nodes use a certificate of the new CA.</param>
 /// <param name="Missing">Nodes that do not yet: the rotation ends when there are none.</param>
 public sealed record CaRotationItem(
-    string Before, DateTimeOffset BeganAt, string Actor, bool IsFinishing, int Following, IReadOnlyList<CaRotationPendingNode> Missing);
+    string Before,
+    DateTimeOffset BeganAt,
+    string Actor,
+    bool IsFinishing,
+    int Following,
+    IReadOnlyList<CaRotationPendingNode> Missing
+);
 
 /// <summary>Response of <c>GET /ready</c> on the telemetry port.</summary>
 public sealed record ReadinessResponse(bool Ready, IReadOnlyList<ServerSelfCheckResult> Checks);

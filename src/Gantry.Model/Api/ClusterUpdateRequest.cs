@@ -6,15 +6,19 @@ namespace Gantry.Model.Api;
 
 /// <summary>Body of <c>POST /v1/cluster/update</c>. Null leaves a setting unchanged.</summary>
 /// <param name="Strategy">For services that name no strategy of their own.</param>
-/// <param name="AddressPool">IPv4 network in CIDR notation, from which every node gets a /18. Existing networks keep their subnets.</param>
+/// <param name="AddressPool">
+/// IPv4 network in CIDR notation, from which every node gets a /18. Existing networks keep their subnets.
+/// </param>
 /// <param name="HeartbeatEvery">
-/// For this and the other timeouts see <see cref="HeartbeatSettings"/>: new values must be consistent with those that are left
-/// unchanged.
+/// For this and the other timeouts see <see cref="HeartbeatSettings"/>: new values must be consistent with those that
+/// are left unchanged.
 /// </param>
 /// <param name="Rebalance">Whether running tasks are moved to better nodes automatically or on request.</param>
 /// <param name="Mesh">How packets between containers on different nodes travel.</param>
 /// <param name="NodeCertificateLife">Applies to newly issued certificates, 1 hour to 825 days.</param>
-/// <param name="ImageRateMbits">The bandwidth of all image transfers between nodes together, in Mbit/s. Zero: no limit.</param>
+/// <param name="ImageRateMbits">
+/// The bandwidth of all image transfers between nodes together, in Mbit/s. Zero: no limit.
+/// </param>
 /// <param name="RunAsNonRoot">Whether root in a container needs the role operator or an allow rule.</param>
 public sealed record ClusterUpdateRequest(
     SchedulingStrategy? Strategy = null,
@@ -27,4 +31,5 @@ public sealed record ClusterUpdateRequest(
     TimeSpan? NodeCertificateLife = null,
     NodeTrafficEncryptionMode? Mesh = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? ImageRateMbits = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? RunAsNonRoot = null);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? RunAsNonRoot = null
+);

@@ -7,7 +7,13 @@ namespace Gantry.Model.Api;
 /// <param name="User">Null: the caller. Others can only be named by an administrator.</param>
 /// <param name="Roles">Limits it. Empty: everything that the user may do.</param>
 /// <param name="LifeSeconds">60 to 63,072,000 (two years).</param>
-public sealed record CreateCredentialRequest(CredentialKind Kind, string Name, string? User = null, IReadOnlyList<RoleGrant>? Roles = null, int LifeSeconds = CreateCredentialRequest.DefaultLifetimeSeconds)
+public sealed record CreateCredentialRequest(
+    CredentialKind Kind,
+    string Name,
+    string? User = null,
+    IReadOnlyList<RoleGrant>? Roles = null,
+    int LifeSeconds = CreateCredentialRequest.DefaultLifetimeSeconds
+)
 {
     /// <summary>90 days.</summary>
     public const int DefaultLifetimeSeconds = 7_776_000;

@@ -12,16 +12,18 @@ public sealed record DeployRequest(
     bool Prune = true,
     bool Strict = false,
     string? Message = null,
-    ImageTagResolutionMode ResolveImage = ImageTagResolutionMode.Changed)
+    ImageTagResolutionMode ResolveImage = ImageTagResolutionMode.Changed
+)
 {
     /// <summary>
-    /// What the bundle lacks is taken from the deployed revision: variables, profiles and files that the compose files name. For
-    /// changing a stack without the folder that it came from.
+    /// What the bundle lacks is taken from the deployed revision: variables, profiles and files that the compose files
+    /// name. For changing a stack without the folder that it came from.
     /// </summary>
     public bool KeepsFiles { get; init; }
 
     /// <summary>
-    /// Lets a service start with an empty volume at a path where it now has data in a volume without a name. That volume is kept.
+    /// Lets a service start with an empty volume at a path where it now has data in a volume without a name. That
+    /// volume is kept.
     /// </summary>
     public bool AllowEmptyVolumes { get; init; }
 }

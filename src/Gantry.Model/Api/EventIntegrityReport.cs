@@ -8,7 +8,12 @@ namespace Gantry.Model.Api;
 /// <param name="From">Time of the oldest one; null when there is none.</param>
 /// <param name="Until">Time of the newest one.</param>
 /// <param name="Problems">Empty: nobody changed, removed or added any. At most 100.</param>
-public sealed record EventIntegrityReport(int Events, DateTimeOffset? From, DateTimeOffset? Until, IReadOnlyList<EventLogTampering> Problems);
+public sealed record EventIntegrityReport(
+    int Events,
+    DateTimeOffset? From,
+    DateTimeOffset? Until,
+    IReadOnlyList<EventLogTampering> Problems
+);
 
 /// <summary>Events that are not as they were written.</summary>
 /// <param name="After">The last event before the affected ones; null if there is none.</param>
@@ -34,6 +39,8 @@ public enum EventLogTamperingKind
     /// <summary>An event was added.</summary>
     Added,
 
-    /// <summary>The seal of these events was changed, or made with another key: nothing proves what they were.</summary>
+    /// <summary>
+    /// The seal of these events was changed, or made with another key: nothing proves what they were.
+    /// </summary>
     Unproven,
 }

@@ -10,4 +10,5 @@ public sealed record ExecControlMessage(
     int? Columns = null,
     bool StdinEnded = false,
     int? ExitCode = null,
-    string? Error = null);
+    string? Error = null
+);

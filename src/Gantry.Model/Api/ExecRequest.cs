@@ -13,11 +13,13 @@ public sealed record ExecRequest(
     string? User = null,
     string? WorkingDir = null,
     IReadOnlyList<string>? Environment = null,
-    bool Detach = false)
+    bool Detach = false
+)
 {
     /// <summary>
-    /// Instead of running a command, passes on the output of the container's own process, byte for byte, and lets a container start that
-    /// waits for this (<see cref="OneOffCommandRequest.AwaitsClient"/>). The exit code is 0 once the output has ended.
+    /// Instead of running a command, passes on the output of the container's own process, byte for byte, and lets a
+    /// container start that waits for this (<see cref="OneOffCommandRequest.AwaitsClient"/>). The exit code is 0 once
+    /// the output has ended.
     /// </summary>
     public bool Attach { get; init; }
 }

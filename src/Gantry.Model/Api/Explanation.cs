@@ -11,7 +11,8 @@ public sealed record Explanation(
     IReadOnlyList<ExplanationDetail> Facts,
     IReadOnlyList<NodeFitResult> Nodes,
     IReadOnlyList<string> LastLogLines,
-    string? Fix);
+    string? Fix
+);
 
 /// <summary>Whether a task fits on a node, and why.</summary>
 /// <param name="Reasons">One per filter that rejects the node, with numbers; empty for a node that fits.</param>
@@ -24,7 +25,11 @@ public sealed record NodeFitResult(string Node, bool Fits, IReadOnlyList<string>
     /// The compared values, most important first, without the task itself. Only for a node that fits a task that is
     /// already assigned.
     /// </summary>
-    public IReadOnlyList<ExplanationDetail> Score { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<ExplanationDetail> Score
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>A named value that supports an explanation.</summary>

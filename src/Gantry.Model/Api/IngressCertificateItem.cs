@@ -19,4 +19,5 @@ public sealed record IngressCertificateItem(
     DateTimeOffset? ValidUntil,
     string Chain,
     string? Problem,
-    DateTimeOffset? RetryAt);
+    DateTimeOffset? RetryAt
+);

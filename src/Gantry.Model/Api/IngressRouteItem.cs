@@ -8,7 +8,13 @@ namespace Gantry.Model.Api;
 /// <param name="IsPaused">Requests wait.</param>
 /// <param name="Options">As in the file.</param>
 /// <param name="Backends">Addresses and ports of the tasks that are ready.</param>
-public sealed record IngressRouteItem(string Route, string Service, bool IsPaused, IngressRoute Options, IReadOnlyList<string> Backends)
+public sealed record IngressRouteItem(
+    string Route,
+    string Service,
+    bool IsPaused,
+    IngressRoute Options,
+    IReadOnlyList<string> Backends
+)
 {
     /// <summary>The stack of the service; null from an older server.</summary>
     public string? Stack { get; init; }

@@ -5,7 +5,8 @@ namespace Gantry.Model.Api;
 
 /// <summary>A service that is a job.</summary>
 /// <param name="State">
-/// <c>queued</c>, <c>running</c>, <c>succeeded</c>, <c>failed</c> or <c>cancelled</c>, as its last run; <c>waiting</c> before its first.
+/// <c>queued</c>, <c>running</c>, <c>succeeded</c>, <c>failed</c> or <c>cancelled</c>, as its last run; <c>waiting</c>
+/// before its first.
 /// </param>
 /// <param name="Schedule">Null: it runs at a deploy.</param>
 /// <param name="TimeZone">IANA name; null without a schedule.</param>
@@ -22,8 +23,13 @@ public sealed record JobItem(
     string? TimeZone,
     bool IsSuspended,
     DateTimeOffset? NextRun,
-    JobRun? LastRun)
+    JobRun? LastRun
+)
 {
     /// <inheritdoc cref="CronSchedule.GetRunsAtClockChange"/>
-    public IReadOnlyList<DateTimeOffset> ClockChangeRuns { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<DateTimeOffset> ClockChangeRuns
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

@@ -6,4 +6,11 @@ namespace Gantry.Model.Api;
 /// <summary>A join token as shown in lists: the token text is only returned when it is created.</summary>
 /// <param name="IsOpen">Whether a machine can still join with it.</param>
 public sealed record JoinTokenItem(
-    JoinTokenId Id, NodeRole Role, int UsesLeft, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt, string CreatedBy, bool IsOpen);
+    JoinTokenId Id,
+    NodeRole Role,
+    int UsesLeft,
+    DateTimeOffset CreatedAt,
+    DateTimeOffset ExpiresAt,
+    string CreatedBy,
+    bool IsOpen
+);

@@ -6,7 +6,9 @@ namespace Gantry.Model.Api;
 /// <param name="Revision">Cluster revision of the list; a watch that starts from it misses nothing.</param>
 public sealed record ListResponse<T>(IReadOnlyList<T> Items, string Revision)
 {
-    /// <summary>Nodes whose data is missing from a list that is collected from several nodes. Absent when nothing is missing.</summary>
+    /// <summary>
+    /// Nodes whose data is missing from a list that is collected from several nodes. Absent when nothing is missing.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<NodeQueryFailure>? Missing { get; init; }
 }

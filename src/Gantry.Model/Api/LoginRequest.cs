@@ -4,7 +4,13 @@ namespace Gantry.Model.Api;
 /// <param name="Code">For the very first user, who becomes an administrator: as <c>gantry ui</c> prints it.</param>
 /// <param name="Browser">Whether to answer with a cookie instead of a token.</param>
 /// <param name="Name">What the token is for, for example the machine's name.</param>
-public sealed record LoginRequest(string User, string Password, string? Code = null, bool Browser = false, string? Name = null)
+public sealed record LoginRequest(
+    string User,
+    string Password,
+    string? Code = null,
+    bool Browser = false,
+    string? Name = null
+)
 {
     /// <summary>A header of status 401 while the cluster has no user: logging in needs <see cref="Code"/>.</summary>
     public const string FirstUserHeader = "Gantry-First-User";

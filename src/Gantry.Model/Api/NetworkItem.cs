@@ -12,7 +12,8 @@ public sealed record NetworkItem(
     bool External,
     bool Internal,
     IReadOnlyDictionary<string, string> Subnets,
-    IReadOnlyDictionary<string, string> Problems)
+    IReadOnlyDictionary<string, string> Problems
+)
 {
     /// <summary>
     /// How the existing network differs from what the file asks for, by node name: <c>internal: false → true</c>. Empty

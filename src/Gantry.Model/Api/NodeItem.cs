@@ -21,11 +21,18 @@ public sealed record NodeItem(
     int Tasks,
     string? Problem,
     IReadOnlyDictionary<string, string> Labels,
-    DateTimeOffset CreatedAt)
+    DateTimeOffset CreatedAt
+)
 {
     /// <summary>Why requests from outside do not reach its ingress; null: no problem.</summary>
     public string? IngressProblem { get; init; }
 
-    /// <summary>Cores in use in each five minutes of the last hour, oldest first; null where nothing was reported.</summary>
-    public IReadOnlyList<double?> CpuLastHour { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// Cores in use in each five minutes of the last hour, oldest first; null where nothing was reported.
+    /// </summary>
+    public IReadOnlyList<double?> CpuLastHour
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

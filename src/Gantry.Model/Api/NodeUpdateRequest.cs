@@ -7,7 +7,8 @@ namespace Gantry.Model.Api;
 public sealed record NodeUpdateRequest(
     NodeAvailability? Availability = null,
     IReadOnlyDictionary<string, string>? LabelAdd = null,
-    IReadOnlyList<string>? LabelRemove = null)
+    IReadOnlyList<string>? LabelRemove = null
+)
 {
     /// <summary>Drains the node even if services stop because their volumes are on it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -6,5 +6,9 @@ namespace Gantry.Model.Api;
 public sealed record PrunedImage(string Name, long Bytes)
 {
     /// <summary>The node's name; set by the manager.</summary>
-    public string Node { get; init => field = value ?? ""; } = "";
+    public string Node
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 }

@@ -8,4 +8,9 @@ namespace Gantry.Model.Api;
 /// <param name="AllowAdd">Allow rules to add, such as <c>cap_add=NET_ADMIN</c>.</param>
 /// <param name="AllowRemove">Allow rules to remove; the user must have them.</param>
 public sealed record PutUserRequest(
-    IReadOnlyList<RoleGrant>? Roles = null, IReadOnlyList<string>? Groups = null, string? Password = null, IReadOnlyList<string>? AllowAdd = null, IReadOnlyList<string>? AllowRemove = null);
+    IReadOnlyList<RoleGrant>? Roles = null,
+    IReadOnlyList<string>? Groups = null,
+    string? Password = null,
+    IReadOnlyList<string>? AllowAdd = null,
+    IReadOnlyList<string>? AllowRemove = null
+);

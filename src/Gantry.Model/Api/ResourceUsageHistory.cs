@@ -22,7 +22,8 @@ public sealed record ResourceUsagePoint(
     double ReceivedBytesPerSecond,
     double SentBytesPerSecond,
     double ReadBytesPerSecond,
-    double WrittenBytesPerSecond);
+    double WrittenBytesPerSecond
+);
 
 /// <summary>Resource usage of a service: the sum of its tasks.</summary>
 /// <param name="Service">Its full name, for example <c>shop_web</c>.</param>
@@ -30,6 +31,12 @@ public sealed record ResourceUsagePoint(
 /// <param name="Latest">In the last ten seconds; null if nothing was reported.</param>
 public sealed record ServiceResourceUsage(ServiceId Id, string Service, int Tasks, ResourceUsagePoint? Latest)
 {
-    /// <summary>Cores in use in each five minutes of the last hour, oldest first; null where nothing was reported.</summary>
-    public IReadOnlyList<double?> CpuLastHour { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// Cores in use in each five minutes of the last hour, oldest first; null where nothing was reported.
+    /// </summary>
+    public IReadOnlyList<double?> CpuLastHour
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

@@ -10,7 +10,15 @@ namespace Gantry.Model.Api;
 /// <param name="Task">Name of the task; null when there is none.</param>
 /// <param name="Node">Name of the task's node; null until it has one.</param>
 /// <param name="State">State of the task; null when there is none.</param>
-public sealed record SecretConsumerItem(ServiceId ServiceId, string Service, int Version, TaskId? TaskId, string? Task, string? Node, string? State)
+public sealed record SecretConsumerItem(
+    ServiceId ServiceId,
+    string Service,
+    int Version,
+    TaskId? TaskId,
+    string? Task,
+    string? Node,
+    string? State
+)
 {
     /// <summary>Identifies it in watched lists.</summary>
     [JsonIgnore]

@@ -7,21 +7,38 @@ namespace Gantry.Model.Api;
 /// <param name="Version">The newest version.</param>
 /// <param name="Stack">The stack whose files define it; null if it was created by hand.</param>
 /// <param name="UsedBy">Full names of the services that use it.</param>
-public sealed record SecretItem(string Name, int Version, string? Stack, DateTimeOffset UpdatedAt, string UpdatedBy, IReadOnlyList<string> UsedBy)
+public sealed record SecretItem(
+    string Name,
+    int Version,
+    string? Stack,
+    DateTimeOffset UpdatedAt,
+    string UpdatedBy,
+    IReadOnlyList<string> UsedBy
+)
 {
     /// <summary>
-    /// The content of a config, as base64. Null for a secret, and in lists. Text rather than bytes: the serializer writes
-    /// missing bytes now as null and now as an empty text.
+    /// The content of a config, as base64. Null for a secret, and in lists. Text rather than bytes: the serializer
+    /// writes missing bytes now as null and now as an empty text.
     /// </summary>
     public string? Value { get; init; }
 
     /// <summary>The older version whose value the newest one has again, after a rollback. Null otherwise.</summary>
     public int? RestoredVersion { get; init; }
 
-    /// <summary>In the response to a change: the services that are being restarted with this version. Empty otherwise.</summary>
-    public IReadOnlyList<SecretRestart> Restarts { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// In the response to a change: the services that are being restarted with this version. Empty otherwise.
+    /// </summary>
+    public IReadOnlyList<SecretRestart> Restarts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }
 
 /// <summary>A service whose tasks are replaced to get a new version of a secret or config.</summary>

@@ -9,7 +9,8 @@ public sealed record ServerStatus(
     DateTimeOffset StartedAt,
     string EngineVersion,
     string StoreBackend,
-    IReadOnlyList<ServerSelfCheckResult> Checks);
+    IReadOnlyList<ServerSelfCheckResult> Checks
+);
 
 /// <summary>The result of one of the server's health checks.</summary>
 /// <param name="Problem">What is wrong and what to do; null when the check passes.</param>

@@ -9,14 +9,16 @@ public sealed record StackChangePlan(
     int FromRevision,
     IReadOnlyList<PlannedServiceChange> Services,
     IReadOnlyList<PlannedResourceChange> Networks,
-    IReadOnlyList<PlannedResourceChange> Volumes)
+    IReadOnlyList<PlannedResourceChange> Volumes
+)
 {
     /// <summary>ETag of the stack that the plan is based on, for If-Match. Null: the stack did not exist.</summary>
     public string? FromTag { get; init; }
 
     public bool IsEmpty =>
-        Services.All(s => s.Kind == PlannedChangeType.None) && Networks.All(n => n.Kind == PlannedChangeType.None) &&
-        Volumes.All(v => v.Kind == PlannedChangeType.None);
+        Services.All(s => s.Kind == PlannedChangeType.None)
+        && Networks.All(n => n.Kind == PlannedChangeType.None)
+        && Volumes.All(v => v.Kind == PlannedChangeType.None);
 }
 
 /// <summary>How a plan changes an object.</summary>
@@ -39,13 +41,24 @@ public enum PlannedChangeType
 /// <param name="Note">User-facing text, for example that an existing foreign volume of that name is used.</param>
 public sealed record PlannedResourceChange(string Name, PlannedChangeType Kind, string? Note = null)
 {
-    /// <summary>For a volume: the nodes between whose copies a user must choose before the deploy. Otherwise empty.</summary>
-    public IReadOnlyList<string> Candidates { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// For a volume: the nodes between whose copies a user must choose before the deploy. Otherwise empty.
+    /// </summary>
+    public IReadOnlyList<string> Candidates
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>The planned change to a service and its tasks.</summary>
 /// <param name="Reasons">What differs, for example <c>image: nginx:1 → nginx:2</c>.</param>
-public sealed record PlannedServiceChange(string Service, PlannedChangeType Kind, IReadOnlyList<string> Reasons, IReadOnlyList<PlannedTaskChange> Tasks)
+public sealed record PlannedServiceChange(
+    string Service,
+    PlannedChangeType Kind,
+    IReadOnlyList<string> Reasons,
+    IReadOnlyList<PlannedTaskChange> Tasks
+)
 {
     /// <summary>Null if all nodes have the image, or if its size is unknown because no node has it.</summary>
     public ImageMissingOnNodes? MissingImage { get; init; }
@@ -60,4 +73,10 @@ public sealed record ImageMissingOnNodes(string Image, long Bytes, IReadOnlyList
 /// <param name="Node">Where it will run; null when no node fits or the task is removed.</param>
 /// <param name="FromNode">Where its predecessor runs; null when there is none.</param>
 /// <param name="Blocked">Why no node fits, per node with numbers; null when one does.</param>
-public sealed record PlannedTaskChange(int Slot, PlannedChangeType Kind, string? Node, string? FromNode, string? Blocked = null);
+public sealed record PlannedTaskChange(
+    int Slot,
+    PlannedChangeType Kind,
+    string? Node,
+    string? FromNode,
+    string? Blocked = null
+);

@@ -5,7 +5,12 @@ namespace Gantry.Model.Api;
 /// <summary>What a change did, or with <c>dryRun=true</c> would do.</summary>
 /// <param name="DeploymentId">The deployment to follow for progress. Null: nothing to do, or a dry run.</param>
 /// <param name="Revision">Cluster revision that contains the change.</param>
-public sealed record StackChangeResponse(DeploymentId? DeploymentId, string Revision, StackChangePlan Plan, IReadOnlyList<string> Warnings);
+public sealed record StackChangeResponse(
+    DeploymentId? DeploymentId,
+    string Revision,
+    StackChangePlan Plan,
+    IReadOnlyList<string> Warnings
+);
 
 /// <summary>A running task that moves to a better node.</summary>
 /// <param name="Why">The reason, with numbers, for display.</param>

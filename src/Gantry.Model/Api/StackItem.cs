@@ -3,7 +3,9 @@ using Gantry.Model.Stacks;
 namespace Gantry.Model.Api;
 
 /// <summary>A stack as returned by the API.</summary>
-/// <param name="State"><c>running</c>, <c>updating</c>, <c>degraded</c>, <c>crash loop</c>, <c>stopped</c> or <c>removing</c>.</param>
+/// <param name="State">
+/// <c>running</c>, <c>updating</c>, <c>degraded</c>, <c>crash loop</c>, <c>stopped</c> or <c>removing</c>.
+/// </param>
 /// <param name="Wanted">Tasks that should be in service, over all services.</param>
 /// <param name="DeploymentId">The newest deployment; null when there was none.</param>
 public sealed record StackItem(
@@ -16,7 +18,8 @@ public sealed record StackItem(
     DateTimeOffset CreatedAt,
     DateTimeOffset UpdatedAt,
     string UpdatedBy,
-    string? DeploymentId);
+    string? DeploymentId
+);
 
 /// <summary>The files of a stack as they were deployed.</summary>
 /// <param name="Files">The compose files, in merge order.</param>

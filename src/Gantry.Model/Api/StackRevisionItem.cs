@@ -7,4 +7,11 @@ namespace Gantry.Model.Api;
 /// <param name="Message">The message given by the user who deployed it.</param>
 /// <param name="Reason">Why its deployment failed.</param>
 public sealed record StackRevisionItem(
-    int Revision, bool IsCurrent, DateTimeOffset CreatedAt, string CreatedBy, DeploymentState? State, string? Message, string? Reason);
+    int Revision,
+    bool IsCurrent,
+    DateTimeOffset CreatedAt,
+    string CreatedBy,
+    DeploymentState? State,
+    string? Message,
+    string? Reason
+);

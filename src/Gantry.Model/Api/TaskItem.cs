@@ -6,7 +6,9 @@ namespace Gantry.Model.Api;
 /// <summary>A task as returned by the API.</summary>
 /// <param name="Node">The node's name; null while none is assigned.</param>
 /// <param name="Desired">Shutdown for a task that has ended or was replaced.</param>
-/// <param name="State">The short form: <c>pending preparing ready starting running lost complete failed shutdown orphaned</c>.</param>
+/// <param name="State">
+/// The short form: <c>pending preparing ready starting running lost complete failed shutdown orphaned</c>.
+/// </param>
 /// <param name="Observed">Everything known about the run.</param>
 public sealed record TaskItem(
     TaskId Id,
@@ -24,13 +26,18 @@ public sealed record TaskItem(
     int RestartCount,
     IReadOnlyList<string> Ports,
     DateTimeOffset CreatedAt,
-    ObservedTaskStatus Observed)
+    ObservedTaskStatus Observed
+)
 {
     /// <summary>
     /// What <c>scale</c> and <c>update</c> changed in its service since the deploy, one sentence each; empty once the
     /// task is being stopped.
     /// </summary>
-    public IReadOnlyList<string> Overrides { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Overrides
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>When the task starts, if failures of its predecessors delay it; otherwise null.</summary>
     public DateTimeOffset? RestartsAt { get; init; }

@@ -7,4 +7,12 @@ namespace Gantry.Model.Api;
 /// <param name="Roles">Empty: everything that the user may do.</param>
 /// <param name="LastUsedAt">Accurate to a few minutes. Null: never.</param>
 public sealed record UserCredentialItem(
-    CredentialId Id, CredentialKind Kind, string User, string Name, IReadOnlyList<RoleGrant> Roles, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt, DateTimeOffset? LastUsedAt);
+    CredentialId Id,
+    CredentialKind Kind,
+    string User,
+    string Name,
+    IReadOnlyList<RoleGrant> Roles,
+    DateTimeOffset CreatedAt,
+    DateTimeOffset ExpiresAt,
+    DateTimeOffset? LastUsedAt
+);

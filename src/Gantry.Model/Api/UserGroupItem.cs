@@ -3,8 +3,17 @@ using Gantry.Model.Users;
 namespace Gantry.Model.Api;
 
 /// <summary>A user group with its roles and members.</summary>
-public sealed record UserGroupItem(string Name, IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string> Users, DateTimeOffset CreatedAt)
+public sealed record UserGroupItem(
+    string Name,
+    IReadOnlyList<RoleGrant> Roles,
+    IReadOnlyList<string> Users,
+    DateTimeOffset CreatedAt
+)
 {
     /// <inheritdoc cref="UserGroup.AllowRules"/>
-    public IReadOnlyList<string> AllowRules { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> AllowRules
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

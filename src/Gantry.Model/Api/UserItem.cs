@@ -4,10 +4,20 @@ namespace Gantry.Model.Api;
 
 /// <summary>A user as returned by the API.</summary>
 /// <param name="HasPassword">Whether they can log in, and not only use tokens.</param>
-public sealed record UserItem(string Name, IReadOnlyList<RoleGrant> Roles, IReadOnlyList<string> Groups, bool HasPassword, DateTimeOffset CreatedAt)
+public sealed record UserItem(
+    string Name,
+    IReadOnlyList<RoleGrant> Roles,
+    IReadOnlyList<string> Groups,
+    bool HasPassword,
+    DateTimeOffset CreatedAt
+)
 {
     /// <inheritdoc cref="User.AllowRules"/>
-    public IReadOnlyList<string> AllowRules { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> AllowRules
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>The only response that contains the secret.</summary>

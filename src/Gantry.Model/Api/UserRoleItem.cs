@@ -5,7 +5,12 @@ namespace Gantry.Model.Api;
 /// <summary>A role, who has it, and everything that it permits.</summary>
 /// <param name="Summary">What it permits beyond the roles before it.</param>
 /// <param name="Holders">Who was given exactly this role. Those with a later one may do the same.</param>
-public sealed record UserRoleItem(Role Name, string Summary, IReadOnlyList<UserRoleHolder> Holders, IReadOnlyList<PermittedApiRoute> Actions);
+public sealed record UserRoleItem(
+    Role Name,
+    string Summary,
+    IReadOnlyList<UserRoleHolder> Holders,
+    IReadOnlyList<PermittedApiRoute> Actions
+);
 
 /// <summary>A user who holds a role.</summary>
 /// <param name="Stack">Null: the whole cluster.</param>

@@ -11,7 +11,8 @@ public sealed record VolumeItem(
     string Driver,
     bool External,
     IReadOnlyList<string> Nodes,
-    IReadOnlyList<string> UsedBy)
+    IReadOnlyList<string> UsedBy
+)
 {
     /// <summary>
     /// How the existing volume differs from what the file asks for, by node name: <c>options: ~device</c>. Empty when
@@ -25,11 +26,17 @@ public sealed record VolumeItem(
     /// </summary>
     public bool Kept { get; init; }
 
-    /// <summary>Size of its files on all nodes; only in the output of <c>gantry volume ls --size</c>, which measures them.</summary>
+    /// <summary>
+    /// Size of its files on all nodes; only in the output of <c>gantry volume ls --size</c>, which measures them.
+    /// </summary>
     public long? Bytes { get; init; }
 
     /// <summary>Names of the nodes that have an outdated copy, which no task uses.</summary>
-    public IReadOnlyList<string> StaleNodes { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> StaleNodes
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Why tasks cannot use it, and what to do; null if they can.</summary>
     public string? Problem { get; init; }
@@ -41,7 +48,15 @@ public sealed record VolumeItem(
 /// <summary>A <see cref="Volumes.VolumeMove"/>, with the names of its nodes.</summary>
 /// <param name="Volumes">All volumes that move together.</param>
 public sealed record VolumeMoveItem(
-    string Id, string From, string To, Volumes.VolumeMovePhase Phase, IReadOnlyList<string> Volumes, long CopiedBytes, long TotalBytes, string? Message);
+    string Id,
+    string From,
+    string To,
+    Volumes.VolumeMovePhase Phase,
+    IReadOnlyList<string> Volumes,
+    long CopiedBytes,
+    long TotalBytes,
+    string? Message
+);
 
 /// <summary>The result of resolving a tag at its registry.</summary>
 /// <param name="Digest"><c>sha256:…</c>; null if it is unknown.</param>

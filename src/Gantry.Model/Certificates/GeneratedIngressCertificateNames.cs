@@ -15,14 +15,17 @@ public static class GeneratedIngressCertificateNames
     public static string GetAccountName(Uri directory) => $"account:{directory}";
 
     /// <returns>
-    /// For each host of the route the certificates that it may show, the best one first. Until an ACME server has issued one,
-    /// the cluster's own is better than none.
+    /// For each host of the route the certificates that it may show, the best one first. Until an ACME server has
+    /// issued one, the cluster's own is better than none.
     /// </returns>
-    public static IEnumerable<(string Host, IReadOnlyList<string> Names)> GetCandidates(IngressRoute route) => route.Tls switch
-    {
-        null => [],
-        IngressTlsKeywords.Auto => route.Hosts.Select(h => (h, (IReadOnlyList<string>)[GetAcmeName(h), GetInternalName(h)])),
-        IngressTlsKeywords.Internal => route.Hosts.Select(h => (h, (IReadOnlyList<string>)[GetInternalName(h)])),
-        var name => route.Hosts.DefaultIfEmpty("*").Select(h => (h, (IReadOnlyList<string>)[name])),
-    };
+    public static IEnumerable<(string Host, IReadOnlyList<string> Names)> GetCandidates(IngressRoute route) =>
+        route.Tls switch
+        {
+            null => [],
+            IngressTlsKeywords.Auto => route.Hosts.Select(h =>
+                (h, (IReadOnlyList<string>)[GetAcmeName(h), GetInternalName(h)])
+            ),
+            IngressTlsKeywords.Internal => route.Hosts.Select(h => (h, (IReadOnlyList<string>)[GetInternalName(h)])),
+            var name => route.Hosts.DefaultIfEmpty("*").Select(h => (h, (IReadOnlyList<string>)[name])),
+        };
 }

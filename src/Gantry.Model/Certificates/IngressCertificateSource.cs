@@ -18,7 +18,10 @@ public enum IngressCertificateSource
     /// <summary>Signed by <see cref="Authority"/>.</summary>
     Internal,
 
-    /// <summary>The cluster's CA for web servers. Not the one for nodes: whoever holds a key signed by it must not pass for a manager.</summary>
+    /// <summary>
+    /// The cluster's CA for web servers. Not the one for nodes: whoever holds a key signed by it must not pass for a
+    /// manager.
+    /// </summary>
     Authority,
 
     /// <summary>The key of the account with an ACME server; it has no certificate.</summary>

@@ -12,20 +12,36 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
     public int Version { get; init; }
 
     /// <summary>The names in it.</summary>
-    public IReadOnlyList<string> Hosts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Hosts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The certificate and its intermediates, PEM.</summary>
-    public string Chain { get; init => field = value ?? ""; } = "";
+    public string Chain
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 
     /// <summary>The encrypted private key, PKCS#8 in PEM.</summary>
-    public byte[] SealedKey { get; init => field = value ?? []; } = [];
+    public byte[] SealedKey
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public DateTimeOffset ValidFrom { get; init; }
 
     public DateTimeOffset ValidUntil { get; init; }
 
     /// <summary>While an ACME server checks the host.</summary>
-    public IReadOnlyList<AcmeChallenge> Challenges { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<AcmeChallenge> Challenges
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Why it could not be obtained or renewed, for display. Null: no problem.</summary>
     public string? Problem { get; init; }
@@ -44,5 +60,8 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
     string IEncryptedObject.Description => $"the key of the certificate {Name}";
 
     IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
-        this with { SealedKey = ciphertext };
+        this with
+        {
+            SealedKey = ciphertext,
+        };
 }

@@ -22,5 +22,9 @@ public sealed record ConfigSpec(string Name, bool External = false)
     /// <summary>Expands templates in the value for each task: <c>golang</c>. Null leaves the value unchanged.</summary>
     public string? TemplateDriver { get; init; }
 
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -16,15 +16,23 @@ public sealed record Deployment(
     int ToRevision,
     DeploymentState State,
     string CreatedBy,
-    DateTimeOffset CreatedAt)
+    DateTimeOffset CreatedAt
+)
 {
     /// <summary>How many <see cref="Tasks"/> are recorded.</summary>
     public const int MaxTasks = 500;
 
-    public IReadOnlyList<ServiceDeploymentProgress> Services { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<ServiceDeploymentProgress> Services
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>All that is left to do waits for a user: <see cref="ServiceDeploymentProgress.NeedsUser"/>.</summary>
-    public bool NeedsUser => State == DeploymentState.Running && Services.Any(s => s.NeedsUser) && Services.All(s => s.NeedsUser || s.State != DeploymentState.Running);
+    public bool NeedsUser =>
+        State == DeploymentState.Running
+        && Services.Any(s => s.NeedsUser)
+        && Services.All(s => s.NeedsUser || s.State != DeploymentState.Running);
 
     /// <summary>The message given by the user who requested it; null when there was none.</summary>
     public string? Message { get; init; }
@@ -37,26 +45,53 @@ public sealed record Deployment(
     /// <summary>
     /// Overrides by <c>scale</c> and <c>update</c> that this deploy replaced with the file's values, for display.
     /// </summary>
-    public IReadOnlyList<string> ReplacedOverrides { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> ReplacedOverrides
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The actions currently available to a user; empty once the deployment has finished.</summary>
-    public IReadOnlyList<RolloutAction> AllowedActions { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<RolloutAction> AllowedActions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
     /// The outcomes of the first 500 tasks that the deployment created, as of its end. Empty while it runs.
     /// </summary>
-    public IReadOnlyList<TaskOutcome> Tasks { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<TaskOutcome> Tasks
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>How its tasks failed: the first 100.</summary>
-    public IReadOnlyList<TaskFailure> Failures { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<TaskFailure> Failures
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Settings of its tasks that engines accepted but ignore, for display.</summary>
-    public IReadOnlyList<string> EngineWarnings { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> EngineWarnings
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>After a failure: the services that were not rolled back. Empty otherwise.</summary>
-    public IReadOnlyList<KeptChange> KeptChanges { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<KeptChange> KeptChanges
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    /// <summary>The number of replicas that <see cref="DeploymentTrigger.Scale"/> asked for: a stopped service runs none of them.</summary>
+    /// <summary>
+    /// The number of replicas that <see cref="DeploymentTrigger.Scale"/> asked for: a stopped service runs none of
+    /// them.
+    /// </summary>
     public int? Replicas { get; init; }
 }
 
@@ -70,7 +105,8 @@ public sealed record KeptChange(string Service)
     public string? Reason { get; init; }
 
     /// <summary>Returns a sentence for people that follows the name of the service.</summary>
-    public string Describe() => $"{(IsRemoved ? "stays removed" : "stays at the new version")}{(Reason is null ? "" : $": {Reason}")}.";
+    public string Describe() =>
+        $"{(IsRemoved ? "stays removed" : "stays at the new version")}{(Reason is null ? "" : $": {Reason}")}.";
 }
 
 /// <summary>
@@ -78,7 +114,9 @@ public sealed record KeptChange(string Service)
 /// </summary>
 /// <param name="Task">Its name, for example <c>shop_web.1</c>.</param>
 /// <param name="Node">Null if it never had one.</param>
-/// <param name="State">As <c>gantry ps</c> shows it, for example <c>running</c>, <c>failed</c> or <c>shutdown</c>.</param>
+/// <param name="State">
+/// As <c>gantry ps</c> shows it, for example <c>running</c>, <c>failed</c> or <c>shutdown</c>.
+/// </param>
 /// <param name="ReadyAfterSeconds">From its creation until it was in service; null if it never was.</param>
 public sealed record TaskOutcome(TaskId TaskId, string Task, string? Node, string State, double? ReadyAfterSeconds);
 

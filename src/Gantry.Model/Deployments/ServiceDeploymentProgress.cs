@@ -4,7 +4,13 @@ namespace Gantry.Model.Deployments;
 /// <param name="Wanted">Tasks that must be in service (or complete) at the deployment's revision.</param>
 /// <param name="Done">How many of them are.</param>
 /// <param name="Blocked">What prevents progress, for display; null while it progresses.</param>
-public sealed record ServiceDeploymentProgress(string Service, DeploymentState State, int Wanted, int Done, string? Blocked = null)
+public sealed record ServiceDeploymentProgress(
+    string Service,
+    DeploymentState State,
+    int Wanted,
+    int Done,
+    string? Blocked = null
+)
 {
     /// <summary>Tasks of earlier revisions that are still running.</summary>
     public int Old { get; init; }

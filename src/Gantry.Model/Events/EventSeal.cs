@@ -1,26 +1,42 @@
 namespace Gantry.Model.Events;
 
 /// <summary>
-/// Proves what the events of a range of commits were when the leading manager sealed them. Seals are a chain: each names
-/// the one before it.
+/// Proves what the events of a range of commits were when the leading manager sealed them. Seals are a chain: each
+/// names the one before it.
 /// </summary>
 /// <param name="After">Revision number before the range: where the previous seal ends.</param>
 /// <param name="Until">Last revision number of the range.</param>
 /// <param name="Events">How many events are in the range.</param>
 /// <param name="Oldest">Time of the first of these events.</param>
 /// <param name="Newest">Time of the newest one.</param>
-/// <param name="Marks">16 bytes for each commit with events: 4 for its distance from <paramref name="After"/>, 12 of its HMAC.</param>
+/// <param name="Marks">
+/// 16 bytes for each commit with events: 4 for its distance from <paramref name="After"/>, 12 of its HMAC.
+/// </param>
 /// <param name="Previous">The <paramref name="Mac"/> of the previous seal; empty for the first one.</param>
 /// <param name="Mac">HMAC-SHA-256 over all of the above and <see cref="LostUntil"/>.</param>
 public sealed record EventSeal(
-    long After, long Until, int Events, DateTimeOffset Oldest, DateTimeOffset Newest, byte[] Marks, byte[] Previous, byte[] Mac)
+    long After,
+    long Until,
+    int Events,
+    DateTimeOffset Oldest,
+    DateTimeOffset Newest,
+    byte[] Marks,
+    byte[] Previous,
+    byte[] Mac
+)
 {
-    /// <summary>HMAC that proves that this seal is the oldest one because older events expired. Empty for all others.</summary>
-    public byte[] Start { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// HMAC that proves that this seal is the oldest one because older events expired. Empty for all others.
+    /// </summary>
+    public byte[] Start
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
-    /// Set when newer events than those of the previous seal had been sealed before and were gone: the time of the newest
-    /// one.
+    /// Set when newer events than those of the previous seal had been sealed before and were gone: the time of the
+    /// newest one.
     /// </summary>
     public DateTimeOffset? LostUntil { get; init; }
 }

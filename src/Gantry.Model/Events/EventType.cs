@@ -94,16 +94,20 @@ public static class EventType
     public const string TaskUnhealthy = "task.unhealthy";
 
     /// <param name="state">A final state.</param>
-    public static string FromFinalState(DeploymentState state) => state is DeploymentState.Running or DeploymentState.Unrecognized
-        ? throw new UnreachableException($"A deployment cannot end in the state {state}.")
-        : $"deployment.{state.ToString().ToLowerInvariant()}";
+    public static string FromFinalState(DeploymentState state) =>
+        state is DeploymentState.Running or DeploymentState.Unrecognized
+            ? throw new UnreachableException($"A deployment cannot end in the state {state}.")
+            : $"deployment.{state.ToString().ToLowerInvariant()}";
 
     /// <param name="state">A final state.</param>
-    public static string FromFinalState(JobRunState state) => state is JobRunState.Queued or JobRunState.Running or JobRunState.Unrecognized
-        ? throw new UnreachableException($"A job run cannot end in the state {state}.")
-        : $"job.{state.ToString().ToLowerInvariant()}";
+    public static string FromFinalState(JobRunState state) =>
+        state is JobRunState.Queued or JobRunState.Running or JobRunState.Unrecognized
+            ? throw new UnreachableException($"A job run cannot end in the state {state}.")
+            : $"job.{state.ToString().ToLowerInvariant()}";
 
     /// <param name="state">Terminal.</param>
     public static string FromFinalState(TaskState state) =>
-        state.IsTerminal() ? $"task.{state.ToDisplayString()}" : throw new UnreachableException($"A task cannot end in the state {state}.");
+        state.IsTerminal()
+            ? $"task.{state.ToDisplayString()}"
+            : throw new UnreachableException($"A task cannot end in the state {state}.");
 }

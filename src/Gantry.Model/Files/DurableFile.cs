@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Gantry.Model.Files;
 
-/// <summary>Writes small files that must survive a crash and a power loss: identities, keys, tokens, contexts.</summary>
+/// <summary>
+/// Writes small files that must survive a crash and a power loss: identities, keys, tokens, contexts.
+/// </summary>
 public static class DurableFile
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -20,7 +22,17 @@ public static class DurableFile
         File.Delete(draft);
         try
         {
-            using (var file = new FileStream(draft, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly }))
+            using (
+                var file = new FileStream(
+                    draft,
+                    new FileStreamOptions
+                    {
+                        Mode = FileMode.CreateNew,
+                        Access = FileAccess.Write,
+                        UnixCreateMode = OwnerOnly,
+                    }
+                )
+            )
             {
                 file.Write(content);
                 file.Flush(flushToDisk: true);

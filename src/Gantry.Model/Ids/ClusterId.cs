@@ -2,7 +2,9 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ids;
 
-/// <summary>Identifies the cluster that an engine object, a token or a backup belongs to. Created once, at the first start.</summary>
+/// <summary>
+/// Identifies the cluster that an engine object, a token or a backup belongs to. Created once, at the first start.
+/// </summary>
 [JsonConverter(typeof(EntityIdJsonConverter<ClusterId>))]
 public readonly record struct ClusterId(RandomId Value) : IEntityId<ClusterId>
 {

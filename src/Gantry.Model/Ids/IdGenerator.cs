@@ -2,7 +2,10 @@ using System.Security.Cryptography;
 
 namespace Gantry.Model.Ids;
 
-/// <summary>Generates ids: cryptographically random in production, seeded in tests and simulations so that runs are reproducible.</summary>
+/// <summary>
+/// Generates ids: cryptographically random in production, seeded in tests and simulations so that runs are
+/// reproducible.
+/// </summary>
 public sealed class IdGenerator
 {
     private readonly Lock _lock = new();

@@ -20,12 +20,16 @@ public readonly record struct RandomId(ulong High, ushort Low) : IComparable<Ran
     public static RandomId From(ReadOnlySpan<byte> bytes)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(bytes.Length, ByteCount);
-        return new RandomId(BinaryPrimitives.ReadUInt64BigEndian(bytes), BinaryPrimitives.ReadUInt16BigEndian(bytes[8..]));
+        return new RandomId(
+            BinaryPrimitives.ReadUInt64BigEndian(bytes),
+            BinaryPrimitives.ReadUInt16BigEndian(bytes[8..])
+        );
     }
 
-    public static RandomId Parse(string text) => TryParse(text, out var id)
-        ? id
-        : throw new FormatException($"'{text}' is not a valid ID: expected {Length} characters of a-z and 2-7.");
+    public static RandomId Parse(string text) =>
+        TryParse(text, out var id)
+            ? id
+            : throw new FormatException($"'{text}' is not a valid ID: expected {Length} characters of a-z and 2-7.");
 
     public static bool TryParse([NotNullWhen(true)] string? text, out RandomId id)
     {
@@ -52,11 +56,11 @@ public readonly record struct RandomId(ulong High, ushort Low) : IComparable<Ran
     public override int GetHashCode() => (int)(High >> 32) ^ (int)High ^ Low;
 
     public override string ToString() => string.Create(Length, this, static (letters, id) =>
-    {
-        var bits = ((UInt128)id.High << 16) | id.Low;
-        for (var i = letters.Length - 1; i >= 0; i--, bits >>= 5)
-            letters[i] = Alphabet[(int)(bits & 31)];
-    });
+        {
+            var bits = ((UInt128)id.High << 16) | id.Low;
+            for (var i = letters.Length - 1; i >= 0; i--, bits >>= 5)
+                letters[i] = Alphabet[(int)(bits & 31)];
+        });
 
     /// <summary>The first letters, as lists show them.</summary>
     public string Shown => ToString()[..ShownLength];

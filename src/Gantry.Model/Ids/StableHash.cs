@@ -4,13 +4,17 @@ using System.Text;
 
 namespace Gantry.Model.Ids;
 
-/// <summary>A hash that is the same in every process and version: tie-breaks in plans and names of engine objects depend on it.</summary>
+/// <summary>
+/// A hash that is the same in every process and version: tie-breaks in plans and names of engine objects depend on it.
+/// </summary>
 public static class StableHash
 {
     private const ulong FnvOffset = 14695981039346656037;
     private const ulong FnvPrime = 1099511628211;
 
-    /// <summary>64-bit FNV-1a of the parts' UTF-16 code units with a separator, then mixed (source: splitmix64 finaliser).</summary>
+    /// <summary>
+    /// 64-bit FNV-1a of the parts' UTF-16 code units with a separator, then mixed (source: splitmix64 finaliser).
+    /// </summary>
     public static ulong Compute(string first, string second, int number)
     {
         var hash = Add(Add(FnvOffset, first), second);

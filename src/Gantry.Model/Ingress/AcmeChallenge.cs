@@ -5,6 +5,8 @@ namespace Gantry.Model.Ingress;
 /// <param name="Answer">The key authorization (RFC 8555, 8.1).</param>
 public sealed record AcmeChallenge(string Token, string Answer)
 {
-    /// <summary>The host whose certificate must contain the answer (TLS-ALPN-01, RFC 8737). Null: the server asks over HTTP.</summary>
+    /// <summary>
+    /// The host whose certificate must contain the answer (TLS-ALPN-01, RFC 8737). Null: the server asks over HTTP.
+    /// </summary>
     public string? TlsHost { get; init; }
 }

@@ -7,16 +7,32 @@ public sealed record IngressConfig(IReadOnlyList<IngressBackendService> Services
 {
     public static readonly IngressConfig None = new([]);
 
-    public IReadOnlyList<IngressCertificate> Certificates { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<IngressCertificate> Certificates
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The secrets with passwords that routes ask for.</summary>
-    public IReadOnlyList<IngressBasicAuthSecret> Passwords { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<IngressBasicAuthSecret> Passwords
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Responses to the ACME challenges that validate a host.</summary>
-    public IReadOnlyList<AcmeChallenge> Challenges { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<AcmeChallenge> Challenges
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>TCP ports that services publish themselves: the ingress leaves them alone.</summary>
-    public IReadOnlyList<IngressPortConflict> PublishedPorts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<IngressPortConflict> PublishedPorts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Set by the worker: the port for redirects to HTTPS. 0: there is none.</summary>
     public int HttpsPort { get; init; }
@@ -25,7 +41,11 @@ public sealed record IngressConfig(IReadOnlyList<IngressBackendService> Services
     /// Set by the worker: addresses of proxies in front of the ingress, CIDR. Only they may report the client's
     /// address.
     /// </summary>
-    public IReadOnlyList<string> TrustedProxies { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> TrustedProxies
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Set by the worker. Null: <see cref="IngressLimits.Default"/>.</summary>
     public IngressLimits? Limits { get; init; }
@@ -33,23 +53,35 @@ public sealed record IngressConfig(IReadOnlyList<IngressBackendService> Services
 
 /// <summary>A service with routes, and the addresses at which the node reaches its tasks.</summary>
 /// <param name="Backends">Addresses of tasks in service, without ports.</param>
-public sealed record IngressBackendService(string Stack, string Service, IReadOnlyList<IngressRoute> Routes, IReadOnlyList<string> Backends)
+public sealed record IngressBackendService(
+    string Stack,
+    string Service,
+    IReadOnlyList<IngressRoute> Routes,
+    IReadOnlyList<string> Backends
+)
 {
     public string FullName => $"{Stack}_{Service}";
 
     /// <summary>Requests wait until it is resumed.</summary>
     public bool IsPaused { get; init; }
 
-    /// <summary>During an update that changes the port of a route: the ports of the old tasks, by <see cref="FormatKey"/>. Null: there are none.</summary>
+    /// <summary>
+    /// During an update that changes the port of a route: the ports of the old tasks, by <see cref="FormatKey"/>. Null:
+    /// there are none.
+    /// </summary>
     public IReadOnlyDictionary<string, int>? EarlierPorts { get; init; }
 
-    /// <summary>The full names of the services that its <see cref="ForwardAuthPolicy"/>s ask, by the name in their address. Null: none.</summary>
+    /// <summary>
+    /// The full names of the services that its <see cref="ForwardAuthPolicy"/>s ask, by the name in their address.
+    /// Null: none.
+    /// </summary>
     public IReadOnlyDictionary<string, string>? AuthServices { get; init; }
 
     public static string FormatKey(string backend, IngressRoute route) => $"{backend} {route.Claims.First()}";
 
     /// <summary>The port on which one of <see cref="Backends"/> answers a route.</summary>
-    public int GetPort(string backend, IngressRoute route) => EarlierPorts?.GetValueOrDefault(FormatKey(backend, route), route.Port) ?? route.Port;
+    public int GetPort(string backend, IngressRoute route) =>
+        EarlierPorts?.GetValueOrDefault(FormatKey(backend, route), route.Port) ?? route.Port;
 }
 
 /// <summary>A certificate in the ingress configuration.</summary>
@@ -91,7 +123,11 @@ public sealed record IngressPortConflict(int Port, string Service);
 /// <param name="Program"><see cref="GetProgramIdentity"/> its executable.</param>
 public sealed record IngressStatus(string Config, string Program)
 {
-    public IReadOnlyList<ServiceIngressTraffic> Traffic { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<ServiceIngressTraffic> Traffic
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <param name="config">As sent.</param>
     public static string ComputeHash(ReadOnlySpan<byte> config) => Convert.ToHexStringLower(SHA256.HashData(config));

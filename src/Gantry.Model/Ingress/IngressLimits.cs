@@ -6,6 +6,8 @@ namespace Gantry.Model.Ingress;
 /// <param name="KeepAliveTimeout">How long a connection may be idle between two requests.</param>
 public sealed record IngressLimits(int MaxHeaderBytes, TimeSpan HeaderTimeout, TimeSpan KeepAliveTimeout)
 {
-    /// <summary>The size is that of Caddy and Traefik, the times are Traefik's read timeout and Caddy's idle timeout.</summary>
+    /// <summary>
+    /// The size is that of Caddy and Traefik, the times are Traefik's read timeout and Caddy's idle timeout.
+    /// </summary>
     public static readonly IngressLimits Default = new(1 << 20, TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5));
 }

@@ -2,21 +2,32 @@ using System.Collections.ObjectModel;
 
 namespace Gantry.Model.Ingress;
 
-/// <summary>Which HTTP requests from outside the cluster a service answers, and how they are passed on (<c>x-gantry.ingress</c>).</summary>
+/// <summary>
+/// Which HTTP requests from outside the cluster a service answers, and how they are passed on
+/// (<c>x-gantry.ingress</c>).
+/// </summary>
 /// <param name="Port">The port in the container.</param>
 public sealed record IngressRoute(int Port)
 {
     /// <summary>
-    /// In lower case, without port and trailing dot. <c>*.example.com</c> stands for every name with exactly one label before
-    /// <c>example.com</c>. Empty: every host.
+    /// In lower case, without port and trailing dot. <c>*.example.com</c> stands for every name with exactly one label
+    /// before <c>example.com</c>. Empty: every host.
     /// </summary>
-    public IReadOnlyList<string> Hosts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Hosts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
-    /// Whole segments at the beginning of the path: <c>/api</c> stands for <c>/api</c> and <c>/api/users</c>, and <c>/api*</c> also
-    /// for <c>/api.php</c>. Empty: every path.
+    /// Whole segments at the beginning of the path: <c>/api</c> stands for <c>/api</c> and <c>/api/users</c>, and
+    /// <c>/api*</c> also for <c>/api.php</c>. Empty: every path.
     /// </summary>
-    public IReadOnlyList<string> Paths { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Paths
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary><see cref="IngressTlsKeywords"/>, or the name of a certificate. Null: plain HTTP only.</summary>
     public string? Tls { get; init; }
@@ -37,10 +48,18 @@ public sealed record IngressRoute(int Port)
     public bool IsPermanent { get; init; }
 
     /// <summary>Request headers to set; an empty value removes one.</summary>
-    public IReadOnlyDictionary<string, string> RequestHeaders { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> RequestHeaders
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Response headers to set; an empty value removes one.</summary>
-    public IReadOnlyDictionary<string, string> ResponseHeaders { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> ResponseHeaders
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Full name of a secret with lines as written by <c>htpasswd</c>. Null: no password.</summary>
     public string? BasicAuth { get; init; }
@@ -48,17 +67,31 @@ public sealed record IngressRoute(int Port)
     /// <summary>Null: no other service is asked whether a request may pass.</summary>
     public ForwardAuthPolicy? ForwardAuth { get; init; }
 
-    /// <summary>Origins whose pages may read the responses, or <c>*</c>. Empty: the service handles CORS itself.</summary>
-    public IReadOnlyList<string> CorsOrigins { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// Origins whose pages may read the responses, or <c>*</c>. Empty: the service handles CORS itself.
+    /// </summary>
+    public IReadOnlyList<string> CorsOrigins
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Text responses are compressed for clients that accept it.</summary>
     public bool Compresses { get; init; }
 
     /// <summary>CIDR. Empty: every address.</summary>
-    public IReadOnlyList<string> Allow { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Allow
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>CIDR, refused even if allowed.</summary>
-    public IReadOnlyList<string> Deny { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Deny
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Null: no limit.</summary>
     public RateLimit? RateLimit { get; init; }

@@ -16,9 +16,12 @@ public sealed record JobRun(
     int Revision,
     JobTrigger Trigger,
     JobRunState State,
-    DateTimeOffset CreatedAt)
+    DateTimeOffset CreatedAt
+)
 {
-    /// <summary>The time in the schedule that it belongs to; null unless the trigger is <see cref="JobTrigger.Cron"/>.</summary>
+    /// <summary>
+    /// The time in the schedule that it belongs to; null unless the trigger is <see cref="JobTrigger.Cron"/>.
+    /// </summary>
     public DateTimeOffset? ScheduledFor { get; init; }
 
     /// <summary>When its first task was allowed to start.</summary>

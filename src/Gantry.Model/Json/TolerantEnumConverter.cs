@@ -12,11 +12,15 @@ public sealed class TolerantEnumConverter<TEnum> : JsonConverter<TEnum>
 {
     private const string Fallback = "Unrecognized";
 
-    private static readonly Dictionary<TEnum, string> Texts =
-        Enum.GetValues<TEnum>().Distinct().ToDictionary(v => v, v => JsonNamingPolicy.CamelCase.ConvertName(v.ToString()));
+    private static readonly Dictionary<TEnum, string> Texts = Enum.GetValues<TEnum>()
+        .Distinct()
+        .ToDictionary(v => v, v => JsonNamingPolicy.CamelCase.ConvertName(v.ToString()));
 
-    private static readonly Dictionary<string, TEnum> Values =
-        Texts.ToDictionary(p => p.Value, p => p.Key, StringComparer.OrdinalIgnoreCase);
+    private static readonly Dictionary<string, TEnum> Values = Texts.ToDictionary(
+        p => p.Value,
+        p => p.Key,
+        StringComparer.OrdinalIgnoreCase
+    );
 
     private static readonly TEnum? Unknown = Enum.TryParse<TEnum>(Fallback, out var member) ? member : null;
 

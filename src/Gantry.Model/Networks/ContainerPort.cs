@@ -13,6 +13,8 @@ public sealed record ContainerPort(int Port, string Protocol, string? Name = nul
     public static ContainerPort? ParseExposed(string text)
     {
         var parts = text.Split('/');
-        return int.TryParse(parts[0], CultureInfo.InvariantCulture, out var port) ? new ContainerPort(port, parts.Length > 1 ? parts[1] : "tcp") : null;
+        return int.TryParse(parts[0], CultureInfo.InvariantCulture, out var port)
+            ? new ContainerPort(port, parts.Length > 1 ? parts[1] : "tcp")
+            : null;
     }
 }

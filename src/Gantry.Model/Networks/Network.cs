@@ -15,18 +15,28 @@ public sealed record Network(string? Stack, NetworkSpec Spec, IReadOnlyDictionar
     /// Why a node cannot get a subnet, or a replacement for one that it cannot use, for display. Written only by
     /// Allocate.
     /// </summary>
-    public IReadOnlyDictionary<NodeId, string> Problems { get; init => field = value ?? ReadOnlyDictionary<NodeId, string>.Empty; } = ReadOnlyDictionary<NodeId, string>.Empty;
+    public IReadOnlyDictionary<NodeId, string> Problems
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<NodeId, string>.Empty;
+    } = ReadOnlyDictionary<NodeId, string>.Empty;
 
     /// <summary>
-    /// The blocks of the file's subnet from which each node gives addresses, CIDR. Empty unless <see cref="NetworkSpec.HasOneSubnet"/>.
-    /// Written only by Allocate.
+    /// The blocks of the file's subnet from which each node gives addresses, CIDR. Empty unless
+    /// <see cref="NetworkSpec.HasOneSubnet"/>. Written only by Allocate.
     /// </summary>
-    public IReadOnlyDictionary<NodeId, IReadOnlyList<string>> Blocks { get; init => field = value ?? ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty; } =
-        ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty;
+    public IReadOnlyDictionary<NodeId, IReadOnlyList<string>> Blocks
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty;
+    } = ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty;
 
     /// <summary>The same for the IPv6 subnet, which is always one on all nodes. Written only by Allocate.</summary>
-    public IReadOnlyDictionary<NodeId, IReadOnlyList<string>> Ipv6Blocks { get; init => field = value ?? ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty; } =
-        ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty;
+    public IReadOnlyDictionary<NodeId, IReadOnlyList<string>> Ipv6Blocks
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty;
+    } = ReadOnlyDictionary<NodeId, IReadOnlyList<string>>.Empty;
 
     public string Name => Spec.Name;
 }

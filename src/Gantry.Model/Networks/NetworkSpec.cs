@@ -10,9 +10,16 @@ namespace Gantry.Model.Networks;
 /// <param name="External">Must exist already; Gantry never creates or removes it.</param>
 public sealed record NetworkSpec(string Name, bool External = false)
 {
-    public string Driver { get; init => field = value ?? "bridge"; } = "bridge";
+    public string Driver
+    {
+        get;
+        init => field = value ?? "bridge";
+    } = "bridge";
 
-    /// <summary>Whether each node has a bridge for it. The engine's overlay driver works only in a swarm; Gantry connects bridges instead.</summary>
+    /// <summary>
+    /// Whether each node has a bridge for it. The engine's overlay driver works only in a swarm; Gantry connects
+    /// bridges instead.
+    /// </summary>
     public bool IsBridge => Driver is "bridge" or "overlay";
 
     public bool Internal { get; init; }
@@ -22,7 +29,10 @@ public sealed record NetworkSpec(string Name, bool External = false)
     /// <summary>Whether containers on different nodes reach each other on it.</summary>
     public bool SpansNodes => !External && IsBridge;
 
-    /// <summary>Whether all nodes have the same subnet, the one from the file, and each gives addresses from its own blocks of it.</summary>
+    /// <summary>
+    /// Whether all nodes have the same subnet, the one from the file, and each gives addresses from its own blocks of
+    /// it.
+    /// </summary>
     public bool HasOneSubnet => SpansNodes && Subnet is not null;
 
     /// <summary>Set by the file, and used instead of an allocated subnet. CIDR.</summary>
@@ -40,11 +50,21 @@ public sealed record NetworkSpec(string Name, bool External = false)
     /// <summary>Within <see cref="Ipv6Subnet"/>.</summary>
     public IpamSpec? Ipv6Addresses { get; init; }
 
-    public IReadOnlyDictionary<string, string> Options { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Options
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
-    /// <summary>The IPv6 subnet on all nodes: the file's, or a unique local one (RFC 4193) that follows from the names. CIDR.</summary>
+    /// <summary>
+    /// The IPv6 subnet on all nodes: the file's, or a unique local one (RFC 4193) that follows from the names. CIDR.
+    /// </summary>
     /// <returns>Null without <see cref="EnableIpv6"/>.</returns>
     public string? GetIpv6Subnet(string clusterId)
     {

@@ -7,7 +7,10 @@ namespace Gantry.Model.Networks;
 /// <summary>Arithmetic with the subnets of networks, IPv4 and IPv6 alike.</summary>
 public static class NetworkSubnetCalculator
 {
-    /// <summary>As many as <see cref="NodeSubnetCalculator.GetVirtualRange"/> has, so that each virtual IPv4 address has an IPv6 one.</summary>
+    /// <summary>
+    /// As many as <see cref="NodeSubnetCalculator.GetVirtualRange"/> has, so that each virtual IPv4 address has an IPv6
+    /// one.
+    /// </summary>
     private const int VirtualBits = 32 - NodeSubnetCalculator.PrefixLength;
 
     /// <param name="rawText">
@@ -25,21 +28,28 @@ public static class NetworkSubnetCalculator
     /// <summary>The end of an IPv6 subnet, whose addresses stand for services.</summary>
     /// <returns>Null for IPv4, and for a subnet smaller than a /112.</returns>
     public static IPNetwork? GetVirtualRange(IPNetwork subnet) =>
-        subnet.BaseAddress.IsIpv6() && subnet.GetHostBits() >= VirtualBits + 2 ? CreateRange(subnet.GetAddressAt(subnet.GetSize() - (1u << VirtualBits)), VirtualBits) : null;
+        subnet.BaseAddress.IsIpv6() && subnet.GetHostBits() >= VirtualBits + 2
+            ? CreateRange(subnet.GetAddressAt(subnet.GetSize() - (1u << VirtualBits)), VirtualBits)
+            : null;
 
     /// <summary>The virtual IPv6 address of the service that has a virtual IPv4 address.</summary>
     /// <returns>Null if the subnet has no room for any.</returns>
-    public static IPAddress? GetVirtualAddress(IPNetwork subnet, IPAddress ipv4) => GetVirtualRange(subnet)?.GetAddressAt(ToNumber(ipv4) % (1u << VirtualBits));
+    public static IPAddress? GetVirtualAddress(IPNetwork subnet, IPAddress ipv4) =>
+        GetVirtualRange(subnet)?.GetAddressAt(ToNumber(ipv4) % (1u << VirtualBits));
 
     /// <param name="one">CIDR, like <paramref name="other"/>.</param>
     public static bool Overlaps(string one, string other) => IPNetwork.Parse(one).Overlaps(IPNetwork.Parse(other));
 
-    public static bool Overlaps(this IPNetwork one, IPNetwork other) => one.Contains(other.BaseAddress) || other.Contains(one.BaseAddress);
+    public static bool Overlaps(this IPNetwork one, IPNetwork other) =>
+        one.Contains(other.BaseAddress) || other.Contains(one.BaseAddress);
 
-    /// <summary>Whether a connection to this address goes to the machine itself, as it does for 0.0.0.0 and ::.</summary>
-    public static bool IsLoopback(IPAddress address) => address.IsIPv4MappedToIPv6
-        ? IsLoopback(address.MapToIPv4())
-        : IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+    /// <summary>
+    /// Whether a connection to this address goes to the machine itself, as it does for 0.0.0.0 and ::.
+    /// </summary>
+    public static bool IsLoopback(IPAddress address) =>
+        address.IsIPv4MappedToIPv6
+            ? IsLoopback(address.MapToIPv4())
+            : IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     public static bool IsIpv6(this IPAddress address) => address.AddressFamily == AddressFamily.InterNetworkV6;
 
@@ -76,17 +86,29 @@ public static class NetworkSubnetCalculator
         var inside = addresses.Where(range.Contains).ToList();
         if (inside.Count == 0)
             return [range];
-        return range.GetHostBits() == 0 ? [] : range.Split(range.GetHostBits() - 1).SelectMany(half => half.Without(inside));
+        return range.GetHostBits() == 0
+            ? []
+            : range.Split(range.GetHostBits() - 1).SelectMany(half => half.Without(inside));
     }
 
     public static IPNetwork CreateRange(IPAddress first, int hostBits) => new(first, GetBitLength(first) - hostBits);
 
-    /// <summary>The addresses of a subnet that no container gets: its own, the gateway's, the broadcast address, and those that the file reserves.</summary>
+    /// <summary>
+    /// The addresses of a subnet that no container gets: its own, the gateway's, the broadcast address, and those that
+    /// the file reserves.
+    /// </summary>
     public static IEnumerable<IPAddress> GetReservedAddresses(IPNetwork subnet, IpamSpec? ipam) =>
-        [subnet.BaseAddress, GetGateway(subnet, ipam?.Gateway), subnet.GetAddressAt(subnet.GetSize() - 1), .. (ipam?.Reserved.Values ?? []).Select(IPAddress.Parse)];
+        [
+            subnet.BaseAddress,
+            GetGateway(subnet, ipam?.Gateway),
+            subnet.GetAddressAt(subnet.GetSize() - 1),
+            .. (ipam?.Reserved.Values ?? []).Select(IPAddress.Parse),
+        ];
 
     private static int GetBitLength(IPAddress address) => address.IsIpv6() ? 128 : 32;
 
     private static UInt128 ToNumber(IPAddress address) =>
-        address.IsIpv6() ? BinaryPrimitives.ReadUInt128BigEndian(address.GetAddressBytes()) : BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes());
+        address.IsIpv6()
+            ? BinaryPrimitives.ReadUInt128BigEndian(address.GetAddressBytes())
+            : BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes());
 }

@@ -4,15 +4,27 @@ namespace Gantry.Model.Networks;
 /// <param name="Peers">The other nodes of the mesh.</param>
 /// <param name="Services">The services on the node's networks.</param>
 /// <param name="Containers">The node's own running containers.</param>
-public sealed record NodeNetworkStatus(IReadOnlyList<MeshPeer> Peers, IReadOnlyList<ServiceEndpointStatus> Services, IReadOnlyList<ContainerAddress> Containers)
+public sealed record NodeNetworkStatus(
+    IReadOnlyList<MeshPeer> Peers,
+    IReadOnlyList<ServiceEndpointStatus> Services,
+    IReadOnlyList<ContainerAddress> Containers
+)
 {
-    public string Node { get; init => field = value ?? ""; } = "";
+    public string Node
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 
     /// <summary>Why the node cannot reach others or publish ports, for display; null if it can.</summary>
     public string? Problem { get; init; }
 
     /// <summary>The backends of the node's ingress; empty if the node runs no ingress.</summary>
-    public IReadOnlyList<IngressBackendStatus> Ingress { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<IngressBackendStatus> Ingress
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
     /// Why requests do not reach the ingress or are not routed as configured; null if there is no problem.
@@ -30,22 +42,48 @@ public sealed record IngressBackendStatus(string Service, IReadOnlyList<string> 
 /// <param name="LastHandshake">When both last agreed on keys. Null: never, or without encryption.</param>
 /// <param name="RoundTripMilliseconds">Null: no answer.</param>
 /// <param name="Mtu">The largest packet in bytes.</param>
-public sealed record MeshPeer(string Node, string? Endpoint, DateTimeOffset? LastHandshake, long ReceivedBytes, long SentBytes, double? RoundTripMilliseconds, int Mtu);
+public sealed record MeshPeer(
+    string Node,
+    string? Endpoint,
+    DateTimeOffset? LastHandshake,
+    long ReceivedBytes,
+    long SentBytes,
+    double? RoundTripMilliseconds,
+    int Mtu
+);
 
 /// <summary>Where a node routes clients of a service on a network.</summary>
 /// <param name="Service">Full name.</param>
 /// <param name="Names">Addresses of replicas that DNS answers with.</param>
 /// <param name="VirtualAddress">Null if the service has none there.</param>
 /// <param name="Targets">Where the kernel routes connections to the virtual address.</param>
-public sealed record ServiceEndpointStatus(string Network, string Service, IReadOnlyList<string> Names, string? VirtualAddress, IReadOnlyList<string> Targets)
+public sealed record ServiceEndpointStatus(
+    string Network,
+    string Service,
+    IReadOnlyList<string> Names,
+    string? VirtualAddress,
+    IReadOnlyList<string> Targets
+)
 {
     /// <summary>The service's complete name in DNS, for example <c>web.shop.gantry.internal</c>.</summary>
-    public string DnsName { get; init => field = value ?? ""; } = "";
+    public string DnsName
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 
     /// <summary>The replicas by their own names, for example <c>1.web.shop.gantry.internal</c>.</summary>
-    public IReadOnlyList<DnsAddressRecord> Replicas { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<DnsAddressRecord> Replicas
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyList<ContainerPort> Ports { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<ContainerPort> Ports
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>A DNS name and an address that it resolves to.</summary>

@@ -2,7 +2,9 @@ using System.Net;
 
 namespace Gantry.Model.Networks;
 
-/// <summary>Rules for the part of the address pool that belongs to a node. Its networks get their subnets from it.</summary>
+/// <summary>
+/// Rules for the part of the address pool that belongs to a node. Its networks get their subnets from it.
+/// </summary>
 public static class NodeSubnetCalculator
 {
     public const int PrefixLength = 18;
@@ -19,9 +21,11 @@ public static class NodeSubnetCalculator
     public static IPAddress GetNodeAddress(IPNetwork range) => range.GetAddressAt(range.GetSize() - OwnFromEnd);
 
     /// <summary>
-    /// The range of virtual addresses, each of which stands for the replicas of a service: the last part of the pool, which no
-    /// node gets. Null for a pool of less than four parts.
+    /// The range of virtual addresses, each of which stands for the replicas of a service: the last part of the pool,
+    /// which no node gets. Null for a pool of less than four parts.
     /// </summary>
     public static IPNetwork? GetVirtualRange(string pool) =>
-        PrefixLength - IPNetwork.Parse(pool).PrefixLength is >= 2 and var bits ? GetNodeRange(pool, (1 << bits) - 1) : null;
+        PrefixLength - IPNetwork.Parse(pool).PrefixLength is >= 2 and var bits
+            ? GetNodeRange(pool, (1 << bits) - 1)
+            : null;
 }

@@ -20,7 +20,10 @@ public sealed record EncodedJoinToken(string Authority, JoinTokenId Id, string S
         token = null;
         if (!text.StartsWith(Prefix, StringComparison.Ordinal))
             return false;
-        if (text[Prefix.Length..].Split('-') is not [var authority, var id, var secret] || !RandomId.TryParse(id, out var parsed))
+        if (
+            text[Prefix.Length..].Split('-') is not [var authority, var id, var secret]
+            || !RandomId.TryParse(id, out var parsed)
+        )
             return false;
         if (authority.Length != AuthorityLength || secret.Length != SecretLength || !IsHex(authority) || !IsHex(secret))
             return false;

@@ -6,7 +6,11 @@ namespace Gantry.Model.Nodes;
 /// <summary><c>{"SSD":3}</c></summary>
 public sealed class GenericResourceDictionaryConverter : JsonConverter<GenericResourceDictionary>
 {
-    public override GenericResourceDictionary Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    public override GenericResourceDictionary Read(
+        ref Utf8JsonReader reader,
+        Type typeToConvert,
+        JsonSerializerOptions options
+    )
     {
         if (reader.TokenType != JsonTokenType.StartObject)
             throw new JsonException("Resource counts must be a JSON object with a number for each kind of resource.");

@@ -9,7 +9,14 @@ namespace Gantry.Model.Nodes;
 /// <param name="SecretHash">SHA-256 of the secret part.</param>
 /// <param name="UsesLeft">How many machines may still join with it.</param>
 public sealed record JoinToken(
-    JoinTokenId Id, NodeRole Role, byte[] SecretHash, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt, int UsesLeft, string CreatedBy)
+    JoinTokenId Id,
+    NodeRole Role,
+    byte[] SecretHash,
+    DateTimeOffset CreatedAt,
+    DateTimeOffset ExpiresAt,
+    int UsesLeft,
+    string CreatedBy
+)
 {
     public bool IsOpen(DateTimeOffset now) => UsesLeft > 0 && now < ExpiresAt;
 }

@@ -17,31 +17,62 @@ public sealed record Node(
     string Address,
     ReportedNodeProperties Facts,
     int Index,
-    DateTimeOffset CreatedAt)
+    DateTimeOffset CreatedAt
+)
 {
-    /// <summary>True for a server that runs its worker in the same process: the node is both manager and worker.</summary>
+    /// <summary>
+    /// True for a server that runs its worker in the same process: the node is both manager and worker.
+    /// </summary>
     public bool IsManager { get; init; }
 
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
-    public NodeResourceUsage Usage { get; init => field = value ?? NodeResourceUsage.None; } = NodeResourceUsage.None;
+    public NodeResourceUsage Usage
+    {
+        get;
+        init => field = value ?? NodeResourceUsage.None;
+    } = NodeResourceUsage.None;
 
     /// <summary>
     /// Subnets of foreign networks on its engine, CIDR, for example of another cluster or of compose. Never allocated
     /// to ours.
     /// </summary>
-    public IReadOnlyList<string> ForeignRanges { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> ForeignRanges
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    /// <summary>Named volumes on its engine that Gantry did not create: used where a file names them, never removed.</summary>
-    public IReadOnlyList<string> ForeignVolumes { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// Named volumes on its engine that Gantry did not create: used where a file names them, never removed.
+    /// </summary>
+    public IReadOnlyList<string> ForeignVolumes
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Subnets that it was assigned but cannot use, as reported by its worker.</summary>
-    public IReadOnlyList<SubnetConflict> RefusedRanges { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<SubnetConflict> RefusedRanges
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Published ports that it leaves to local processes, as reported by its worker.</summary>
-    public IReadOnlyList<ConflictingPort> HeldPorts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<ConflictingPort> HeldPorts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    /// <summary>Why requests from outside do not reach its ingress, as reported by its worker. Null: no problem.</summary>
+    /// <summary>
+    /// Why requests from outside do not reach its ingress, as reported by its worker. Null: no problem.
+    /// </summary>
     public string? IngressProblem { get; init; }
 
     /// <summary>
@@ -50,13 +81,23 @@ public sealed record Node(
     /// </summary>
     public IReadOnlyList<NetworkSpec>? MadeNetworks { get; init; }
 
-    /// <summary>The cluster's volumes as they exist on its engine, and the foreign ones that it uses. Null: not reported yet.</summary>
+    /// <summary>
+    /// The cluster's volumes as they exist on its engine, and the foreign ones that it uses. Null: not reported yet.
+    /// </summary>
     public IReadOnlyList<VolumeSpec>? MadeVolumes { get; init; }
 
-    /// <summary>The generation and state of its local volumes. A volume that Gantry has never used is not listed.</summary>
-    public IReadOnlyList<VolumeCopy> VolumeCopies { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// The generation and state of its local volumes. A volume that Gantry has never used is not listed.
+    /// </summary>
+    public IReadOnlyList<VolumeCopy> VolumeCopies
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    /// <summary>Null: it cannot encrypt traffic to other nodes, because WireGuard is missing or its worker is too old.</summary>
+    /// <summary>
+    /// Null: it cannot encrypt traffic to other nodes, because WireGuard is missing or its worker is too old.
+    /// </summary>
     public WireGuardIdentity? Mesh { get; init; }
 
     /// <summary>When its worker last repaired packet rules that another process had changed. Null: never.</summary>
@@ -85,13 +126,23 @@ public sealed record Node(
     /// </summary>
     public string? Authority { get; init; }
 
-    /// <summary>The token that it last joined with: if the same machine repeats the request with it, it gets the same answer.</summary>
+    /// <summary>
+    /// The token that it last joined with: if the same machine repeats the request with it, it gets the same answer.
+    /// </summary>
     public JoinTokenId? JoinedWith { get; init; }
 
-    /// <summary>When it was lost within the last minutes: after each loss, a flapping node waits longer for new tasks.</summary>
-    public IReadOnlyList<DateTimeOffset> Losses { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// When it was lost within the last minutes: after each loss, a flapping node waits longer for new tasks.
+    /// </summary>
+    public IReadOnlyList<DateTimeOffset> Losses
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    /// <summary>The node gets no new tasks before this time, because it was lost repeatedly. Null: no restriction.</summary>
+    /// <summary>
+    /// The node gets no new tasks before this time, because it was lost repeatedly. Null: no restriction.
+    /// </summary>
     public DateTimeOffset? SettledAt { get; init; }
 
     /// <summary>The disk of its engine is too full for another image.</summary>

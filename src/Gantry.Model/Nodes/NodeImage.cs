@@ -8,10 +8,18 @@ namespace Gantry.Model.Nodes;
 public sealed record NodeImage(string Id, long Bytes)
 {
     /// <summary>Names with their tags, as the engine lists them.</summary>
-    public IReadOnlyList<string> Tags { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Tags
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary><c>name@sha256:…</c>; empty if it was built or loaded there and comes from no registry.</summary>
-    public IReadOnlyList<string> Digests { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Digests
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The image's exact identity: its registry digest, or else its ID.</summary>
     public string Identity => Digests is [var digest, ..] ? digest : Id;

@@ -15,10 +15,14 @@ public enum NodeState
 
     /// <summary>Its worker is connected, but its engine does not respond.</summary>
     EngineDown,
+
     /// <summary>Without heartbeats for so long that its tasks are replaced elsewhere.</summary>
     Down,
 
-    /// <summary>Missed its last heartbeats, or its worker was stopped. Its tasks stay, and get new traffic only if no other replica can take it.</summary>
+    /// <summary>
+    /// Missed its last heartbeats, or its worker was stopped. Its tasks stay, and get new traffic only if no other
+    /// replica can take it.
+    /// </summary>
     Suspected,
 
     /// <summary>Its worker supports no protocol version that this manager knows. Its tasks keep running.</summary>

@@ -3,7 +3,9 @@ using Gantry.Model.Secrets;
 namespace Gantry.Model.Registries;
 
 /// <summary>A login that pulls may use.</summary>
-/// <param name="Secret">The login as JSON, encrypted with the cluster's key; passed to a worker only for the duration of a pull.</param>
+/// <param name="Secret">
+/// The login as JSON, encrypted with the cluster's key; passed to a worker only for the duration of a pull.
+/// </param>
 public sealed record StoredRegistryLogin(string Host, string Username, byte[] Secret, DateTimeOffset UpdatedAt)
     : IEncryptedObject
 {
@@ -12,5 +14,8 @@ public sealed record StoredRegistryLogin(string Host, string Username, byte[] Se
     string IEncryptedObject.Description => $"the login for registry {Host}";
 
     IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
-        this with { Secret = ciphertext };
+        this with
+        {
+            Secret = ciphertext,
+        };
 }

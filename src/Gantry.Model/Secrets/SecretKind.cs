@@ -15,6 +15,9 @@ public enum SecretKind
     /// <summary>A configuration file: stored and delivered in the same way, but it may be shown.</summary>
     Config,
 
-    /// <summary>A certificate with its private key, on its way to an ingress. Stored as a <see cref="Certificates.StoredIngressCertificate"/>.</summary>
+    /// <summary>
+    /// A certificate with its private key, on its way to an ingress. Stored as a
+    /// <see cref="Certificates.StoredIngressCertificate"/>.
+    /// </summary>
     Certificate,
 }

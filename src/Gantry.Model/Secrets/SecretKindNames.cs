@@ -4,5 +4,11 @@ namespace Gantry.Model.Secrets;
 public static class SecretKindNames
 {
     /// <summary>The word for display: <c>secret</c> or <c>config</c>.</summary>
-    public static string Format(SecretKind kind) => kind switch { SecretKind.Config => "config", SecretKind.Certificate => "certificate", SecretKind.Secret or SecretKind.Unrecognized or _ => "secret" };
+    public static string Format(SecretKind kind) =>
+        kind switch
+        {
+            SecretKind.Config => "config",
+            SecretKind.Certificate => "certificate",
+            SecretKind.Secret or SecretKind.Unrecognized or _ => "secret",
+        };
 }

@@ -3,8 +3,8 @@ using System.Collections.ObjectModel;
 namespace Gantry.Model.Secrets;
 
 /// <summary>
-/// A secret that files declare, and the source of its value: one of a file, a variable, a plug-in, or the cluster. The value
-/// itself is never stored here.
+/// A secret that files declare, and the source of its value: one of a file, a variable, a plug-in, or the cluster. The
+/// value itself is never stored here.
 /// </summary>
 /// <param name="Name">Name in the cluster: <c>STACK_KEY</c>, or as given in the file.</param>
 /// <param name="External">It exists already, and is not created or removed with a stack.</param>
@@ -25,5 +25,9 @@ public sealed record SecretSpec(string Name, bool External = false)
     /// <summary>Expands templates in the value for each task: <c>golang</c>. Null leaves the value unchanged.</summary>
     public string? TemplateDriver { get; init; }
 
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -8,21 +8,38 @@ namespace Gantry.Model.Secrets;
 /// </summary>
 /// <param name="Sealed">The encrypted value.</param>
 /// <param name="Fingerprint">Equal for equal values. Keyed, so that a value cannot be guessed from it.</param>
-public sealed record StoredSecretVersion(SecretKind Kind, string Name, int Version, byte[] Sealed, string Fingerprint, DateTimeOffset CreatedAt, string CreatedBy)
-    : IEncryptedObject
+public sealed record StoredSecretVersion(
+    SecretKind Kind,
+    string Name,
+    int Version,
+    byte[] Sealed,
+    string Fingerprint,
+    DateTimeOffset CreatedAt,
+    string CreatedBy
+) : IEncryptedObject
 {
-    /// <summary>The stack whose files define it, and with which it is removed; null if it was created by hand.</summary>
+    /// <summary>
+    /// The stack whose files define it, and with which it is removed; null if it was created by hand.
+    /// </summary>
     public string? Stack { get; init; }
 
     /// <summary>The older version whose value it has, after a rollback. Null otherwise.</summary>
     public int? RestoredVersion { get; init; }
 
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     byte[] IEncryptedObject.Ciphertext => Sealed;
 
     string IEncryptedObject.Description => $"version {Version} of the {SecretKindNames.Format(Kind)} {Name}";
 
     IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
-        this with { Sealed = ciphertext, Fingerprint = fingerprint };
+        this with
+        {
+            Sealed = ciphertext,
+            Fingerprint = fingerprint,
+        };
 }

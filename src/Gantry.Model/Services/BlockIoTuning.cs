@@ -6,19 +6,39 @@ public sealed record BlockIoTuning
     /// <summary>10 to 1000; 0 is the engine's default.</summary>
     public int Weight { get; init; }
 
-    public IReadOnlyList<BlockIoWeight> WeightDevices { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<BlockIoWeight> WeightDevices
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Bytes per second.</summary>
-    public IReadOnlyList<BlockIoRateLimit> ReadBytes { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<BlockIoRateLimit> ReadBytes
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Operations per second.</summary>
-    public IReadOnlyList<BlockIoRateLimit> ReadOperations { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<BlockIoRateLimit> ReadOperations
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Bytes per second.</summary>
-    public IReadOnlyList<BlockIoRateLimit> WriteBytes { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<BlockIoRateLimit> WriteBytes
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Operations per second.</summary>
-    public IReadOnlyList<BlockIoRateLimit> WriteOperations { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<BlockIoRateLimit> WriteOperations
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>A block I/O rate limit for one device.</summary>

@@ -21,40 +21,86 @@ public sealed record BuildSpec(string Context)
     public string? DockerfileInline { get; init; }
 
     /// <summary>The build arguments. Null values are taken from the builder's environment.</summary>
-    public IReadOnlyDictionary<string, string?> Args { get; init => field = value ?? ReadOnlyDictionary<string, string?>.Empty; } = ReadOnlyDictionary<string, string?>.Empty;
+    public IReadOnlyDictionary<string, string?> Args
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string?>.Empty;
+    } = ReadOnlyDictionary<string, string?>.Empty;
 
     /// <summary>The stage to stop at. Null is the last.</summary>
     public string? Target { get; init; }
 
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Further names of the image.</summary>
-    public IReadOnlyList<string> Tags { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Tags
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyList<string> CacheFrom { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> CacheFrom
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyList<string> CacheTo { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> CacheTo
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
     /// Additional sources that the Dockerfile may copy from, by the names that it uses: folders, images, or the images
     /// of services.
     /// </summary>
-    public IReadOnlyDictionary<string, string> AdditionalContexts { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> AdditionalContexts
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Secrets of the build, by the ids that the Dockerfile uses to mount them.</summary>
-    public IReadOnlyList<BuildSecret> Secrets { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<BuildSecret> Secrets
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>SSH agents and keys: <c>default</c>, or <c>ID=PATH</c>.</summary>
-    public IReadOnlyList<string> Ssh { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Ssh
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary><c>host:ip</c> entries for the build steps.</summary>
-    public IReadOnlyList<string> ExtraHosts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> ExtraHosts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyList<string> Platforms { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Platforms
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyList<Ulimit> Ulimits { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<Ulimit> Ulimits
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    /// <summary>Network of the build steps: <c>host</c>, <c>none</c> or a network of the engine. Null is the engine's default.</summary>
+    /// <summary>
+    /// Network of the build steps: <c>host</c>, <c>none</c> or a network of the engine. Null is the engine's default.
+    /// </summary>
     public string? Network { get; init; }
 
     /// <summary>0 is the engine's default.</summary>
@@ -66,13 +112,23 @@ public sealed record BuildSpec(string Context)
     public bool NoCache { get; init; }
 
     /// <summary>Stages that are built without cache.</summary>
-    public IReadOnlyList<string> NoCacheFilter { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> NoCacheFilter
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    /// <summary>Build steps get full root privileges on the machine: the entitlement <c>security.insecure</c>.</summary>
+    /// <summary>
+    /// Build steps get full root privileges on the machine: the entitlement <c>security.insecure</c>.
+    /// </summary>
     public bool Privileged { get; init; }
 
     /// <summary>Additional privileges of the build steps, as named by BuildKit.</summary>
-    public IReadOnlyList<string> Entitlements { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Entitlements
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Whether and how to attest the build's provenance, in BuildKit's format.</summary>
     public string? Provenance { get; init; }
@@ -80,8 +136,11 @@ public sealed record BuildSpec(string Context)
     /// <summary>Whether and how to attest the image's contents, in BuildKit's format.</summary>
     public string? Sbom { get; init; }
 
-    /// <summary>The service whose image is used as an additional context (<c>service:NAME</c>); null for other contexts.</summary>
-    public static string? GetContextService(string context) => context.StartsWith(ServicePrefix, StringComparison.Ordinal) ? context[ServicePrefix.Length..] : null;
+    /// <summary>
+    /// The service whose image is used as an additional context (<c>service:NAME</c>); null for other contexts.
+    /// </summary>
+    public static string? GetContextService(string context) =>
+        context.StartsWith(ServicePrefix, StringComparison.Ordinal) ? context[ServicePrefix.Length..] : null;
 }
 
 /// <summary>A secret that build steps may read; it is not stored in any layer of the image.</summary>

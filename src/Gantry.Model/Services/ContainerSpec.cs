@@ -31,9 +31,17 @@ public sealed record ContainerSpec(string Image)
     public IReadOnlyList<string>? Entrypoint { get; init; }
 
     /// <summary>Sorted by name.</summary>
-    public IReadOnlyDictionary<string, string> Environment { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Environment
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     public string? User { get; init; }
 
@@ -52,16 +60,32 @@ public sealed record ContainerSpec(string Image)
 
     public bool StdinOpen { get; init; }
 
-    public IReadOnlyList<string> CapAdd { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> CapAdd
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyList<string> CapDrop { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> CapDrop
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public bool Privileged { get; init; }
 
-    public IReadOnlyList<string> SecurityOpt { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> SecurityOpt
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Additional groups of the container's process, by name or number.</summary>
-    public IReadOnlyList<string> GroupAdd { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> GroupAdd
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public LinuxNamespaces? Namespaces { get; init; }
 
@@ -79,10 +103,18 @@ public sealed record ContainerSpec(string Image)
     public BlockIoTuning? BlockIo { get; init; }
 
     /// <summary>Options of the engine's storage driver for the container's writable layer.</summary>
-    public IReadOnlyDictionary<string, string> StorageOptions { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> StorageOptions
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Annotations passed to the container runtime, in addition to the engine's labels.</summary>
-    public IReadOnlyDictionary<string, string> Annotations { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Annotations
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     public string? Domainname { get; init; }
 
@@ -92,14 +124,30 @@ public sealed record ContainerSpec(string Image)
     public ContainerDnsSettings? Dns { get; init; }
 
     /// <summary><c>PORT[-PORT][/PROTOCOL]</c>: a hint for DNS and the ingress; no port is opened.</summary>
-    public IReadOnlyList<string> Expose { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Expose
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary><c>host:ip</c> entries in the engine's format.</summary>
-    public IReadOnlyList<string> ExtraHosts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> ExtraHosts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyList<Ulimit> Ulimits { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<Ulimit> Ulimits
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyDictionary<string, string> Sysctls { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Sysctls
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>0 is the engine's default.</summary>
     public long ShmSizeBytes { get; init; }
@@ -114,17 +162,34 @@ public sealed record ContainerSpec(string Image)
     /// </summary>
     public TimeSpan? PullAfter { get; init; }
 
-    public IReadOnlyList<Mount> Mounts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<Mount> Mounts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Secrets mounted as files, below <c>/run/secrets</c> unless the file specifies another path.</summary>
-    public IReadOnlyList<SecretOrConfigMount> Secrets { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<SecretOrConfigMount> Secrets
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyList<SecretOrConfigMount> Configs { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<SecretOrConfigMount> Configs
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The secrets or configs whose values the cluster stores: all but those from a plug-in.</summary>
-    public IEnumerable<SecretOrConfigMount> GetGrants(SecretKind kind) => kind == SecretKind.Config ? Configs : Secrets.Where(g => g.Driver is null);
+    public IEnumerable<SecretOrConfigMount> GetGrants(SecretKind kind) =>
+        kind == SecretKind.Config ? Configs : Secrets.Where(g => g.Driver is null);
 
-    public IReadOnlyList<NetworkAttachment> Networks { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<NetworkAttachment> Networks
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The addresses, IPv4 and IPv6, that the file fixes for the container.</summary>
     public IEnumerable<(string Network, string Address)> GetFixedAddresses() =>
@@ -135,7 +200,11 @@ public sealed record ContainerSpec(string Image)
 
     public HealthCheck? HealthCheck { get; init; }
 
-    public IReadOnlyList<HealthProbe> Probes { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<HealthProbe> Probes
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Null is SIGTERM, or the signal set by the image.</summary>
     public string? StopSignal { get; init; }
@@ -143,12 +212,24 @@ public sealed record ContainerSpec(string Image)
     /// <summary>Time between the stop signal and the kill. Null is 10 s.</summary>
     public TimeSpan? StopGracePeriod { get; init; }
 
-    public ComputeResources Limits { get; init => field = value ?? ComputeResources.None; } = ComputeResources.None;
+    public ComputeResources Limits
+    {
+        get;
+        init => field = value ?? ComputeResources.None;
+    } = ComputeResources.None;
 
-    public ComputeResources Reservation { get; init => field = value ?? ComputeResources.None; } = ComputeResources.None;
+    public ComputeResources Reservation
+    {
+        get;
+        init => field = value ?? ComputeResources.None;
+    } = ComputeResources.None;
 
     /// <summary>Ports of mode host: they are bound by the engine, and therefore part of the container.</summary>
-    public IReadOnlyList<PublishedPort> HostPorts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<PublishedPort> HostPorts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
     /// Incremented by <c>service update --force</c> and <c>service restart</c> to replace containers without changing
@@ -157,13 +238,25 @@ public sealed record ContainerSpec(string Image)
     public int Generation { get; init; }
 
     /// <summary>Run one after the other before the container starts. If one fails, the task has failed.</summary>
-    public IReadOnlyList<InitContainer> PreStart { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<InitContainer> PreStart
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Run one after the other once the container runs. If one fails, the task has failed.</summary>
-    public IReadOnlyList<LifecycleHook> PostStart { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<LifecycleHook> PostStart
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Run one after the other before the container gets its stop signal.</summary>
-    public IReadOnlyList<LifecycleHook> PreStop { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<LifecycleHook> PreStop
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
     /// A service whose unnamed volumes the container mounts, as <c>db</c> or <c>db:ro</c>. Its named mounts are in
@@ -179,18 +272,27 @@ public sealed record ContainerSpec(string Image)
 
     public TimeSpan EffectiveStopGracePeriod => StopGracePeriod ?? DefaultStopGracePeriod;
 
-    /// <returns>The full names of the named volumes that it mounts; a <see cref="Volumes.VolumeNameTemplate"/> is not expanded.</returns>
-    public IEnumerable<string> GetVolumeNames() => Mounts.Where(m => m.Type is MountType.Volume).Select(m => m.Source).OfType<string>();
+    /// <returns>
+    /// The full names of the named volumes that it mounts; a <see cref="Volumes.VolumeNameTemplate"/> is not expanded.
+    /// </returns>
+    public IEnumerable<string> GetVolumeNames() =>
+        Mounts.Where(m => m.Type is MountType.Volume).Select(m => m.Source).OfType<string>();
 
     /// <summary>Returns the images that a node needs besides <see cref="Image"/>, as the file names them.</summary>
     public IEnumerable<string> GetAuxiliaryImages() =>
-        Mounts.Where(m => m.Type is MountType.Image).Select(m => m.Source).Concat(PreStart.Select(step => step.Image)).OfType<string>().Distinct();
+        Mounts
+            .Where(m => m.Type is MountType.Image)
+            .Select(m => m.Source)
+            .Concat(PreStart.Select(step => step.Image))
+            .OfType<string>()
+            .Distinct();
 
     /// <summary>Returns <see cref="Image"/> and the auxiliary images.</summary>
     public IEnumerable<string> GetImages() => GetAuxiliaryImages().Prepend(Image);
 
     /// <param name="volume">Full name.</param>
-    public bool MountsVolume(string volume) => GetVolumeNames().Any(name => Volumes.VolumeNameTemplate.Matches(name, volume));
+    public bool MountsVolume(string volume) =>
+        GetVolumeNames().Any(name => Volumes.VolumeNameTemplate.Matches(name, volume));
 }
 
 /// <summary>The engine's log driver and its options.</summary>

@@ -5,7 +5,8 @@ namespace Gantry.Model.Services;
 public sealed record Dependency(
     string Service,
     DependencyCondition Condition = DependencyCondition.Started,
-    bool Required = true)
+    bool Required = true
+)
 {
     /// <summary>Restart this service whenever the other one's containers are replaced.</summary>
     public bool Restart { get; init; }

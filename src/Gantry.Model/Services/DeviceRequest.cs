@@ -12,7 +12,15 @@ public sealed record DeviceRequest(IReadOnlyList<string> Capabilities)
     /// <summary>-1 means all; 0 when <see cref="Ids"/> lists them.</summary>
     public int Count { get; init; }
 
-    public IReadOnlyList<string> Ids { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Ids
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyDictionary<string, string> Options { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Options
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

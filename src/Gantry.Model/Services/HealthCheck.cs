@@ -9,4 +9,5 @@ public sealed record HealthCheck(
     TimeSpan? Timeout = null,
     TimeSpan? StartPeriod = null,
     TimeSpan? StartInterval = null,
-    int? Retries = null);
+    int? Retries = null
+);

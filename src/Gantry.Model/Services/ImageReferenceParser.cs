@@ -10,8 +10,8 @@ public static class ImageReferenceParser
     public const string DefaultHost = "docker.io";
 
     /// <summary>
-    /// The registry's host. The first part of the name is a host if it contains a dot, a port or a capital letter, or is
-    /// localhost; otherwise the engine's default registry is used.
+    /// The registry's host. The first part of the name is a host if it contains a dot, a port or a capital letter, or
+    /// is localhost; otherwise the engine's default registry is used.
     /// </summary>
     public static string GetRegistryHost(string image)
     {
@@ -19,20 +19,29 @@ public static class ImageReferenceParser
         if (slash < 0)
             return DefaultHost;
         var first = image[..slash];
-        return first == "localhost" || first.Any(c => c is '.' or ':' || char.IsAsciiLetterUpper(c)) ? first : DefaultHost;
+        return first == "localhost" || first.Any(c => c is '.' or ':' || char.IsAsciiLetterUpper(c))
+            ? first
+            : DefaultHost;
     }
 
     /// <summary>Whether the registry is given as the machine itself, in any of the ways to write that.</summary>
-    public static bool IsOnLoopbackHost(string image) => GetRegistryAddress(image) is { } address
-        ? NetworkSubnetCalculator.IsLoopback(address)
-        : $".{GetRegistryHost(image).Split(':')[0].TrimEnd('.')}".EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
+    public static bool IsOnLoopbackHost(string image) =>
+        GetRegistryAddress(image) is { } address
+            ? NetworkSubnetCalculator.IsLoopback(address)
+            : $".{GetRegistryHost(image).Split(':')[0].TrimEnd('.')}".EndsWith(
+                ".localhost",
+                StringComparison.OrdinalIgnoreCase
+            );
 
     /// <returns>The registry's IP address; null if it is given by a name.</returns>
     public static IPAddress? GetRegistryAddress(string image)
     {
         var host = GetRegistryHost(image);
         var colon = host.LastIndexOf(':');
-        if (!IPAddress.TryParse(host, out var address) && !IPAddress.TryParse(colon > 0 ? host[..colon] : host, out address))
+        if (
+            !IPAddress.TryParse(host, out var address)
+            && !IPAddress.TryParse(colon > 0 ? host[..colon] : host, out address)
+        )
             return null;
         return address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
     }
@@ -55,7 +64,8 @@ public static class ImageReferenceParser
     }
 
     /// <summary>Whether the text is an engine's image id, which no registry knows.</summary>
-    public static bool IsId(string image) => image.StartsWith("sha256:", StringComparison.Ordinal) && !image.Contains('/', StringComparison.Ordinal);
+    public static bool IsId(string image) =>
+        image.StartsWith("sha256:", StringComparison.Ordinal) && !image.Contains('/', StringComparison.Ordinal);
 
     /// <summary>Adds the default tag if there is none: a name alone would mean all tags of its repository.</summary>
     public static string WithTag(string image) =>
@@ -65,7 +75,8 @@ public static class ImageReferenceParser
     public static bool HasDigest(string image) => image.Contains('@', StringComparison.Ordinal);
 
     /// <returns><c>sha256:…</c>; null when it has no digest.</returns>
-    public static string? GetDigest(string image) => image.IndexOf('@', StringComparison.Ordinal) is >= 0 and var index ? image[(index + 1)..] : null;
+    public static string? GetDigest(string image) =>
+        image.IndexOf('@', StringComparison.Ordinal) is >= 0 and var index ? image[(index + 1)..] : null;
 
     /// <summary>The reference with this digest and without the tag: some engine calls do not accept both.</summary>
     /// <param name="digest"><c>sha256:…</c>, as returned by registries.</param>

@@ -1,8 +1,8 @@
 namespace Gantry.Model.Services;
 
 /// <summary>
-/// A step of <c>pre_start</c>: a container that runs to its end before a task's container starts, with the mounts, networks and
-/// environment of that task. source: docker/compose pkg/compose/pre_start.go
+/// A step of <c>pre_start</c>: a container that runs to its end before a task's container starts, with the mounts,
+/// networks and environment of that task. source: docker/compose pkg/compose/pre_start.go
 /// </summary>
 /// <param name="Process">
 /// The process to run. Without a command, user or working directory, those of the image apply.

@@ -2,7 +2,10 @@ using System.Collections.ObjectModel;
 
 namespace Gantry.Model.Services;
 
-/// <summary>A command that runs in a container after it has started, or before it is stopped (compose: <c>post_start</c>, <c>pre_stop</c>).</summary>
+/// <summary>
+/// A command that runs in a container after it has started, or before it is stopped (compose: <c>post_start</c>,
+/// <c>pre_stop</c>).
+/// </summary>
 public sealed record LifecycleHook(IReadOnlyList<string> Command)
 {
     /// <summary>Null: the container's own, as with the others.</summary>
@@ -13,5 +16,9 @@ public sealed record LifecycleHook(IReadOnlyList<string> Command)
     public bool Privileged { get; init; }
 
     /// <summary>In addition to the container's environment.</summary>
-    public IReadOnlyDictionary<string, string> Environment { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Environment
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -6,7 +6,9 @@ namespace Gantry.Model.Services;
 /// </summary>
 public sealed record LinuxNamespaces
 {
-    /// <summary><c>host</c>, <c>none</c> or <c>bridge</c>: the engine's own networks, instead of a network of the cluster.</summary>
+    /// <summary>
+    /// <c>host</c>, <c>none</c> or <c>bridge</c>: the engine's own networks, instead of a network of the cluster.
+    /// </summary>
     public string? Network { get; init; }
 
     /// <summary><c>host</c>; the engine treats any other text as its default.</summary>
@@ -25,13 +27,22 @@ public sealed record LinuxNamespaces
     public string? Cgroup { get; init; }
 
     /// <summary>The service with which it shares at least one of them; null: none.</summary>
-    public string? OfService => new[] { Network, Pid, Ipc }.Select(ParseServiceName).FirstOrDefault(name => name is not null);
+    public string? OfService =>
+        new[] { Network, Pid, Ipc }.Select(ParseServiceName).FirstOrDefault(name => name is not null);
 
     /// <summary>The same, with each <c>service:NAME</c> replaced.</summary>
     /// <param name="container">Name of the container that runs for that service.</param>
-    public LinuxNamespaces WithHostContainer(string container) => this with { Network = ResolveMode(Network, container), Pid = ResolveMode(Pid, container), Ipc = ResolveMode(Ipc, container) };
+    public LinuxNamespaces WithHostContainer(string container) =>
+        this with
+        {
+            Network = ResolveMode(Network, container),
+            Pid = ResolveMode(Pid, container),
+            Ipc = ResolveMode(Ipc, container),
+        };
 
-    private static string? ResolveMode(string? mode, string container) => ParseServiceName(mode) is null ? mode : $"container:{container}";
+    private static string? ResolveMode(string? mode, string container) =>
+        ParseServiceName(mode) is null ? mode : $"container:{container}";
 
-    private static string? ParseServiceName(string? mode) => mode?.StartsWith("service:", StringComparison.Ordinal) == true ? mode["service:".Length..] : null;
+    private static string? ParseServiceName(string? mode) =>
+        mode?.StartsWith("service:", StringComparison.Ordinal) == true ? mode["service:".Length..] : null;
 }

@@ -3,14 +3,18 @@ using System.Collections.ObjectModel;
 namespace Gantry.Model.Services;
 
 /// <summary>Something mounted into the container.</summary>
-/// <param name="Source">Volume name as the engine knows it, or absolute host path. Null: tmpfs, or an anonymous volume.</param>
+/// <param name="Source">
+/// Volume name as the engine knows it, or absolute host path. Null: tmpfs, or an anonymous volume.
+/// </param>
 /// <param name="Target">Absolute path in the container.</param>
 public sealed record Mount(MountType Type, string? Source, string Target, bool ReadOnly = false)
 {
     /// <summary>Bind: create the host path if it is missing, as compose does for the short syntax.</summary>
     public bool CreateHostPath { get; init; }
 
-    /// <summary>Bind: <c>private</c>, <c>rprivate</c>, <c>shared</c>, <c>rshared</c>, <c>slave</c> or <c>rslave</c>.</summary>
+    /// <summary>
+    /// Bind: <c>private</c>, <c>rprivate</c>, <c>shared</c>, <c>rshared</c>, <c>slave</c> or <c>rslave</c>.
+    /// </summary>
     public string? Propagation { get; init; }
 
     /// <summary>Bind, named volume: <c>z</c> shared or <c>Z</c> private SELinux label.</summary>
@@ -23,7 +27,11 @@ public sealed record Mount(MountType Type, string? Source, string Target, bool R
     public string? Subpath { get; init; }
 
     /// <summary>Anonymous volume: labels for the volume that the engine creates.</summary>
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>
     /// Bind: how to treat mounts below the source. <c>disabled</c> excludes them, <c>writable</c> keeps them writable
@@ -38,6 +46,8 @@ public sealed record Mount(MountType Type, string? Source, string Target, bool R
     /// <summary>Tmpfs: permission bits, as octal 1777 written decimal. 0 is the engine's default.</summary>
     public int Mode { get; init; }
 
-    /// <summary>Tmpfs: options in mount(8) format that the long syntax cannot express, for example <c>uid=1000,noexec</c>.</summary>
+    /// <summary>
+    /// Tmpfs: options in mount(8) format that the long syntax cannot express, for example <c>uid=1000,noexec</c>.
+    /// </summary>
     public string? TmpfsOptions { get; init; }
 }

@@ -13,7 +13,11 @@ public sealed record NetworkAttachment(string Network, IReadOnlyList<string> Ali
     /// <summary>Fixed IPv6 address, on a network that has an IPv6 subnet.</summary>
     public string? Ipv6Address { get; init; }
 
-    public IReadOnlyList<string> LinkLocalIps { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> LinkLocalIps
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public string? MacAddress { get; init; }
 
@@ -21,11 +25,19 @@ public sealed record NetworkAttachment(string Network, IReadOnlyList<string> Ali
     public string? InterfaceName { get; init; }
 
     /// <summary>Options of the network's driver for this attachment.</summary>
-    public IReadOnlyDictionary<string, string> DriverOptions { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> DriverOptions
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
-    /// <summary>The network with the highest priority is the container's first; among equal ones, the first in the file.</summary>
+    /// <summary>
+    /// The network with the highest priority is the container's first; among equal ones, the first in the file.
+    /// </summary>
     public int Priority { get; init; }
 
-    /// <summary>The network with the highest value provides the default route; null leaves the choice to the engine.</summary>
+    /// <summary>
+    /// The network with the highest value provides the default route; null leaves the choice to the engine.
+    /// </summary>
     public int? GatewayPriority { get; init; }
 }

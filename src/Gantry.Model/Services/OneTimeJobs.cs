@@ -9,10 +9,12 @@ public static class OneTimeJobs
 {
     /// <returns>The names of the services whose completion one of these waits for.</returns>
     public static HashSet<string> FindAwaited(IEnumerable<ServiceSpec> specs) =>
-    [
-        .. specs.SelectMany(s => s.DependsOn).Where(d => d.Condition == DependencyCondition.CompletedSuccessfully)
-            .Select(d => d.Service),
-    ];
+        [
+            .. specs
+                .SelectMany(s => s.DependsOn)
+                .Where(d => d.Condition == DependencyCondition.CompletedSuccessfully)
+                .Select(d => d.Service),
+        ];
 
     /// <summary>Whether the service is one of them.</summary>
     /// <param name="awaited">See <see cref="FindAwaited"/>.</param>

@@ -19,35 +19,89 @@ public sealed record Privilege(string Description, string Rule)
 
     private static readonly string[] RuleFields =
     [
-        "annotations", "cap_add", "cgroup", "cgroup_parent", "device_cgroup_rules", "devices", "devices.driver", "external.configs", "external.networks", "external.secrets", "external.volumes",
-        "image.name", "image.registry", "ipc", "logging.driver", "network_mode", "networks.driver", "networks.subnet", "pid", "post_start.privileged", "pre_start.privileged", "pre_stop.privileged", "privileged", "runtime", "secrets.driver", "security_opt", "sysctls",
-        "user", "userns_mode", "uts", "volumes", "volumes.driver",
+        "annotations",
+        "cap_add",
+        "cgroup",
+        "cgroup_parent",
+        "device_cgroup_rules",
+        "devices",
+        "devices.driver",
+        "external.configs",
+        "external.networks",
+        "external.secrets",
+        "external.volumes",
+        "image.name",
+        "image.registry",
+        "ipc",
+        "logging.driver",
+        "network_mode",
+        "networks.driver",
+        "networks.subnet",
+        "pid",
+        "post_start.privileged",
+        "pre_start.privileged",
+        "pre_stop.privileged",
+        "privileged",
+        "runtime",
+        "secrets.driver",
+        "security_opt",
+        "sysctls",
+        "user",
+        "userns_mode",
+        "uts",
+        "volumes",
+        "volumes.driver",
     ];
 
     public static Privilege Create(string field, string value) => Create($"{field}: {value}", field, value);
 
     /// <param name="value">A long one, such as a whole security profile, is named by its hash.</param>
     public static Privilege Create(string description, string field, string value) =>
-        new(description, $"{field}={(value.Length <= MaxValueLength ? value : $"sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)))}")}");
+        new(
+            description,
+            $"{field}={(value.Length <= MaxValueLength ? value : $"sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)))}")}"
+        );
 
     /// <summary>The descriptions in one line, for display.</summary>
     public static string Format(IEnumerable<Privilege> privileges) =>
-        string.Join("; ", privileges.Select(p => p.Description.Length <= MaxShownLength ? p.Description : p.Description[..MaxShownLength] + "…").Distinct());
+        string.Join(
+            "; ",
+            privileges
+                .Select(p =>
+                    p.Description.Length <= MaxShownLength ? p.Description : p.Description[..MaxShownLength] + "…"
+                )
+                .Distinct()
+        );
 
     /// <returns>Why a rule could never allow anything, for display; null if it can.</returns>
-    public static string? ValidateRule(string rule) => rule.Split('=', 2) switch
-    {
-        not [_, { Length: > 0 and <= MaxValueLength }] => $"'{rule}' is not a rule: write FIELD=VALUE as a refused deploy shows it, for example cap_add=NET_ADMIN.",
-        [var field, _] when !RuleFields.Contains(field) => $"The rule '{rule}' has an unknown field. Use one of: {string.Join(", ", RuleFields)}.",
-        ["volumes", var path] when !IsHostPath(path) => $"The rule '{rule}' needs one absolute path without wildcards, and :ro or :rw, for example volumes=/srv/shop:ro.",
-        ["cap_add", var name] when name.Any(char.IsLower) || name.StartsWith("CAP_", StringComparison.Ordinal) => $"The rule '{rule}' needs the capability in capitals and without CAP_, for example cap_add=NET_ADMIN.",
-        _ => null,
-    };
+    public static string? ValidateRule(string rule) =>
+        rule.Split('=', 2) switch
+        {
+            not [_, { Length: > 0 and <= MaxValueLength }] =>
+                $"'{rule}' is not a rule: write FIELD=VALUE as a refused deploy shows it, for example cap_add=NET_ADMIN.",
+            [var field, _] when !RuleFields.Contains(field) =>
+                $"The rule '{rule}' has an unknown field. Use one of: {string.Join(", ", RuleFields)}.",
+            ["volumes", var path] when !IsHostPath(path) =>
+                $"The rule '{rule}' needs one absolute path without wildcards, and :ro or :rw, for example volumes=/srv/shop:ro.",
+            ["cap_add", var name] when name.Any(char.IsLower) || name.StartsWith("CAP_", StringComparison.Ordinal) =>
+                $"The rule '{rule}' needs the capability in capitals and without CAP_, for example cap_add=NET_ADMIN.",
+            _ => null,
+        };
 
     /// <summary>A rule that allows writing to a path also allows mounting it read-only.</summary>
     public bool IsAllowedBy(IReadOnlyList<string> rules) =>
-        rules.Contains(Rule) || (Rule.StartsWith("volumes=", StringComparison.Ordinal) && Rule.EndsWith(":ro", StringComparison.Ordinal) && rules.Contains($"{Rule[..^2]}rw"));
+        rules.Contains(Rule)
+        || (
+            Rule.StartsWith("volumes=", StringComparison.Ordinal)
+            && Rule.EndsWith(":ro", StringComparison.Ordinal)
+            && rules.Contains($"{Rule[..^2]}rw")
+        );
 
-    private static bool IsHostPath(string value) => value.StartsWith("sha256:", StringComparison.Ordinal)
-        || (value is ['/', .., ':', 'r', 'o' or 'w'] && !value.Contains('*', StringComparison.Ordinal) && value is not [_, .., '/', ':', _, _]);
+    private static bool IsHostPath(string value) =>
+        value.StartsWith("sha256:", StringComparison.Ordinal)
+        || (
+            value is ['/', .., ':', 'r', 'o' or 'w']
+            && !value.Contains('*', StringComparison.Ordinal)
+            && value is not [_, .., '/', ':', _, _]
+        );
 }

@@ -9,7 +9,9 @@ public enum PublishMode
 {
     Unrecognized = -1,
 
-    /// <summary>Published for the service: any ready task may receive the traffic, through the worker's packet filter.</summary>
+    /// <summary>
+    /// Published for the service: any ready task may receive the traffic, through the worker's packet filter.
+    /// </summary>
     Ingress,
 
     /// <summary>Published for a single task: an engine port binding.</summary>

@@ -10,7 +10,8 @@ public sealed record PublishedPort(
     int Published = 0,
     string Protocol = "tcp",
     PublishMode Mode = PublishMode.Ingress,
-    string? HostIp = null)
+    string? HostIp = null
+)
 {
     /// <summary>
     /// The range from which the lowest free port is chosen; the published port is then 0. Null: a range chosen by
@@ -21,7 +22,9 @@ public sealed record PublishedPort(
     /// <summary>The port's name in DNS: <c>_NAME._tcp.SERVICE</c>.</summary>
     public string? Name { get; init; }
 
-    /// <summary>The application protocol, for example <c>http</c>. For people only: it does not affect routing.</summary>
+    /// <summary>
+    /// The application protocol, for example <c>http</c>. For people only: it does not affect routing.
+    /// </summary>
     public string? AppProtocol { get; init; }
 
     public override string ToString() =>

@@ -12,9 +12,13 @@ public enum ReleaseStrategy
     /// <summary>A few tasks at a time are replaced.</summary>
     Rolling,
 
-    /// <summary>All new tasks start beside the old ones and receive traffic at once when the last of them is in service.</summary>
+    /// <summary>
+    /// All new tasks start beside the old ones and receive traffic at once when the last of them is in service.
+    /// </summary>
     BlueGreen,
 
-    /// <summary>A share of the tasks is replaced, then the update waits for a time or for <c>gantry deployment promote</c>.</summary>
+    /// <summary>
+    /// A share of the tasks is replaced, then the update waits for a time or for <c>gantry deployment promote</c>.
+    /// </summary>
     Canary,
 }

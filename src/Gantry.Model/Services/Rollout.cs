@@ -3,7 +3,9 @@ namespace Gantry.Model.Services;
 /// <summary>
 /// The progress of a service's update, from the first old task that it replaces until the last new one is stable.
 /// </summary>
-/// <param name="ToRevision">The revision that the tasks are updated to; a later revision begins another rollout.</param>
+/// <param name="ToRevision">
+/// The revision that the tasks are updated to; a later revision begins another rollout.
+/// </param>
 /// <param name="FromRevision">The revision of most tasks when it began.</param>
 public sealed record Rollout(int FromRevision, int ToRevision, DateTimeOffset StartedAt)
 {
@@ -22,6 +24,8 @@ public sealed record Rollout(int FromRevision, int ToRevision, DateTimeOffset St
     /// <summary>The number of canary steps that are done.</summary>
     public int StepsDone { get; init; }
 
-    /// <summary>When the tasks of the current canary step, or all tasks of a blue-green release, were in service. Null: not yet.</summary>
+    /// <summary>
+    /// When the tasks of the current canary step, or all tasks of a blue-green release, were in service. Null: not yet.
+    /// </summary>
     public DateTimeOffset? StepReachedAt { get; init; }
 }

@@ -14,7 +14,11 @@ public sealed record RolloutPolicy
     public ReleaseStrategy Strategy { get; init; }
 
     /// <summary>Canary only: how far the update goes before it waits; after the last one it completes.</summary>
-    public IReadOnlyList<CanaryStep> Steps { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<CanaryStep> Steps
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
     /// How long a stopping task may continue serving the connections that are open to it; 0 stops it at once. Null: 5
@@ -28,7 +32,9 @@ public sealed record RolloutPolicy
     /// </summary>
     public TimeSpan KeepOld { get; init; }
 
-    /// <summary>An update that brings no further task into service for this long has failed. Null: 10 minutes.</summary>
+    /// <summary>
+    /// An update that brings no further task into service for this long has failed. Null: 10 minutes.
+    /// </summary>
     public TimeSpan? ProgressDeadline { get; init; }
 
     /// <summary>
@@ -40,9 +46,12 @@ public sealed record RolloutPolicy
 
     public TimeSpan EffectiveDeadline => ProgressDeadline ?? TimeSpan.FromMinutes(10);
 
-    public bool Equals(RolloutPolicy? other) => other is not null
-        && (Strategy, Drain, KeepOld, ProgressDeadline) == (other.Strategy, other.Drain, other.KeepOld, other.ProgressDeadline)
-        && Rollback == other.Rollback && Steps.SequenceEqual(other.Steps);
+    public bool Equals(RolloutPolicy? other) =>
+        other is not null
+        && (Strategy, Drain, KeepOld, ProgressDeadline)
+            == (other.Strategy, other.Drain, other.KeepOld, other.ProgressDeadline)
+        && Rollback == other.Rollback
+        && Steps.SequenceEqual(other.Steps);
 
     public override int GetHashCode() => HashCode.Combine(Strategy, Drain, KeepOld, ProgressDeadline, Steps.Count);
 }

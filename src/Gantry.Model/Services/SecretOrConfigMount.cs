@@ -11,8 +11,8 @@ public sealed record SecretOrConfigMount(string Source, string Target)
     public int Version { get; init; }
 
     /// <summary>
-    /// Labels of the service, for a value that is a template: see <see cref="SecretOrConfigTemplate"/>. Null: the value is copied
-    /// unchanged.
+    /// Labels of the service, for a value that is a template: see <see cref="SecretOrConfigTemplate"/>. Null: the value
+    /// is copied unchanged.
     /// </summary>
     public IReadOnlyDictionary<string, string>? TemplateLabels { get; init; }
 
@@ -25,12 +25,20 @@ public sealed record SecretOrConfigMount(string Source, string Target)
     /// <summary>Like <see cref="Uid"/>, for the group.</summary>
     public string? Gid { get; init; }
 
-    /// <summary>Permission bits. Null is 0444: readable by everybody, because many images run as a user of their own.</summary>
+    /// <summary>
+    /// Permission bits. Null is 0444: readable by everybody, because many images run as a user of their own.
+    /// </summary>
     public int? Mode { get; init; }
 }
 
 /// <summary>
 /// A secret provider plug-in of the Docker Engine, and the parameters that it receives in addition to the task.
 /// </summary>
-/// <param name="SecretLabels">The secret's labels and its <c>driver_opts</c>: the plug-in protocol has no field for options.</param>
-public sealed record SecretDriver(string Name, IReadOnlyDictionary<string, string> SecretLabels, IReadOnlyDictionary<string, string> ServiceLabels);
+/// <param name="SecretLabels">
+/// The secret's labels and its <c>driver_opts</c>: the plug-in protocol has no field for options.
+/// </param>
+public sealed record SecretDriver(
+    string Name,
+    IReadOnlyDictionary<string, string> SecretLabels,
+    IReadOnlyDictionary<string, string> ServiceLabels
+);

@@ -5,8 +5,8 @@ namespace Gantry.Model.Services;
 
 /// <summary>
 /// The value of a secret or config that is expanded for each task (compose: <c>template_driver: golang</c>). It has
-/// Swarm's placeholders and conditions, but is no Go program: see <see cref="TemplatePlaceholderKind"/>. Bytes outside of placeholders are kept
-/// as they are. source: swarmkit template/context.go, Go text/template/parse/lex.go
+/// Swarm's placeholders and conditions, but is no Go program: see <see cref="TemplatePlaceholderKind"/>. Bytes outside
+/// of placeholders are kept as they are. source: swarmkit template/context.go, Go text/template/parse/lex.go
 /// </summary>
 public sealed partial class SecretOrConfigTemplate
 {
@@ -17,12 +17,11 @@ public sealed partial class SecretOrConfigTemplate
     // A value may be in any encoding: as Latin-1, each of its bytes is one character.
     private readonly List<(string Text, TemplatePlaceholder? Then)> _parts = [];
 
-    private SecretOrConfigTemplate()
-    {
-    }
+    private SecretOrConfigTemplate() { }
 
     /// <summary>The placeholders of all branches, and the values in conditions.</summary>
-    public IEnumerable<TemplatePlaceholder> Placeholders => _parts.Select(p => p.Then).OfType<TemplatePlaceholder>().Concat(Operands);
+    public IEnumerable<TemplatePlaceholder> Placeholders =>
+        _parts.Select(p => p.Then).OfType<TemplatePlaceholder>().Concat(Operands);
 
     /// <summary>The values in conditions.</summary>
     internal IEnumerable<TemplatePlaceholder> Operands => _parts.SelectMany(p => p.Then?.Condition?.Operands ?? []);
@@ -32,7 +31,11 @@ public sealed partial class SecretOrConfigTemplate
         var template = new SecretOrConfigTemplate();
         var text = Encoding.Latin1.GetString(value);
         var index = 0;
-        for (var open = text.IndexOf(Open, StringComparison.Ordinal); open >= 0; open = text.IndexOf(Open, index, StringComparison.Ordinal))
+        for (
+            var open = text.IndexOf(Open, StringComparison.Ordinal);
+            open >= 0;
+            open = text.IndexOf(Open, index, StringComparison.Ordinal)
+        )
         {
             var close = FindClosingBraces(text, open + Open.Length);
             var inner = close < 0 ? "" : text[(open + Open.Length)..close];
@@ -40,9 +43,18 @@ public sealed partial class SecretOrConfigTemplate
             var trimsAfter = inner is [.., ' ' or '\t' or '\r' or '\n', '-'];
             var before = text[index..open];
             var line = 1 + text.AsSpan(0, open).Count('\n');
-            template._parts.Add((trimsBefore ? before.TrimEnd(Spaces) : before, close < 0
-                ? new TemplatePlaceholder(TemplatePlaceholderKind.Unclosed, "", Open, line)
-                : Read(inner[(trimsBefore ? 1 : 0)..(trimsAfter ? ^1 : ^0)].Trim(Spaces), text[open..(close + Close.Length)], line)));
+            template._parts.Add(
+                (
+                    trimsBefore ? before.TrimEnd(Spaces) : before,
+                    close < 0
+                        ? new TemplatePlaceholder(TemplatePlaceholderKind.Unclosed, "", Open, line)
+                        : Read(
+                            inner[(trimsBefore ? 1 : 0)..(trimsAfter ? ^1 : ^0)].Trim(Spaces),
+                            text[open..(close + Close.Length)],
+                            line
+                        )
+                )
+            );
             index = close < 0 ? text.Length : close + Close.Length;
             while (trimsAfter && index < text.Length && Spaces.Contains(text[index]))
                 index++;
@@ -53,7 +65,9 @@ public sealed partial class SecretOrConfigTemplate
         return template;
     }
 
-    /// <param name="getValue">Called for every value in a condition, then for the placeholders of the branches that apply.</param>
+    /// <param name="getValue">
+    /// Called for every value in a condition, then for the placeholders of the branches that apply.
+    /// </param>
     public async Task<byte[]> ExpandAsync(Func<TemplatePlaceholder, Task<byte[]>> getValue)
     {
         var operands = new Dictionary<TemplatePlaceholder, string>();
@@ -73,21 +87,30 @@ public sealed partial class SecretOrConfigTemplate
 
     /// <returns>The text of the branches that apply, with their placeholders not yet expanded.</returns>
     internal string ResolveConditions(Func<TemplatePlaceholder, string> getValue) =>
-        string.Concat(SelectParts(getValue).Select(part => DecodeUtf8(part.Text) + part.Then switch
-        {
-            null => "",
-            { Kind: TemplatePlaceholderKind.Text } quoted => quoted.Name,
-            { Written: var rawText } => Open + rawText.Trim('{', '}').Trim('-') + Close,
-        }));
+        string.Concat(
+            SelectParts(getValue)
+                .Select(part =>
+                    DecodeUtf8(part.Text)
+                    + part.Then switch
+                    {
+                        null => "",
+                        { Kind: TemplatePlaceholderKind.Text } quoted => quoted.Name,
+                        { Written: var rawText } => Open + rawText.Trim('{', '}').Trim('-') + Close,
+                    }
+                )
+        );
 
-    private IEnumerable<(string Text, TemplatePlaceholder? Then)> SelectParts(Func<TemplatePlaceholder, string> getValue)
+    private IEnumerable<(string Text, TemplatePlaceholder? Then)> SelectParts(
+        Func<TemplatePlaceholder, string> getValue
+    )
     {
         // IsDecided: no later branch of this `if` applies.
         var outer = new Stack<(bool IsActive, bool IsDecided)>();
         var (isActive, isDecided) = (true, true);
         foreach (var (text, then) in _parts)
         {
-            var isControl = then?.Kind is TemplatePlaceholderKind.If or TemplatePlaceholderKind.Else or TemplatePlaceholderKind.End;
+            var isControl =
+                then?.Kind is TemplatePlaceholderKind.If or TemplatePlaceholderKind.Else or TemplatePlaceholderKind.End;
             if (isActive)
                 yield return (text, isControl ? null : then);
             if (then is { Kind: TemplatePlaceholderKind.If })
@@ -124,14 +147,24 @@ public sealed partial class SecretOrConfigTemplate
         }
 
         foreach (var index in unmatched.Concat(open))
-            _parts[index] = (_parts[index].Text, _parts[index].Then! with { Kind = TemplatePlaceholderKind.Unsupported });
+            _parts[index] = (
+                _parts[index].Text,
+                _parts[index].Then! with
+                {
+                    Kind = TemplatePlaceholderKind.Unsupported,
+                }
+            );
     }
 
-    /// <returns>Where the placeholder's closing braces are; braces in quotes and comments do not count. -1 when there are none.</returns>
+    /// <returns>
+    /// Where the placeholder's closing braces are; braces in quotes and comments do not count. -1 when there are none.
+    /// </returns>
     private static int FindClosingBraces(string text, int index)
     {
         if (CommentStartRegex().Match(text, index) is { Success: true } comment)
-            index = text.IndexOf("*/", comment.Index + comment.Length, StringComparison.Ordinal) is >= 0 and var end ? end : text.Length;
+            index = text.IndexOf("*/", comment.Index + comment.Length, StringComparison.Ordinal) is >= 0 and var end
+                ? end
+                : text.Length;
         while (index < text.Length && !text.AsSpan(index).StartsWith(Close, StringComparison.Ordinal))
             index += QuotedRegex().Match(text, index) is { Success: true, Length: var length } ? length : 1;
         return index < text.Length ? index : -1;
@@ -141,12 +174,24 @@ public sealed partial class SecretOrConfigTemplate
     {
         var (text, displayText) = (DecodeUtf8(inner), DecodeUtf8(rawText));
         if (text is "else" or "end")
-            return new TemplatePlaceholder(text == "end" ? TemplatePlaceholderKind.End : TemplatePlaceholderKind.Else, "", displayText, line);
+            return new TemplatePlaceholder(
+                text == "end" ? TemplatePlaceholderKind.End : TemplatePlaceholderKind.Else,
+                "",
+                displayText,
+                line
+            );
         if (BranchRegex().Match(text) is not { Success: true } branch)
             return ReadValue(text, displayText, line);
-        return new TemplatePlaceholder(branch.Groups["else"].Success ? TemplatePlaceholderKind.Else : TemplatePlaceholderKind.If, "", displayText, line)
+        return new TemplatePlaceholder(
+            branch.Groups["else"].Success ? TemplatePlaceholderKind.Else : TemplatePlaceholderKind.If,
+            "",
+            displayText,
+            line
+        )
         {
-            Condition = TemplateCondition.Parse(text[branch.Length..], operand => ReadValue(operand, displayText, line)),
+            Condition = TemplateCondition.Parse(text[branch.Length..], operand =>
+                ReadValue(operand, displayText, line)
+            ),
         };
     }
 

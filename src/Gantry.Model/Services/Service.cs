@@ -13,13 +13,18 @@ public sealed record Service(
     ServiceOverrides Overrides,
     int Revision,
     DateTimeOffset CreatedAt,
-    DateTimeOffset UpdatedAt)
+    DateTimeOffset UpdatedAt
+)
 {
     /// <summary>Incremented to replace the containers although the spec is unchanged.</summary>
     public int Generation { get; init; }
 
     /// <summary>The revisions of the services that this one depends on, as of its last restart for them.</summary>
-    public IReadOnlyDictionary<string, int> DependencyRevisions { get; init => field = value ?? ReadOnlyDictionary<string, int>.Empty; } = ReadOnlyDictionary<string, int>.Empty;
+    public IReadOnlyDictionary<string, int> DependencyRevisions
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, int>.Empty;
+    } = ReadOnlyDictionary<string, int>.Empty;
 
     /// <summary>Stopped by <c>stack stop</c>: it should have no tasks, but everything else is kept.</summary>
     public bool IsStopped { get; init; }
@@ -27,7 +32,9 @@ public sealed record Service(
     /// <summary>Being removed: its tasks are stopped and removed, then the record is deleted.</summary>
     public bool IsRemoved { get; init; }
 
-    /// <summary>The revision whose update was stopped because a slot failed; the tasks of the previous revision keep running.</summary>
+    /// <summary>
+    /// The revision whose update was stopped because a slot failed; the tasks of the previous revision keep running.
+    /// </summary>
     public int? HaltedRevision { get; init; }
 
     /// <summary>Why the update was stopped, for display.</summary>
@@ -46,12 +53,14 @@ public sealed record Service(
     public int? SkippedRevision { get; init; }
 
     /// <summary>
-    /// When a deploy last changed which services its tasks must, or must not, run beside: earlier tasks may have to move.
-    /// Null: never.
+    /// When a deploy last changed which services its tasks must, or must not, run beside: earlier tasks may have to
+    /// move. Null: never.
     /// </summary>
     public DateTimeOffset? AffinityChangedAt { get; init; }
 
-    /// <summary>Which schedule is in effect, and since when: earlier times are not made up for. Null: none is.</summary>
+    /// <summary>
+    /// Which schedule is in effect, and since when: earlier times are not made up for. Null: none is.
+    /// </summary>
     public ObservedCronSchedule? CronStart { get; init; }
 
     /// <summary>Its schedule starts no runs until it is resumed. A deploy does not change this.</summary>
@@ -61,22 +70,34 @@ public sealed record Service(
     public bool IsIngressPaused { get; init; }
 
     /// <summary>
-    /// The service from which it was made to run one command. It belongs to no file: a deploy neither counts nor removes it.
-    /// Null for all others.
+    /// The service from which it was made to run one command. It belongs to no file: a deploy neither counts nor
+    /// removes it. Null for all others.
     /// </summary>
     public string? OneOffOf { get; init; }
 
-    /// <summary>The container of this one command starts once a client has attached to it, so that none of its output is missed.</summary>
+    /// <summary>
+    /// The container of this one command starts once a client has attached to it, so that none of its output is missed.
+    /// </summary>
     public bool AwaitsClient { get; init; }
 
     /// <summary>The paths at which its image has declared volumes, as far as nodes have reported them.</summary>
-    public IReadOnlyList<string> ImageVolumePaths { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> ImageVolumePaths
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Round robin continues with the node after this name.</summary>
     public string? RoundRobinCursor { get; init; }
 
-    /// <summary>Node ports that Gantry chose for published ports without a number, by <see cref="GetPortKey"/>.</summary>
-    public IReadOnlyDictionary<string, int> ChosenPorts { get; init => field = value ?? ReadOnlyDictionary<string, int>.Empty; } = ReadOnlyDictionary<string, int>.Empty;
+    /// <summary>
+    /// Node ports that Gantry chose for published ports without a number, by <see cref="GetPortKey"/>.
+    /// </summary>
+    public IReadOnlyDictionary<string, int> ChosenPorts
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, int>.Empty;
+    } = ReadOnlyDictionary<string, int>.Empty;
 
     /// <summary>
     /// Why no port could be chosen for a published port without a number, for display: no task starts until then. Null
@@ -85,13 +106,20 @@ public sealed record Service(
     public string? PortProblem { get; init; }
 
     /// <summary>
-    /// The address that stands for all its replicas on a network, by the network's full name. A network without one resolves to the
-    /// addresses of the replicas. Written only by Allocate.
+    /// The address that stands for all its replicas on a network, by the network's full name. A network without one
+    /// resolves to the addresses of the replicas. Written only by Allocate.
     /// </summary>
-    public IReadOnlyDictionary<string, string> VirtualAddresses { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> VirtualAddresses
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
-    /// <summary>The ports published on every node, with their fixed or chosen numbers. Ports without a number yet are left out.</summary>
-    public IEnumerable<PublishedPort> PublishedPorts => Spec.Ports.Select(WithAllocatedPort).Where(p => p.Published != 0);
+    /// <summary>
+    /// The ports published on every node, with their fixed or chosen numbers. Ports without a number yet are left out.
+    /// </summary>
+    public IEnumerable<PublishedPort> PublishedPorts =>
+        Spec.Ports.Select(WithAllocatedPort).Where(p => p.Published != 0);
 
     public string Name => FileSpec.Name;
 
@@ -104,7 +132,8 @@ public sealed record Service(
     public ContainerSpec Container => Spec.Container with { Generation = Generation };
 
     /// <summary>The rules of the update that is under way, or of the next one.</summary>
-    public UpdatePolicy UpdatePolicy => (IsRollingBack ? Spec.Rollback ?? Spec.Update : Spec.Update) ?? UpdatePolicy.Default;
+    public UpdatePolicy UpdatePolicy =>
+        (IsRollingBack ? Spec.Rollback ?? Spec.Update : Spec.Update) ?? UpdatePolicy.Default;
 
     public RolloutPolicy Release => Spec.Release ?? RolloutPolicy.Default;
 
@@ -112,7 +141,8 @@ public sealed record Service(
     /// The action to take when more tasks of an update fail than allowed: by default the version from before is
     /// restored; a rollback pauses.
     /// </summary>
-    public UpdateFailureAction FailureAction => UpdatePolicy.FailureAction ?? (IsRollingBack ? UpdateFailureAction.Pause : UpdateFailureAction.Rollback);
+    public UpdateFailureAction FailureAction =>
+        UpdatePolicy.FailureAction ?? (IsRollingBack ? UpdateFailureAction.Pause : UpdateFailureAction.Rollback);
 
     public bool IsRollingBack => Rollback?.ToRevision == Revision;
 
@@ -121,39 +151,54 @@ public sealed record Service(
     /// the failed version must not block it. After the rollback of one service, the stack's jobs still belong to the
     /// failed version.
     /// </summary>
-    public IEnumerable<Dependency> StartDependencies => Rollback switch
-    {
-        null => Spec.DependsOn,
-        _ when IsRollingBack && (Rollout is not null || UpdatedAt <= Rollback.At) =>
-            Spec.DependsOn.Where(d => Rollback.AwaitsJobs && d.Condition == DependencyCondition.CompletedSuccessfully),
-        _ => Spec.DependsOn.Where(d => Rollback.IsOfStack || d.Condition != DependencyCondition.CompletedSuccessfully),
-    };
+    public IEnumerable<Dependency> StartDependencies =>
+        Rollback switch
+        {
+            null => Spec.DependsOn,
+            _ when IsRollingBack && (Rollout is not null || UpdatedAt <= Rollback.At) => Spec.DependsOn.Where(d =>
+                Rollback.AwaitsJobs && d.Condition == DependencyCondition.CompletedSuccessfully
+            ),
+            _ => Spec.DependsOn.Where(d =>
+                Rollback.IsOfStack || d.Condition != DependencyCondition.CompletedSuccessfully
+            ),
+        };
 
     /// <summary>
-    /// The only revision whose tasks receive traffic: until the switch of a blue-green release the old one, then the new one.
-    /// Null: all tasks in service do.
+    /// The only revision whose tasks receive traffic: until the switch of a blue-green release the old one, then the
+    /// new one. Null: all tasks in service do.
     /// </summary>
-    public int? ServingRevision => Release.Strategy == ReleaseStrategy.BlueGreen && Rollout is { } rollout && rollout.ToRevision == Revision
-        ? rollout.StepReachedAt is null ? rollout.FromRevision : rollout.ToRevision
-        : null;
+    public int? ServingRevision =>
+        Release.Strategy == ReleaseStrategy.BlueGreen && Rollout is { } rollout && rollout.ToRevision == Revision
+            ? rollout.StepReachedAt is null
+                ? rollout.FromRevision
+                : rollout.ToRevision
+            : null;
 
     /// <summary>Returns the paths of the <see cref="AnonymousVolume"/>s of its containers. Jobs keep none.</summary>
     public IEnumerable<string> GetAnonymousPaths(ContainerSpec container) =>
         FileSpec.Mode.IsJob || HasNoVolumes(container) ? [] : AnonymousVolume.GetPaths(container, ImageVolumePaths);
 
-    /// <summary>Returns the names of all volumes of its containers, named and anonymous; templates are not expanded.</summary>
-    public IEnumerable<string> GetVolumes(ContainerSpec container) => HasNoVolumes(container)
-        ? []
-        : container.GetVolumeNames().Union(GetAnonymousPaths(container).Select(path => AnonymousVolume.GetNameTemplate(FullName, path)));
+    /// <summary>
+    /// Returns the names of all volumes of its containers, named and anonymous; templates are not expanded.
+    /// </summary>
+    public IEnumerable<string> GetVolumes(ContainerSpec container) =>
+        HasNoVolumes(container)
+            ? []
+            : container
+                .GetVolumeNames()
+                .Union(GetAnonymousPaths(container).Select(path => AnonymousVolume.GetNameTemplate(FullName, path)));
 
     private bool HasNoVolumes(ContainerSpec container) => container.Mounts.Count == 0 && ImageVolumePaths.Count == 0;
 
     public bool IsHalted => HaltedRevision == Revision;
 
     /// <summary>The key of a port among <see cref="ChosenPorts"/>.</summary>
-    public static string GetPortKey(PublishedPort port) => $"{port.Target}/{port.Protocol}{(port.ChosenFrom is { } range ? $" of {range}" : "")}";
+    public static string GetPortKey(PublishedPort port) =>
+        $"{port.Target}/{port.Protocol}{(port.ChosenFrom is { } range ? $" of {range}" : "")}";
 
-    /// <summary>The port with the number that was chosen for it, if the file has none; 0 while none is chosen.</summary>
+    /// <summary>
+    /// The port with the number that was chosen for it, if the file has none; 0 while none is chosen.
+    /// </summary>
     public PublishedPort WithAllocatedPort(PublishedPort port) =>
         port.Published != 0 ? port : port with { Published = ChosenPorts.GetValueOrDefault(GetPortKey(port)) };
 
@@ -163,21 +208,28 @@ public sealed record Service(
     public bool IsSkipped => SkippedRevision == Revision;
 
     /// <summary>
-    /// Returns the service as it was at an earlier revision, with its present number of replicas: the rules for tasks of
-    /// that revision. The result must not be stored.
+    /// Returns the service as it was at an earlier revision, with its present number of replicas: the rules for tasks
+    /// of that revision. The result must not be stored.
     /// </summary>
-    public Service WithRevision(ServiceRevision revision) => this with
-    {
-        FileSpec = (revision.FileSpec ?? FileSpec) with { Container = revision.Container, Replicas = Spec.Replicas },
-        Overrides = ServiceOverrides.None,
-        Revision = revision.Number,
-        Generation = revision.Container.Generation,
-        Rollout = null,
-        Rollback = null,
-    };
+    public Service WithRevision(ServiceRevision revision) =>
+        this with
+        {
+            FileSpec = (revision.FileSpec ?? FileSpec) with
+            {
+                Container = revision.Container,
+                Replicas = Spec.Replicas,
+            },
+            Overrides = ServiceOverrides.None,
+            Revision = revision.Number,
+            Generation = revision.Container.Generation,
+            Rollout = null,
+            Rollback = null,
+        };
 }
 
-/// <summary>The service has returned to the revision from before, because an update failed or a user asked for it.</summary>
+/// <summary>
+/// The service has returned to the revision from before, because an update failed or a user asked for it.
+/// </summary>
 /// <param name="ToRevision">The restored revision.</param>
 /// <param name="Reason">Why the update failed, for display.</param>
 public sealed record RecordedRollback(int ToRevision, string Reason, DateTimeOffset At)

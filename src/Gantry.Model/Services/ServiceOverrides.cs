@@ -14,9 +14,17 @@ public sealed record ServiceOverrides
 
     public string? Image { get; init; }
 
-    public IReadOnlyDictionary<string, string> EnvAdd { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> EnvAdd
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
-    public IReadOnlyList<string> EnvRemove { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> EnvRemove
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public bool IsEmpty => Replicas is null && Image is null && EnvAdd.Count == 0 && EnvRemove.Count == 0;
 
@@ -35,8 +43,17 @@ public sealed record ServiceOverrides
 
         // The digest belongs to the file's image: another image has none yet.
         var container = Image is null
-            ? spec.Container with { Environment = environment }
-            : spec.Container with { Image = Image, ImageDigest = null, BuiltImage = null, Environment = environment };
+            ? spec.Container with
+            {
+                Environment = environment,
+            }
+            : spec.Container with
+            {
+                Image = Image,
+                ImageDigest = null,
+                BuiltImage = null,
+                Environment = environment,
+            };
         return spec with { Container = container, Replicas = Replicas ?? spec.Replicas };
     }
 }

@@ -7,7 +7,13 @@ namespace Gantry.Model.Services;
 /// kept as history.
 /// </summary>
 /// <param name="Hash">SHA-256 of the canonical spec; a revision with the same hash never replaces a container.</param>
-public sealed record ServiceRevision(ServiceId ServiceId, int Number, string Hash, ContainerSpec Container, DateTimeOffset CreatedAt)
+public sealed record ServiceRevision(
+    ServiceId ServiceId,
+    int Number,
+    string Hash,
+    ContainerSpec Container,
+    DateTimeOffset CreatedAt
+)
 {
     /// <summary>
     /// The spec with which these containers were last deployed, which a rollback restores. Null if an earlier release
@@ -22,8 +28,10 @@ public sealed record ServiceRevision(ServiceId ServiceId, int Number, string Has
     /// The exact image that the tag stands for: the one built by the client or resolved by the deploy, or else the one
     /// found by the first worker; null while unknown.
     /// </summary>
-    public string? ImageIdentity => Container.BuiltImage is { } built ? built
-        : Container.ImageDigest is { } digest ? ImageReferenceParser.WithDigest(Container.Image, digest) : PinnedImage;
+    public string? ImageIdentity =>
+        Container.BuiltImage is { } built ? built
+        : Container.ImageDigest is { } digest ? ImageReferenceParser.WithDigest(Container.Image, digest)
+        : PinnedImage;
 
     /// <summary>See <see cref="Tasks.ObservedTaskStatus.ImageContent"/>; null while unknown.</summary>
     public string? ImageContent { get; init; }

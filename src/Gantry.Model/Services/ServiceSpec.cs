@@ -3,14 +3,25 @@ using Gantry.Model.Ingress;
 
 namespace Gantry.Model.Services;
 
-/// <summary>What a file specifies for one service: the container, and settings that can change without replacing it.</summary>
+/// <summary>
+/// What a file specifies for one service: the container, and settings that can change without replacing it.
+/// </summary>
 /// <param name="Replicas">0 and up; for a replicated service only.</param>
-public sealed record ServiceSpec(string Name, ContainerSpec Container, ServiceMode Mode = ServiceMode.Replicated, int Replicas = 1)
+public sealed record ServiceSpec(
+    string Name,
+    ContainerSpec Container,
+    ServiceMode Mode = ServiceMode.Replicated,
+    int Replicas = 1
+)
 {
     /// <summary>The limit keeps a single commit, and a single response, at a reasonable size.</summary>
     public const int MaxReplicas = 10_000;
 
-    public RestartPolicy Restart { get; init => field = value ?? RestartPolicy.Default; } = RestartPolicy.Default;
+    public RestartPolicy Restart
+    {
+        get;
+        init => field = value ?? RestartPolicy.Default;
+    } = RestartPolicy.Default;
 
     /// <summary>Null: <see cref="EndpointMode.Vip"/>.</summary>
     public EndpointMode? EndpointMode { get; init; }
@@ -42,7 +53,11 @@ public sealed record ServiceSpec(string Name, ContainerSpec Container, ServiceMo
     /// <summary>Null: a job runs when it is deployed.</summary>
     public CronPolicy? Cron { get; init; }
 
-    public Placement Placement { get; init => field = value ?? Placement.Anywhere; } = Placement.Anywhere;
+    public Placement Placement
+    {
+        get;
+        init => field = value ?? Placement.Anywhere;
+    } = Placement.Anywhere;
 
     /// <summary>
     /// Disables pinning: each node runs the image that it has under this name, or pulls it. Not part of the container
@@ -51,24 +66,50 @@ public sealed record ServiceSpec(string Name, ContainerSpec Container, ServiceMo
     public bool ImageByName { get; init; }
 
     /// <summary>Ports of mode ingress: they are routed, so changing them restarts nothing.</summary>
-    public IReadOnlyList<PublishedPort> Ports { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<PublishedPort> Ports
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>HTTP requests that reach it from outside through the ingress: changing them restarts nothing.</summary>
-    public IReadOnlyList<IngressRoute> Ingress { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<IngressRoute> Ingress
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyList<Dependency> DependsOn { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<Dependency> DependsOn
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    /// <summary>The container name set in the file: an additional DNS name of the service on all of its networks.</summary>
+    /// <summary>
+    /// The container name set in the file: an additional DNS name of the service on all of its networks.
+    /// </summary>
     public string? ContainerName { get; init; }
 
-    public IReadOnlyList<ServiceLink> Links { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<ServiceLink> Links
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
     /// Generic resources, as named by the operator of the node's engine: counted per node, but not visible to the
     /// container.
     /// </summary>
-    public IReadOnlyList<GenericResource> GenericResources { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<GenericResource> GenericResources
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The service's own labels (compose: <c>deploy.labels</c>).</summary>
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

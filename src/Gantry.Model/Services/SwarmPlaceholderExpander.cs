@@ -21,7 +21,17 @@ public static partial class SwarmPlaceholderExpander
 
     /// <summary>The supported template fields, besides labels of the service.</summary>
     public static readonly IReadOnlyList<string> Fields =
-        [ServiceId, ServiceName, NodeId, NodeHostname, NodeOs, NodeArchitecture, TaskId, TaskName, TaskSlot];
+    [
+        ServiceId,
+        ServiceName,
+        NodeId,
+        NodeHostname,
+        NodeOs,
+        NodeArchitecture,
+        TaskId,
+        TaskName,
+        TaskSlot,
+    ];
 
     private const string Open = "{{";
     private const string Close = "}}";
@@ -54,14 +64,21 @@ public static partial class SwarmPlaceholderExpander
         return labels;
     }
 
-    /// <summary>Replaces labels by their values, also in conditions. If these depend on nothing else, they are decided.</summary>
+    /// <summary>
+    /// Replaces labels by their values, also in conditions. If these depend on nothing else, they are decided.
+    /// </summary>
     public static string FillLabels(string text, IReadOnlyDictionary<string, string> labels)
     {
         if (!FindOperands(text, TemplatePlaceholderKind.Field).Any())
             text = ResolveConditions(text, labels);
-        return Replace(text, (rawText, inner) => ParseLabel(inner) is { } label
-            ? labels.GetValueOrDefault(label, rawText)
-            : LabelRegex().Replace(rawText, match => labels.TryGetValue(match.Groups["name"].Value, out var value) ? $"`{value}`" : match.Value));
+        return Replace(text, (rawText, inner) =>
+            ParseLabel(inner) is { } label
+                ? labels.GetValueOrDefault(label, rawText)
+                : LabelRegex()
+                    .Replace(rawText, match =>
+                        labels.TryGetValue(match.Groups["name"].Value, out var value) ? $"`{value}`" : match.Value
+                    )
+        );
     }
 
     public static bool ContainsField(string text, string field)
@@ -79,23 +96,37 @@ public static partial class SwarmPlaceholderExpander
     public static string Fill(string text, IReadOnlyDictionary<string, string> values) =>
         Replace(text, (rawText, inner) => values.GetValueOrDefault(inner) ?? rawText);
 
-    /// <summary>Like <see cref="Fill"/>, but first keeps of each <c>if</c> the branch that applies to these values.</summary>
-    public static string Expand(string text, IReadOnlyDictionary<string, string> values) => Fill(ResolveConditions(text, values), values);
+    /// <summary>
+    /// Like <see cref="Fill"/>, but first keeps of each <c>if</c> the branch that applies to these values.
+    /// </summary>
+    public static string Expand(string text, IReadOnlyDictionary<string, string> values) =>
+        Fill(ResolveConditions(text, values), values);
 
     private static string ResolveConditions(string text, IReadOnlyDictionary<string, string> values) =>
-        ParseConditional(text)?.ResolveConditions(p => p.Kind == TemplatePlaceholderKind.Text ? p.Name : values.GetValueOrDefault(p.Name, "")) ?? text;
+        ParseConditional(text)
+            ?.ResolveConditions(p =>
+                p.Kind == TemplatePlaceholderKind.Text ? p.Name : values.GetValueOrDefault(p.Name, "")
+            )
+        ?? text;
 
     // An `else` or `end` does not show which program it is meant for, so a text with a Swarm condition is treated as a
     // Swarm template throughout.
     private static SecretOrConfigTemplate? ParseConditional(string text) =>
-        text.Contains(Open, StringComparison.Ordinal) && ConditionRegex().IsMatch(text) ? SecretOrConfigTemplate.Parse(Encoding.UTF8.GetBytes(text)) : null;
+        text.Contains(Open, StringComparison.Ordinal) && ConditionRegex().IsMatch(text)
+            ? SecretOrConfigTemplate.Parse(Encoding.UTF8.GetBytes(text))
+            : null;
 
     private static IEnumerable<string> FindOperands(string text, TemplatePlaceholderKind kind) =>
         (ParseConditional(text)?.Operands ?? []).Where(operand => operand.Kind == kind).Select(operand => operand.Name);
 
-    private static bool IsSupported(TemplatePlaceholder placeholder) => placeholder.Kind
-        is TemplatePlaceholderKind.Field or TemplatePlaceholderKind.Label or TemplatePlaceholderKind.Text
-        or TemplatePlaceholderKind.If or TemplatePlaceholderKind.Else or TemplatePlaceholderKind.End;
+    private static bool IsSupported(TemplatePlaceholder placeholder) =>
+        placeholder.Kind
+            is TemplatePlaceholderKind.Field
+                or TemplatePlaceholderKind.Label
+                or TemplatePlaceholderKind.Text
+                or TemplatePlaceholderKind.If
+                or TemplatePlaceholderKind.Else
+                or TemplatePlaceholderKind.End;
 
     private static string Replace(string text, Func<string, string, string> getValue)
     {
@@ -103,7 +134,11 @@ public static partial class SwarmPlaceholderExpander
             return text;
         var filled = new StringBuilder();
         var index = 0;
-        for (var open = text.IndexOf(Open, StringComparison.Ordinal); open >= 0; open = text.IndexOf(Open, open, StringComparison.Ordinal))
+        for (
+            var open = text.IndexOf(Open, StringComparison.Ordinal);
+            open >= 0;
+            open = text.IndexOf(Open, open, StringComparison.Ordinal)
+        )
         {
             var close = text.IndexOf(Close, open + Open.Length, StringComparison.Ordinal);
             var end = close < 0 ? text.Length : close + Close.Length;
@@ -121,8 +156,13 @@ public static partial class SwarmPlaceholderExpander
         return filled.Append(text, index, text.Length - index).ToString();
     }
 
-    /// <returns>The name of the service's label that a template stands for; null when it stands for something else.</returns>
-    internal static string? ParseLabel(string inner) => LabelRegex().Match(inner) is { Success: true } match && match.Length == inner.Length ? match.Groups["name"].Value : null;
+    /// <returns>
+    /// The name of the service's label that a template stands for; null when it stands for something else.
+    /// </returns>
+    internal static string? ParseLabel(string inner) =>
+        LabelRegex().Match(inner) is { Success: true } match && match.Length == inner.Length
+            ? match.Groups["name"].Value
+            : null;
 
     [GeneratedRegex(@"\{\{-?\s*(?:else\s+)?if\b[^{}]*[\s(]\.(?:Service|Node|Task)\b")]
     private static partial Regex ConditionRegex();
@@ -130,6 +170,8 @@ public static partial class SwarmPlaceholderExpander
     [GeneratedRegex(@"(?:\A|[\s(])\.(?:Service|Node|Task)\b")]
     private static partial Regex SwarmFieldRegex();
 
-    [GeneratedRegex(@"(?:\.Service\.Labels\.(?<name>[A-Za-z0-9_]+)|index\s+\.Service\.Labels\s+(?:""(?<name>[^""\\]+)""|`(?<name>[^`]+)`))")]
+    [GeneratedRegex(
+        @"(?:\.Service\.Labels\.(?<name>[A-Za-z0-9_]+)|index\s+\.Service\.Labels\s+(?:""(?<name>[^""\\]+)""|`(?<name>[^`]+)`))"
+    )]
     private static partial Regex LabelRegex();
 }

@@ -11,12 +11,18 @@ public sealed record TemplatePlaceholder(TemplatePlaceholderKind Kind, string Na
     /// <summary>The condition of <c>if</c> and <c>else if</c>; null for all others.</summary>
     public TemplateCondition? Condition { get; init; }
 
-    /// <returns>The secret or config that it refers to; null when the container has none at this target, or it refers to something else.</returns>
+    /// <returns>
+    /// The secret or config that it refers to; null when the container has none at this target, or it refers to
+    /// something else.
+    /// </returns>
     public (SecretKind Kind, SecretOrConfigMount Grant)? FindGrant(ContainerSpec container)
     {
         if (Kind is not (TemplatePlaceholderKind.Secret or TemplatePlaceholderKind.Config))
             return null;
-        var (kind, mounts, folder) = Kind == TemplatePlaceholderKind.Secret ? (SecretKind.Secret, container.Secrets, SecretOrConfigMount.SecretFolder) : (SecretKind.Config, container.Configs, "/");
+        var (kind, mounts, folder) =
+            Kind == TemplatePlaceholderKind.Secret
+                ? (SecretKind.Secret, container.Secrets, SecretOrConfigMount.SecretFolder)
+                : (SecretKind.Config, container.Configs, "/");
         var target = Name.StartsWith('/') ? Name : folder + Name;
         return mounts.FirstOrDefault(g => g.Target == target) is { } mount ? (kind, mount) : null;
     }

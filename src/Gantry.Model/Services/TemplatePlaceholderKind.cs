@@ -21,7 +21,9 @@ public enum TemplatePlaceholderKind
     /// <summary><c>env "NAME"</c>: a variable of the container; empty when it has none.</summary>
     Variable,
 
-    /// <summary><c>secret "TARGET"</c>: the value of another secret of the container, by its target. It is not expanded.</summary>
+    /// <summary>
+    /// <c>secret "TARGET"</c>: the value of another secret of the container, by its target. It is not expanded.
+    /// </summary>
     Secret,
 
     /// <summary><c>config "TARGET"</c>: like <see cref="Secret"/>.</summary>

@@ -19,7 +19,8 @@ public sealed record UpdatePolicy(
     UpdateFailureAction? FailureAction = null,
     TimeSpan? Monitor = null,
     double MaxFailureRatio = 0,
-    UpdateOrder? Order = null)
+    UpdateOrder? Order = null
+)
 {
     /// <summary>The policy for a service whose file specifies none.</summary>
     public static readonly UpdatePolicy Default = new();

@@ -4,9 +4,11 @@ namespace Gantry.Model.Services;
 public static class WritableStorage
 {
     /// <summary>The named volumes and host folders that the container can write to.</summary>
-    public static IEnumerable<string> GetAll(ContainerSpec container) => container.Mounts
-        .Where(m => m is { ReadOnly: false, Type: MountType.Volume or MountType.Bind })
-        .Select(m => m.Source).OfType<string>();
+    public static IEnumerable<string> GetAll(ContainerSpec container) =>
+        container
+            .Mounts.Where(m => m is { ReadOnly: false, Type: MountType.Volume or MountType.Bind })
+            .Select(m => m.Source)
+            .OfType<string>();
 
     /// <returns>
     /// Storage whose data the new image may have converted; null if a rollback would downgrade no data.
@@ -14,19 +16,29 @@ public static class WritableStorage
     public static string? FindUpgraded(ContainerSpec? previous, Service service)
     {
         var current = service.Container;
-        if ((previous?.Image, previous?.ImageDigest, previous?.BuiltImage) == (current.Image, current.ImageDigest, current.BuiltImage))
+        if (
+            (previous?.Image, previous?.ImageDigest, previous?.BuiltImage)
+            == (current.Image, current.ImageDigest, current.BuiltImage)
+        )
             return null;
-        return GetAll(current).Concat(service.GetAnonymousPaths(current).Select(path => $"the volume at {path}")).FirstOrDefault();
+        return GetAll(current)
+            .Concat(service.GetAnonymousPaths(current).Select(path => $"the volume at {path}"))
+            .FirstOrDefault();
     }
 
     /// <returns>
-    /// The path at which the service writes to another volume than its previous version did, so that going back would hide what it
-    /// wrote. Null if there is none.
+    /// The path at which the service writes to another volume than its previous version did, so that going back would
+    /// hide what it wrote. Null if there is none.
     /// </returns>
-    public static string? FindSwitchedPath(ContainerSpec? previous, Service service) => (
-        from mount in service.Container.Mounts
-        where mount is { ReadOnly: false, Type: MountType.Volume or MountType.Bind }
-        from old in previous?.Mounts ?? []
-        where old.Target == mount.Target && old.Source != mount.Source && (old.Type is MountType.Volume || mount.Type is MountType.Volume)
-        select mount.Target).FirstOrDefault();
+    public static string? FindSwitchedPath(ContainerSpec? previous, Service service) =>
+        (
+            from mount in service.Container.Mounts
+            where mount is { ReadOnly: false, Type: MountType.Volume or MountType.Bind }
+            from old in previous?.Mounts ?? []
+            where
+                old.Target == mount.Target
+                && old.Source != mount.Source
+                && (old.Type is MountType.Volume || mount.Type is MountType.Volume)
+            select mount.Target
+        ).FirstOrDefault();
 }

@@ -11,21 +11,28 @@ public sealed record ClusterSettings(
     ClusterId ClusterId,
     DateTimeOffset CreatedAt,
     SchedulingStrategy Scheduling = SchedulingStrategy.Spread,
-    string AddressPool = ClusterSettings.DefaultAddressPool)
+    string AddressPool = ClusterSettings.DefaultAddressPool
+)
 {
     public const string DefaultAddressPool = "10.128.0.0/9";
 
-    /// <summary>Certificates are renewed after two thirds: a node may be offline for 30 days and still reconnect on its own.</summary>
+    /// <summary>
+    /// Certificates are renewed after two thirds: a node may be offline for 30 days and still reconnect on its own.
+    /// </summary>
     public static readonly TimeSpan DefaultNodeCertificateLifetime = TimeSpan.FromDays(90);
 
-    /// <summary>The configured timeouts for unreachable nodes. Null: <see cref="Settings.HeartbeatSettings.Default"/>.</summary>
+    /// <summary>
+    /// The configured timeouts for unreachable nodes. Null: <see cref="Settings.HeartbeatSettings.Default"/>.
+    /// </summary>
     public HeartbeatSettings? ChosenLiveness { get; init; }
 
     public RebalanceMode Rebalance { get; init; } = RebalanceMode.Manual;
 
     public NodeTrafficEncryptionMode Mesh { get; init; } = NodeTrafficEncryptionMode.WireGuard;
 
-    /// <summary>The configured lifetime of node certificates. Null: <see cref="DefaultNodeCertificateLifetime"/>.</summary>
+    /// <summary>
+    /// The configured lifetime of node certificates. Null: <see cref="DefaultNodeCertificateLifetime"/>.
+    /// </summary>
     public TimeSpan? ChosenNodeCertificateLife { get; init; }
 
     /// <summary>The bandwidth of all image transfers between nodes together, in Mbit/s. Zero: no limit.</summary>
@@ -42,7 +49,9 @@ public sealed record ClusterSettings(
     public HeartbeatSettings Liveness => ChosenLiveness ?? HeartbeatSettings.Default;
 }
 
-/// <summary>A CA rotation in progress: both the old and the new CA are accepted until every node has switched.</summary>
+/// <summary>
+/// A CA rotation in progress: both the old and the new CA are accepted until every node has switched.
+/// </summary>
 /// <param name="From">Fingerprint of the old CA.</param>
 /// <param name="BeganAt">When it was requested.</param>
 /// <param name="Actor">Who requested it.</param>
@@ -61,5 +70,6 @@ public sealed record CaRotation(string From, DateTimeOffset BeganAt, string Acto
     public bool IsFollowedBy(Node node) => node.KeyHash is null || (To is not null && node.Authority == To);
 
     /// <summary>The nodes that have not switched, by name.</summary>
-    public IReadOnlyList<Node> GetPendingNodes(IEnumerable<Node> nodes) => [.. nodes.Where(n => !IsFollowedBy(n)).OrderBy(n => n.Name, StringComparer.Ordinal)];
+    public IReadOnlyList<Node> GetPendingNodes(IEnumerable<Node> nodes) =>
+        [.. nodes.Where(n => !IsFollowedBy(n)).OrderBy(n => n.Name, StringComparer.Ordinal)];
 }

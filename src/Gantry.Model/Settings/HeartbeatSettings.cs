@@ -4,7 +4,9 @@ namespace Gantry.Model.Settings;
 
 /// <summary>The timeouts for detecting unreachable nodes, measured on the leader's monotonic clock.</summary>
 /// <param name="HeartbeatEvery">Interval between heartbeats; 100 ms to 1 min.</param>
-/// <param name="SuspectAfter">After this time without a heartbeat, other replicas take a node's new traffic; at least two heartbeats.</param>
+/// <param name="SuspectAfter">
+/// After this time without a heartbeat, other replicas take a node's new traffic; at least two heartbeats.
+/// </param>
 /// <param name="DownAfter">
 /// After this time without a heartbeat, a node's tasks are replaced elsewhere; more than
 /// <paramref name="SuspectAfter"/>, at most 1 day.
@@ -13,10 +15,19 @@ namespace Gantry.Model.Settings;
 /// Longer timeout for all nodes after a manager starts, because it has not received any heartbeats yet;
 /// <paramref name="DownAfter"/> to 1 day.
 /// </param>
-public sealed record HeartbeatSettings(TimeSpan HeartbeatEvery, TimeSpan SuspectAfter, TimeSpan DownAfter, TimeSpan RestartGrace)
+public sealed record HeartbeatSettings(
+    TimeSpan HeartbeatEvery,
+    TimeSpan SuspectAfter,
+    TimeSpan DownAfter,
+    TimeSpan RestartGrace
+)
 {
-    public static readonly HeartbeatSettings Default =
-        new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(15));
+    public static readonly HeartbeatSettings Default = new(
+        TimeSpan.FromSeconds(1),
+        TimeSpan.FromSeconds(3),
+        TimeSpan.FromSeconds(8),
+        TimeSpan.FromSeconds(15)
+    );
 
     private static readonly TimeSpan MinHeartbeatInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxHeartbeatInterval = TimeSpan.FromMinutes(1);
@@ -39,7 +50,8 @@ public sealed record HeartbeatSettings(TimeSpan HeartbeatEvery, TimeSpan Suspect
     public override string ToString() =>
         $"heartbeat interval {FormatDuration(HeartbeatEvery)}, suspected after {FormatDuration(SuspectAfter)}, down after {FormatDuration(DownAfter)}, grace period after a manager restart {FormatDuration(RestartGrace)}";
 
-    private static string FormatDuration(TimeSpan span) => span < TimeSpan.FromSeconds(1)
-        ? string.Create(CultureInfo.InvariantCulture, $"{span.TotalMilliseconds:0.###} ms")
-        : string.Create(CultureInfo.InvariantCulture, $"{span.TotalSeconds:0.###} s");
+    private static string FormatDuration(TimeSpan span) =>
+        span < TimeSpan.FromSeconds(1)
+            ? string.Create(CultureInfo.InvariantCulture, $"{span.TotalMilliseconds:0.###} ms")
+            : string.Create(CultureInfo.InvariantCulture, $"{span.TotalSeconds:0.###} s");
 }

@@ -7,14 +7,19 @@ namespace Gantry.Model.Stacks;
 /// request.
 /// </summary>
 /// <param name="ComposeFiles">In merge order.</param>
-/// <param name="Files">Other files, by the path used in the compose text, relative to the project folder: env files, includes.</param>
-/// <param name="Variables">For interpolation: only the variables that the files use, from the environment and <c>.env</c>.</param>
+/// <param name="Files">
+/// Other files, by the path used in the compose text, relative to the project folder: env files, includes.
+/// </param>
+/// <param name="Variables">
+/// For interpolation: only the variables that the files use, from the environment and <c>.env</c>.
+/// </param>
 /// <param name="Profiles">Active profiles.</param>
 public sealed record Bundle(
     IReadOnlyList<BundleFile> ComposeFiles,
     IReadOnlyList<BundleFile> Files,
     IReadOnlyDictionary<string, string> Variables,
-    IReadOnlyList<string> Profiles)
+    IReadOnlyList<string> Profiles
+)
 {
     /// <summary>
     /// Absolute path of the project folder on the client. Needed for bind mounts with a relative source such as
@@ -23,19 +28,32 @@ public sealed record Bundle(
     public string? ProjectDirectory { get; init; }
 
     /// <summary>
-    /// The env file among <see cref="Files"/> whose variables replace those of <see cref="Variables"/>. Null if the client has read
-    /// its <c>.env</c> itself, as the command line does.
+    /// The env file among <see cref="Files"/> whose variables replace those of <see cref="Variables"/>. Null if the
+    /// client has read its <c>.env</c> itself, as the command line does.
     /// </summary>
     public string? EnvFile { get; init; }
 
     /// <summary>Ids (<c>sha256:…</c>) of the images that the client built, by service.</summary>
-    public IReadOnlyDictionary<string, string> BuiltImages { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> BuiltImages
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>
-    /// Ids of images that the client's docker has under the name in the file and that come from no registry, by service.
+    /// Ids of images that the client's docker has under the name in the file and that come from no registry, by
+    /// service.
     /// </summary>
-    public IReadOnlyDictionary<string, string> LocalImages { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> LocalImages
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>The client's credentials for the registries of the images.</summary>
-    public IReadOnlyList<RegistryLogin> RegistryLogins { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<RegistryLogin> RegistryLogins
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

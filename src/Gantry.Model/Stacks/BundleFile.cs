@@ -7,7 +7,10 @@ namespace Gantry.Model.Stacks;
 /// <param name="Path">As shown in messages; never opened by the server.</param>
 public sealed record BundleFile(string Path, string Content)
 {
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private static readonly UTF8Encoding StrictUtf8 = new(
+        encoderShouldEmitUTF8Identifier: false,
+        throwOnInvalidBytes: true
+    );
 
     /// <summary>The content is binary, and encoded as base64.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

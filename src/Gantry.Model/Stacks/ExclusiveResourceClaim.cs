@@ -7,7 +7,9 @@ namespace Gantry.Model.Stacks;
 public sealed record ExclusiveResourceClaim(string Name, string? Address = null, bool IsPerNode = false)
 {
     public bool ConflictsWith(ExclusiveResourceClaim other) =>
-        Name == other.Name && !(IsPerNode && other.IsPerNode) && (Address is null || other.Address is null || Address == other.Address);
+        Name == other.Name
+        && !(IsPerNode && other.IsPerNode)
+        && (Address is null || other.Address is null || Address == other.Address);
 
     public override string ToString() => Address is null ? Name : $"{Name} on {Address}";
 }

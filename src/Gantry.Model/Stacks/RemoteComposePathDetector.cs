@@ -1,6 +1,8 @@
 namespace Gantry.Model.Stacks;
 
-/// <summary>Recognizes compose file paths that are not local files but would be fetched over the network by compose and docker.</summary>
+/// <summary>
+/// Recognizes compose file paths that are not local files but would be fetched over the network by compose and docker.
+/// </summary>
 public static class RemoteComposePathDetector
 {
     public static bool Is(string path) =>

@@ -13,14 +13,23 @@ public sealed record Stack(
     int AppliedRevision,
     DateTimeOffset CreatedAt,
     DateTimeOffset UpdatedAt,
-    string UpdatedBy)
+    string UpdatedBy
+)
 {
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>
     /// The resources that the revision claims exclusively. No other stack may use them after the deploy.
     /// </summary>
-    public IReadOnlyList<ExclusiveResourceClaim> Claims { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<ExclusiveResourceClaim> Claims
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
     /// The host privileges granted to the stack's containers by an authorized deployer, each as a
@@ -35,7 +44,10 @@ public sealed record Stack(
     /// </summary>
     public IReadOnlyList<string>? PlainVolumes { get; init; }
 
-    /// <summary>Like <see cref="PlainVolumes"/>: networks that a node joins only while they are Gantry's bridges without options.</summary>
+    /// <summary>
+    /// Like <see cref="PlainVolumes"/>: networks that a node joins only while they are Gantry's bridges without
+    /// options.
+    /// </summary>
     public IReadOnlyList<string>? PlainNetworks { get; init; }
 
     /// <summary>The release that is under way or was rolled back; null otherwise. Written only by Reconcile.</summary>

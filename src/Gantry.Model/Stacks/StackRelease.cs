@@ -21,11 +21,23 @@ public sealed record StackRelease(int Revision, DateTimeOffset StartedAt)
     /// <summary>False if no earlier revision has worked, and for a release that is itself a rollback.</summary>
     public bool CanRollBack { get; init; }
 
-    /// <summary>Services and jobs whose failure leaves the rest of the stack alone (<c>rollback: service</c>).</summary>
-    public IReadOnlyList<string> Independent { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// Services and jobs whose failure leaves the rest of the stack alone (<c>rollback: service</c>).
+    /// </summary>
+    public IReadOnlyList<string> Independent
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    /// <summary>Unchanged services that were failing before the release. Their failures do not count against it.</summary>
-    public IReadOnlyList<string> AlreadyFailing { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// Unchanged services that were failing before the release. Their failures do not count against it.
+    /// </summary>
+    public IReadOnlyList<string> AlreadyFailing
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Why the stack is rolled back. Null while it is not.</summary>
     public ReleaseFailure? Failure { get; init; }
@@ -42,7 +54,11 @@ public sealed record ReleasedService(ServiceSpec? Previous)
     public bool WasBroken { get; init; }
 
     /// <summary>The <c>pre_deploy</c> jobs that must complete before the new version starts.</summary>
-    public IReadOnlyList<string> HeldBy { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> HeldBy
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Why the rollback of the stack leaves this change in place, for display. Null: it does not.</summary>
     public string? KeptBecause { get; init; }

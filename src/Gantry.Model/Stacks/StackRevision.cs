@@ -20,10 +20,12 @@ public sealed record StackRevision(
     IReadOnlyList<VolumeSpec> Volumes,
     DateTimeOffset CreatedAt,
     string CreatedBy,
-    bool Prune = true)
-    : IEncryptedObject
+    bool Prune = true
+) : IEncryptedObject
 {
-    /// <summary>The revision that <c>stack rollback</c> has copied into this one. Null: it was deployed from files.</summary>
+    /// <summary>
+    /// The revision that <c>stack rollback</c> has copied into this one. Null: it was deployed from files.
+    /// </summary>
     public int? RollbackTo { get; init; }
 
     /// <summary>For a rollback: its <c>pre_deploy</c> commands and other one-time jobs run again.</summary>
@@ -36,5 +38,8 @@ public sealed record StackRevision(
     bool IEncryptedObject.IsNeededByTasks => false;
 
     IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
-        this with { Bundle = ciphertext };
+        this with
+        {
+            Bundle = ciphertext,
+        };
 }

@@ -14,9 +14,18 @@ public sealed record StackSpec(
     string Name,
     IReadOnlyList<ServiceSpec> Services,
     IReadOnlyList<NetworkSpec> Networks,
-    IReadOnlyList<VolumeSpec> Volumes)
+    IReadOnlyList<VolumeSpec> Volumes
+)
 {
-    public IReadOnlyList<SecretSpec> Secrets { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<SecretSpec> Secrets
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    public IReadOnlyList<ConfigSpec> Configs { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<ConfigSpec> Configs
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

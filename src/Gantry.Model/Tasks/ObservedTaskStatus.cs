@@ -27,12 +27,18 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
 
     public bool OomKilled { get; init; }
 
-    public IReadOnlyList<TaskAddress> Addresses { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<TaskAddress> Addresses
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Whether the node's port rules route to the task. False for a task without published ports.</summary>
     public bool IsPublished { get; init; }
 
-    /// <summary>Its processes are frozen, by <c>docker pause</c> or for a volume backup: clients that reach it wait.</summary>
+    /// <summary>
+    /// Its processes are frozen, by <c>docker pause</c> or for a volume backup: clients that reach it wait.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }
 
@@ -53,21 +59,34 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     /// <summary>Whether the task has ended and its container was removed: its output can no longer be read.</summary>
     public bool IsContainerGone { get; init; }
 
-    /// <summary>The image that the container actually runs: a digest, or an image id if it does not come from a registry.</summary>
+    /// <summary>
+    /// The image that the container actually runs: a digest, or an image id if it does not come from a registry.
+    /// </summary>
     public string? ImageIdentity { get; init; }
 
     /// <summary>
-    /// Hash of what is in the image: equal for images that were built or loaded on each node by itself and have different
-    /// ids.
+    /// Hash of what is in the image: equal for images that were built or loaded on each node by itself and have
+    /// different ids.
     /// </summary>
     public string? ImageContent { get; init; }
 
-    /// <summary>The engine's warnings when it created the container, verbatim: settings that it accepted but ignores.</summary>
-    public IReadOnlyList<string> EngineWarnings { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// The engine's warnings when it created the container, verbatim: settings that it accepted but ignores.
+    /// </summary>
+    public IReadOnlyList<string> EngineWarnings
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Whether both have the same content, regardless of their timestamps.</summary>
     public bool HasSameContent(ObservedTaskStatus other) =>
-        this with { At = default, Addresses = [], EngineWarnings = [] } == other with { At = default, Addresses = [], EngineWarnings = [] }
+        this with
+        {
+            At = default,
+            Addresses = [],
+            EngineWarnings = [],
+        } == other with { At = default, Addresses = [], EngineWarnings = [] }
         && Addresses.SequenceEqual(other.Addresses)
         && EngineWarnings.SequenceEqual(other.EngineWarnings);
 }

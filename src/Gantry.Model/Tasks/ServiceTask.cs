@@ -6,7 +6,9 @@ namespace Gantry.Model.Tasks;
 /// <summary>One run of one replica. Named ServiceTask to avoid confusion with System.Threading.Tasks.Task.</summary>
 /// <param name="Slot">1-based replica number; 0 for a global service, where the node is the slot.</param>
 /// <param name="Revision">Which <see cref="ServiceRevision"/> it runs.</param>
-/// <param name="Desired">Written only by the manager; <paramref name="Observed"/> is written by the worker once a node is assigned.</param>
+/// <param name="Desired">
+/// Written only by the manager; <paramref name="Observed"/> is written by the worker once a node is assigned.
+/// </param>
 public sealed record ServiceTask(
     TaskId Id,
     ServiceId ServiceId,
@@ -17,10 +19,15 @@ public sealed record ServiceTask(
     NodeId? NodeId,
     DesiredTaskState Desired,
     ObservedTaskStatus Observed,
-    DateTimeOffset CreatedAt)
+    DateTimeOffset CreatedAt
+)
 {
     /// <summary>Resources that the scheduler reserves for it on its node until it has ended.</summary>
-    public ComputeResources Reservation { get; init => field = value ?? ComputeResources.None; } = ComputeResources.None;
+    public ComputeResources Reservation
+    {
+        get;
+        init => field = value ?? ComputeResources.None;
+    } = ComputeResources.None;
 
     /// <summary>The number of the <see cref="Jobs.JobRun"/> that it belongs to. Null: its service is no job.</summary>
     public int? Run { get; init; }
@@ -28,18 +35,21 @@ public sealed record ServiceTask(
     /// <summary>The deployment that created it; null when it replaced a failed task.</summary>
     public DeploymentId? DeploymentId { get; init; }
 
-    /// <summary>The scheduler does not place it before this time: crash-loop back-off, limited to the maximum after a clock jump.</summary>
+    /// <summary>
+    /// The scheduler does not place it before this time: crash-loop back-off, limited to the maximum after a clock
+    /// jump.
+    /// </summary>
     public DateTimeOffset? NotBefore { get; init; }
 
     /// <summary>
-    /// How many times in a row this slot was refilled since a task was last in service for a minute. For a job, how many
-    /// tasks of the slot have failed in this run.
+    /// How many times in a row this slot was refilled since a task was last in service for a minute. For a job, how
+    /// many tasks of the slot have failed in this run.
     /// </summary>
     public int RestartCount { get; init; }
 
     /// <summary>
-    /// Its slot was refilled several times in a row because its tasks failed soon after their start. False again once it
-    /// was in service for a minute.
+    /// Its slot was refilled several times in a row because its tasks failed soon after their start. False again once
+    /// it was in service for a minute.
     /// </summary>
     public bool IsCrashLooping { get; init; }
 
@@ -62,14 +72,14 @@ public sealed record ServiceTask(
     public DateTimeOffset? LostAt { get; init; }
 
     /// <summary>
-    /// For a task of a sidecar: the task beside which it runs, whose namespaces or volumes it uses. It stops with it. Null for
-    /// others.
+    /// For a task of a sidecar: the task beside which it runs, whose namespaces or volumes it uses. It stops with it.
+    /// Null for others.
     /// </summary>
     public TaskId? HostTask { get; init; }
 
     /// <summary>
-    /// Whether it runs the steps of <c>pre_start</c> that run once for all replicas. Null: there are none, or the task waits for the
-    /// decision. Written by the reconciler.
+    /// Whether it runs the steps of <c>pre_start</c> that run once for all replicas. Null: there are none, or the task
+    /// waits for the decision. Written by the reconciler.
     /// </summary>
     public bool? RunsSharedPreStart { get; init; }
 
@@ -85,8 +95,14 @@ public sealed record ServiceTask(
 
     public bool IsLost => LostAt is not null;
 
-    /// <summary>The state shown to users: <c>lost</c> when its current state is unknown, <c>crash loop</c> while its slot is in one.</summary>
-    public string StateWord => this is { IsLost: true, HasEnded: false } ? "lost" : this is { IsCrashLooping: true, IsLive: true } ? CrashLoop : State.ToDisplayString();
+    /// <summary>
+    /// The state shown to users: <c>lost</c> when its current state is unknown, <c>crash loop</c> while its slot is in
+    /// one.
+    /// </summary>
+    public string StateWord =>
+        this is { IsLost: true, HasEnded: false } ? "lost"
+        : this is { IsCrashLooping: true, IsLive: true } ? CrashLoop
+        : State.ToDisplayString();
 
     /// <summary>Whether the task has ended, or its node is lost: nothing waits for it any more.</summary>
     public bool IsOver => HasEnded || IsLost;
@@ -130,6 +146,8 @@ public sealed record ServiceTask(
     public string Name => Slot > 0 ? $"{Stack}_{Service}.{Slot}" : $"{Stack}_{Service}.{NodeId}";
 }
 
-/// <summary>Marks a running task that is to move to a better node: its replacement is prepared there, then the task stops.</summary>
+/// <summary>
+/// Marks a running task that is to move to a better node: its replacement is prepared there, then the task stops.
+/// </summary>
 /// <param name="Since">On the manager's clock.</param>
 public sealed record TaskMove(NodeId To, DateTimeOffset Since);

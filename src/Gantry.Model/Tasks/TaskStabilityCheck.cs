@@ -15,21 +15,28 @@ public static class TaskStabilityCheck
     extension(ServiceTask task)
     {
         /// <summary>Whether the task was in service and did not fail shortly afterwards.</summary>
-        public bool HasWorked => task.InServiceSince is { } since && !(task.HasFailed && task.EndedAt - since < MinStableTime);
+        public bool HasWorked =>
+            task.InServiceSince is { } since && !(task.HasFailed && task.EndedAt - since < MinStableTime);
 
         /// <summary>
         /// Whether the task failed by itself or by its health check, and not because its node was lost.
         /// </summary>
-        public bool HasFailed => !task.IsLost && (task.State is TaskState.Failed or TaskState.Rejected || task.Observed.Health == TaskHealth.Unhealthy);
+        public bool HasFailed =>
+            !task.IsLost
+            && (task.State is TaskState.Failed or TaskState.Rejected || task.Observed.Health == TaskHealth.Unhealthy);
 
         /// <returns>Null while the task is not in service.</returns>
-        public DateTimeOffset? GetStableTime(TimeSpan after) => task switch
-        {
-            { IsInService: false } => null,
+        public DateTimeOffset? GetStableTime(TimeSpan after) =>
+            task switch
+            {
+                { IsInService: false } => null,
 
-            // A shallow check that is run right after the start also passes for a process that is about to crash.
-            { Observed: { Health: not TaskHealth.Healthy } or { IsHealthProvisional: true }, InServiceSince: { } since } => since + after,
-            _ => DateTimeOffset.MinValue,
-        };
+                // A shallow check that is run right after the start also passes for a process that is about to crash.
+                {
+                    Observed: { Health: not TaskHealth.Healthy } or { IsHealthProvisional: true },
+                    InServiceSince: { } since
+                } => since + after,
+                _ => DateTimeOffset.MinValue,
+            };
     }
 }

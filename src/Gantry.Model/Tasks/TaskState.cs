@@ -34,7 +34,9 @@ public enum TaskState
 
     Starting,
 
-    /// <summary>The process has started. Being in service requires more: see <see cref="ServiceTask.IsInService"/>.</summary>
+    /// <summary>
+    /// The process has started. Being in service requires more: see <see cref="ServiceTask.IsInService"/>.
+    /// </summary>
     Running,
 
     /// <summary>Ended by itself with exit code 0.</summary>

@@ -3,7 +3,9 @@ namespace Gantry.Model.Tasks;
 /// <summary>The standard wording for why a task is in its state. Pure.</summary>
 public static class TaskStatusMessages
 {
-    /// <summary>The message of a new task until the scheduler has handled it, and while it waits for its back-off.</summary>
+    /// <summary>
+    /// The message of a new task until the scheduler has handled it, and while it waits for its back-off.
+    /// </summary>
     public const string NoNodeYet = "Waiting for a node.";
 
     private const int MaxOutputLength = 200;
@@ -14,7 +16,8 @@ public static class TaskStatusMessages
         /// Whether the health check is the cause of its problem: it is running and fails the check, or was stopped for
         /// that. A task that ended by itself has a more direct reason.
         /// </summary>
-        public bool FailedItsCheck => observed is { Health: TaskHealth.Unhealthy, State: TaskState.Running or TaskState.Shutdown };
+        public bool FailedItsCheck =>
+            observed is { Health: TaskHealth.Unhealthy, State: TaskState.Running or TaskState.Shutdown };
 
         /// <summary>
         /// When it entered its state. <see cref="ObservedTaskStatus.At"/> is only the time of the last report, and a
@@ -23,14 +26,17 @@ public static class TaskStatusMessages
         public DateTimeOffset StateSince =>
             (observed.State == TaskState.Running ? observed.StartedAt : observed.FinishedAt) ?? observed.At;
 
-        /// <summary>One or two sentences. For a task that was stopped as unhealthy, the failed check is named before the stop.</summary>
+        /// <summary>
+        /// One or two sentences. For a task that was stopped as unhealthy, the failed check is named before the stop.
+        /// </summary>
         public string Reason
         {
             get
             {
                 if (!observed.FailedItsCheck)
                     return observed.Message;
-                var failed = $"The health check failed{(observed.HealthWords is { } message ? $": {message}" : " without output")}.";
+                var failed =
+                    $"The health check failed{(observed.HealthWords is { } message ? $": {message}" : " without output")}.";
                 return observed.State.IsTerminal() ? $"{failed} {observed.Message}".TrimEnd() : failed;
             }
         }
@@ -43,7 +49,10 @@ public static class TaskStatusMessages
         {
             get
             {
-                var message = string.Join(' ', (observed.HealthOutput ?? "").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
+                var message = string.Join(
+                    ' ',
+                    (observed.HealthOutput ?? "").Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
+                );
                 if (message.Length == 0)
                     return null;
                 var from = Math.Max(0, message.Length - MaxOutputLength);

@@ -1,6 +1,8 @@
 namespace Gantry.Model.Tasks;
 
-/// <summary>The table of allowed state transitions. Checked against the stored previous state, never against the proposed one.</summary>
+/// <summary>
+/// The table of allowed state transitions. Checked against the stored previous state, never against the proposed one.
+/// </summary>
 public static class TaskTransitions
 {
     public static bool IsTerminal(this TaskState state) => state >= TaskState.Complete;
@@ -20,18 +22,19 @@ public static class TaskTransitions
         from != DesiredTaskState.Unrecognized && to != DesiredTaskState.Unrecognized && to >= from;
 
     /// <summary>The state as shown to users.</summary>
-    public static string ToDisplayString(this TaskState state) => state switch
-    {
-        TaskState.New or TaskState.Pending => "pending",
-        TaskState.Assigned or TaskState.Accepted or TaskState.Preparing => "preparing",
-        TaskState.Ready => "ready",
-        TaskState.Starting => "starting",
-        TaskState.Running => "running",
-        TaskState.Complete => "complete",
-        TaskState.Shutdown => "shutdown",
-        TaskState.Failed or TaskState.Rejected => "failed",
-        TaskState.Orphaned => "orphaned",
-        TaskState.Unrecognized => "unrecognized",
-        _ => throw new ArgumentOutOfRangeException(nameof(state), state, "Unexpected task state."),
-    };
+    public static string ToDisplayString(this TaskState state) =>
+        state switch
+        {
+            TaskState.New or TaskState.Pending => "pending",
+            TaskState.Assigned or TaskState.Accepted or TaskState.Preparing => "preparing",
+            TaskState.Ready => "ready",
+            TaskState.Starting => "starting",
+            TaskState.Running => "running",
+            TaskState.Complete => "complete",
+            TaskState.Shutdown => "shutdown",
+            TaskState.Failed or TaskState.Rejected => "failed",
+            TaskState.Orphaned => "orphaned",
+            TaskState.Unrecognized => "unrecognized",
+            _ => throw new ArgumentOutOfRangeException(nameof(state), state, "Unexpected task state."),
+        };
 }

@@ -8,17 +8,35 @@ namespace Gantry.Model.Users;
 /// </summary>
 /// <param name="User">Name of the user.</param>
 /// <param name="Name">A display name: the credential's purpose, or the browser that logged in.</param>
-public sealed record Credential(CredentialId Id, CredentialKind Kind, string User, string Name, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt)
-    : IEncryptedObject
+public sealed record Credential(
+    CredentialId Id,
+    CredentialKind Kind,
+    string User,
+    string Name,
+    DateTimeOffset CreatedAt,
+    DateTimeOffset ExpiresAt
+) : IEncryptedObject
 {
     /// <summary>SHA-256 of the secret.</summary>
-    public IReadOnlyList<byte> SecretHash { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<byte> SecretHash
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>An access key's secret, encrypted: signatures can only be checked with the secret itself.</summary>
-    public IReadOnlyList<byte> Secret { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<byte> Secret
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Limits what the user may do with it. Empty: everything that they may do.</summary>
-    public IReadOnlyList<RoleGrant> Roles { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<RoleGrant> Roles
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Accurate to a few minutes. Null: never used.</summary>
     public DateTimeOffset? LastUsedAt { get; init; }
@@ -30,5 +48,8 @@ public sealed record Credential(CredentialId Id, CredentialKind Kind, string Use
     bool IEncryptedObject.IsNeededByTasks => false;
 
     IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
-        this with { Secret = ciphertext };
+        this with
+        {
+            Secret = ciphertext,
+        };
 }

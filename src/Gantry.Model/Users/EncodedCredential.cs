@@ -12,7 +12,12 @@ public sealed record EncodedCredential(CredentialKind Kind, CredentialId Id, str
     public static bool TryParse(string text, [NotNullWhen(true)] out EncodedCredential? credential)
     {
         credential = null;
-        if (text.Split('-') is not ["gantry", var kind, var id, var secret] || !RandomId.TryParse(id, out var parsed) || secret.Length != SecretLength || !secret.All(char.IsAsciiHexDigitLower))
+        if (
+            text.Split('-') is not ["gantry", var kind, var id, var secret]
+            || !RandomId.TryParse(id, out var parsed)
+            || secret.Length != SecretLength
+            || !secret.All(char.IsAsciiHexDigitLower)
+        )
             return false;
         if (ParseKind(kind) is not { } known)
             return false;
@@ -23,7 +28,20 @@ public sealed record EncodedCredential(CredentialKind Kind, CredentialId Id, str
     /// <summary>Includes the secret: never log it.</summary>
     public override string ToString() => $"gantry-{FormatKind(Kind)}-{Id}-{Secret}";
 
-    private static CredentialKind? ParseKind(string word) => word switch { "session" => CredentialKind.Session, "token" => CredentialKind.Token, "key" => CredentialKind.AccessKey, _ => null };
+    private static CredentialKind? ParseKind(string word) =>
+        word switch
+        {
+            "session" => CredentialKind.Session,
+            "token" => CredentialKind.Token,
+            "key" => CredentialKind.AccessKey,
+            _ => null,
+        };
 
-    private static string FormatKind(CredentialKind kind) => kind switch { CredentialKind.Session => "session", CredentialKind.AccessKey => "key", CredentialKind.Token or CredentialKind.Unrecognized or _ => "token" };
+    private static string FormatKind(CredentialKind kind) =>
+        kind switch
+        {
+            CredentialKind.Session => "session",
+            CredentialKind.AccessKey => "key",
+            CredentialKind.Token or CredentialKind.Unrecognized or _ => "token",
+        };
 }

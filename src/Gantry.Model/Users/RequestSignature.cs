@@ -7,8 +7,8 @@ using Gantry.Model.Ids;
 namespace Gantry.Model.Users;
 
 /// <summary>
-/// Proves that a request comes from the holder of an access key, whose secret never leaves the holder's machine: HMAC-SHA-256
-/// over method, path with query, SHA-256 of the body, time and nonce, each on a line. Sent as
+/// Proves that a request comes from the holder of an access key, whose secret never leaves the holder's machine:
+/// HMAC-SHA-256 over method, path with query, SHA-256 of the body, time and nonce, each on a line. Sent as
 /// <c>Authorization: GANTRY-HMAC-SHA256 key=…,time=…,nonce=…,body=…,signature=…</c>.
 /// </summary>
 /// <param name="Time">Unix time in seconds.</param>
@@ -21,16 +21,30 @@ public sealed record RequestSignature(CredentialId Key, long Time, string Nonce,
     private const int NonceBytes = 12;
 
     /// <param name="path">The path and query, exactly as sent.</param>
-    public static RequestSignature Sign(EncodedCredential key, string method, string path, ReadOnlySpan<byte> body, DateTimeOffset now)
+    public static RequestSignature Sign(
+        EncodedCredential key,
+        string method,
+        string path,
+        ReadOnlySpan<byte> body,
+        DateTimeOffset now
+    )
     {
         var unsigned = new RequestSignature(
-            key.Id, now.ToUnixTimeSeconds(), Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(NonceBytes)), ComputeHash(body), "");
+            key.Id,
+            now.ToUnixTimeSeconds(),
+            Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(NonceBytes)),
+            ComputeHash(body),
+            ""
+        );
         return unsigned with { Signature = unsigned.Compute(key.Secret, method, path) };
     }
 
     /// <param name="path">The path and query, exactly as sent.</param>
     public bool IsBy(string secret, string method, string path) =>
-        CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(Compute(secret, method, path)), Encoding.ASCII.GetBytes(Signature));
+        CryptographicOperations.FixedTimeEquals(
+            Encoding.ASCII.GetBytes(Compute(secret, method, path)),
+            Encoding.ASCII.GetBytes(Signature)
+        );
 
     public static string ComputeHash(ReadOnlySpan<byte> body) => Convert.ToHexStringLower(SHA256.HashData(body));
 
@@ -41,16 +55,39 @@ public sealed record RequestSignature(CredentialId Key, long Time, string Nonce,
         if (!header.StartsWith($"{Scheme} ", StringComparison.Ordinal))
             return false;
         var parts = header[(Scheme.Length + 1)..].Split(',').Select(p => p.Trim().Split('=', 2)).ToList();
-        if (parts is not [["key", var key], ["time", var time], ["nonce", var nonce], ["body", var body], ["signature", var code]])
+        if (
+            parts
+            is not [
+                ["key", var key],
+                ["time", var time],
+                ["nonce", var nonce],
+                ["body", var body],
+                ["signature", var code],
+            ]
+        )
             return false;
-        if (!RandomId.TryParse(key, out var id) || !long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds))
+        if (
+            !RandomId.TryParse(key, out var id)
+            || !long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds)
+        )
             return false;
         signature = new RequestSignature(new CredentialId(id), seconds, nonce, body, code);
         return true;
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Scheme} key={Key},time={Time},nonce={Nonce},body={Body},signature={Signature}");
+    public override string ToString() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Scheme} key={Key},time={Time},nonce={Nonce},body={Body},signature={Signature}"
+        );
 
-    private string Compute(string secret, string method, string path) => Convert.ToHexStringLower(HMACSHA256.HashData(
-        Encoding.ASCII.GetBytes(secret), Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{method}\n{path}\n{Body}\n{Time}\n{Nonce}"))));
+    private string Compute(string secret, string method, string path) =>
+        Convert.ToHexStringLower(
+            HMACSHA256.HashData(
+                Encoding.ASCII.GetBytes(secret),
+                Encoding.UTF8.GetBytes(
+                    string.Create(CultureInfo.InvariantCulture, $"{method}\n{path}\n{Body}\n{Time}\n{Nonce}")
+                )
+            )
+        );
 }

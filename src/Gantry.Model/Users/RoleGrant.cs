@@ -12,7 +12,12 @@ public sealed record RoleGrant(Role Role, string? Stack = null)
     {
         grant = null;
         var parts = text.Split(':', 2);
-        if (!Enum.TryParse<Role>(parts[0], ignoreCase: true, out var role) || role is < Role.Viewer or > Role.Admin || char.IsAsciiDigit(parts[0][0]) || parts is [_, ""])
+        if (
+            !Enum.TryParse<Role>(parts[0], ignoreCase: true, out var role)
+            || role is < Role.Viewer or > Role.Admin
+            || char.IsAsciiDigit(parts[0][0])
+            || parts is [_, ""]
+        )
             return false;
         grant = new RoleGrant(role, parts.Length == 2 ? parts[1] : null);
         return true;
@@ -20,12 +25,13 @@ public sealed record RoleGrant(Role Role, string? Stack = null)
 
     public override string ToString() => Stack is null ? FormatRole(Role) : $"{FormatRole(Role)}:{Stack}";
 
-    public static string FormatRole(Role role) => role switch
-    {
-        Role.Viewer => "viewer",
-        Role.Deployer => "deployer",
-        Role.Operator => "operator",
-        Role.Admin => "admin",
-        Role.Unrecognized or _ => "unknown",
-    };
+    public static string FormatRole(Role role) =>
+        role switch
+        {
+            Role.Viewer => "viewer",
+            Role.Deployer => "deployer",
+            Role.Operator => "operator",
+            Role.Admin => "admin",
+            Role.Unrecognized or _ => "unknown",
+        };
 }

@@ -9,5 +9,6 @@ public sealed class RoleGrantConverter : JsonConverter<RoleGrant>
     public override RoleGrant Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         RoleGrant.TryParse(reader.GetString() ?? "", out var grant) ? grant : new RoleGrant(Role.Unrecognized);
 
-    public override void Write(Utf8JsonWriter writer, RoleGrant value, JsonSerializerOptions options) => writer.WriteStringValue($"{value}");
+    public override void Write(Utf8JsonWriter writer, RoleGrant value, JsonSerializerOptions options) =>
+        writer.WriteStringValue($"{value}");
 }

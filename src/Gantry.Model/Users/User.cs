@@ -4,13 +4,21 @@ namespace Gantry.Model.Users;
 /// <param name="Roles">In addition to those of their groups.</param>
 public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeOffset CreatedAt)
 {
-    public IReadOnlyList<string> Groups { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Groups
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
     /// The privileges that the user may deploy without the role operator, each a <see cref="Services.Privilege.Rule"/>.
     /// In addition to those of their groups.
     /// </summary>
-    public IReadOnlyList<string> AllowRules { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> AllowRules
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>As <c>PasswordHash</c> writes it. Null: no login by password.</summary>
     public string? PasswordHash { get; init; }

@@ -7,5 +7,9 @@ public sealed record UserGroup(string Name, IReadOnlyList<RoleGrant> Roles, Date
     /// The privileges that the group's members may deploy without the role operator, each a
     /// <see cref="Services.Privilege.Rule"/>.
     /// </summary>
-    public IReadOnlyList<string> AllowRules { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> AllowRules
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

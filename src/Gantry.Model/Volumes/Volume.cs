@@ -13,10 +13,18 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
     /// For a local volume, the node with its current data; several if each node has a volume of its own. Empty until a
     /// task needs it, and while a user has to choose between copies.
     /// </summary>
-    public IReadOnlyList<VolumeHome> Homes { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<VolumeHome> Homes
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Nodes whose copy is outdated. No task uses it.</summary>
-    public IReadOnlyList<NodeId> StaleNodes { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<NodeId> StaleNodes
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The highest <see cref="VolumeHome.Generation"/> so far.</summary>
     public long Generation { get; init; }
@@ -30,33 +38,50 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
     public VolumeHome? FindHome(NodeId? node) => Homes.FirstOrDefault(home => home.Node == node);
 
     /// <summary>Returns the volume with the node as a home of a new generation.</summary>
-    public Volume AddHome(NodeId node, VolumeHomeState state, IReadOnlyList<string> slots) => this with
-    {
-        Homes = [.. Homes.Where(home => home.Node != node), new VolumeHome(node, Generation + 1, state) { Slots = slots }],
-        StaleNodes = [.. StaleNodes.Where(stale => stale != node)],
-        Nodes = [.. Nodes.Union([node]).Order()],
-        Generation = Generation + 1,
-    };
+    public Volume AddHome(NodeId node, VolumeHomeState state, IReadOnlyList<string> slots) =>
+        this with
+        {
+            Homes =
+            [
+                .. Homes.Where(home => home.Node != node),
+                new VolumeHome(node, Generation + 1, state) { Slots = slots },
+            ],
+            StaleNodes = [.. StaleNodes.Where(stale => stale != node)],
+            Nodes = [.. Nodes.Union([node]).Order()],
+            Generation = Generation + 1,
+        };
 
     /// <summary>Returns the volume with this in place of the home on the same node.</summary>
-    public Volume UpdateHome(VolumeHome home) => this with { Homes = [.. Homes.Select(other => other.Node == home.Node ? home : other)] };
+    public Volume UpdateHome(VolumeHome home) =>
+        this with
+        {
+            Homes = [.. Homes.Select(other => other.Node == home.Node ? home : other)],
+        };
 
     /// <summary>Returns the volume spec that is sent to a worker.</summary>
-    public VolumeSpec GetNodeSpec(NodeId node) => Spec with { Stack = Stack, Home = FindHome(node), StaleUpTo = StaleNodes.Contains(node) ? Generation : null };
+    public VolumeSpec GetNodeSpec(NodeId node) =>
+        Spec with
+        {
+            Stack = Stack,
+            Home = FindHome(node),
+            StaleUpTo = StaleNodes.Contains(node) ? Generation : null,
+        };
 
     /// <summary>Returns the volume with the node's copy as a stale one.</summary>
-    public Volume MarkStale(NodeId node) => this with
-    {
-        Homes = [.. Homes.Where(home => home.Node != node)],
-        StaleNodes = [.. StaleNodes.Union([node]).Order()],
-        Nodes = [.. Nodes.Union([node]).Order()],
-    };
+    public Volume MarkStale(NodeId node) =>
+        this with
+        {
+            Homes = [.. Homes.Where(home => home.Node != node)],
+            StaleNodes = [.. StaleNodes.Union([node]).Order()],
+            Nodes = [.. Nodes.Union([node]).Order()],
+        };
 
     /// <summary>Returns the volume without any copy on the node.</summary>
-    public Volume RemoveNode(NodeId node) => this with
-    {
-        Homes = [.. Homes.Where(home => home.Node != node)],
-        StaleNodes = [.. StaleNodes.Where(stale => stale != node)],
-        Nodes = [.. Nodes.Where(other => other != node)],
-    };
+    public Volume RemoveNode(NodeId node) =>
+        this with
+        {
+            Homes = [.. Homes.Where(home => home.Node != node)],
+            StaleNodes = [.. StaleNodes.Where(stale => stale != node)],
+            Nodes = [.. Nodes.Where(other => other != node)],
+        };
 }

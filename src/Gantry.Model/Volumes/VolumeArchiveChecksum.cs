@@ -57,9 +57,12 @@ public static class VolumeArchiveChecksum
         try
         {
             using var reader = new TarReader(new MemoryStream(seal));
-            return reader.GetNextEntry() is PaxGlobalExtendedAttributesTarEntry entry
+            return
+                reader.GetNextEntry() is PaxGlobalExtendedAttributesTarEntry entry
                 && entry.GlobalExtendedAttributes.TryGetValue(Key, out var comment)
-                && comment.StartsWith(Prefix, StringComparison.Ordinal) ? comment[Prefix.Length..] : null;
+                && comment.StartsWith(Prefix, StringComparison.Ordinal)
+                ? comment[Prefix.Length..]
+                : null;
         }
         catch (Exception ex) when (ex is InvalidDataException or FormatException or EndOfStreamException)
         {
@@ -68,7 +71,12 @@ public static class VolumeArchiveChecksum
     }
 
     /// <returns>The SHA-256 in hex of all that was copied, and the last bytes, which were not.</returns>
-    private static async Task<(string Hash, byte[] Tail)> CopyAsync(Stream from, Stream to, int rest, CancellationToken ct)
+    private static async Task<(string Hash, byte[] Tail)> CopyAsync(
+        Stream from,
+        Stream to,
+        int rest,
+        CancellationToken ct
+    )
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var buffer = new byte[BufferBytes];

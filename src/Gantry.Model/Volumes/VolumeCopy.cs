@@ -7,7 +7,11 @@ namespace Gantry.Model.Volumes;
 public sealed record VolumeCopy(string Name, long Generation, VolumeCopyState State)
 {
     /// <inheritdoc cref="VolumeHome.Slots"/>
-    public IReadOnlyList<string> Slots { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Slots
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The copy was restored from a backup, and no task has used it since.</summary>
     public bool IsUnusedRestore { get; init; }

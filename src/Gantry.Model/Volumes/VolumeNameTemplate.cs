@@ -26,6 +26,7 @@ public static class VolumeNameTemplate
         if (length <= 0)
             return false;
         var slot = volume.Substring(start, length);
-        return (slot.All(char.IsAsciiDigit) || RandomId.TryParse(slot, out _)) && name.Replace(Slot, slot, StringComparison.Ordinal) == volume;
+        return (slot.All(char.IsAsciiDigit) || RandomId.TryParse(slot, out _))
+            && name.Replace(Slot, slot, StringComparison.Ordinal) == volume;
     }
 }

@@ -3,28 +3,47 @@ using System.Collections.ObjectModel;
 namespace Gantry.Model.Volumes;
 
 /// <summary>A volume declared by a stack.</summary>
-/// <param name="Name">Full name on the engine, for example <c>shop_data</c>, or a <see cref="VolumeNameTemplate"/>.</param>
+/// <param name="Name">
+/// Full name on the engine, for example <c>shop_data</c>, or a <see cref="VolumeNameTemplate"/>.
+/// </param>
 /// <param name="External">Must exist already; Gantry never creates or removes it.</param>
 public sealed record VolumeSpec(string Name, bool External = false)
 {
-    /// <summary>Between manager and worker: the stack for which it is or was created. Null in files, and if that is not known.</summary>
+    /// <summary>
+    /// Between manager and worker: the stack for which it is or was created. Null in files, and if that is not known.
+    /// </summary>
     public string? Stack { get; init; }
 
     /// <summary>From manager to worker: the node holds the current data. Otherwise null.</summary>
     public VolumeHome? Home { get; init; }
 
-    /// <summary>From manager to worker: the node's copy is stale, unless it has a higher generation than this. Otherwise null.</summary>
+    /// <summary>
+    /// From manager to worker: the node's copy is stale, unless it has a higher generation than this. Otherwise null.
+    /// </summary>
     public long? StaleUpTo { get; init; }
 
     /// <summary>
-    /// Whether its data is tied to one node. False for volumes that every node can access (nfs, cifs, other drivers) and
-    /// for those that store nothing (tmpfs).
+    /// Whether its data is tied to one node. False for volumes that every node can access (nfs, cifs, other drivers)
+    /// and for those that store nothing (tmpfs).
     /// </summary>
-    public bool IsLocal => Driver == "local" && Options.GetValueOrDefault("type") is not ("nfs" or "nfs4" or "cifs" or "smb3" or "tmpfs");
+    public bool IsLocal =>
+        Driver == "local" && Options.GetValueOrDefault("type") is not ("nfs" or "nfs4" or "cifs" or "smb3" or "tmpfs");
 
-    public string Driver { get; init => field = value ?? "local"; } = "local";
+    public string Driver
+    {
+        get;
+        init => field = value ?? "local";
+    } = "local";
 
-    public IReadOnlyDictionary<string, string> Options { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Options
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
-    public IReadOnlyDictionary<string, string> Labels { get; init => field = value ?? ReadOnlyDictionary<string, string>.Empty; } = ReadOnlyDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -10,7 +10,8 @@ public sealed record AssignedNetwork(
     NetworkSpec Spec,
     string? Stack,
     string? Subnet,
-    [property: JsonConverter(typeof(CachedServiceListConverter))] IReadOnlyList<ServiceNetworkEndpoints>? Services)
+    [property: JsonConverter(typeof(CachedServiceListConverter))] IReadOnlyList<ServiceNetworkEndpoints>? Services
+)
 {
     /// <summary>
     /// This node's address on the network: for an external network as found by its worker, otherwise as set in the
@@ -25,25 +26,43 @@ public sealed record AssignedNetwork(
     public IReadOnlyList<string>? GoneServices { get; init; }
 
     /// <summary>The network's subnets on all nodes, CIDR. Empty when it does not span nodes.</summary>
-    public IReadOnlyList<string> Parts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Parts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
-    /// Null: <see cref="Parts"/> is the complete list. Otherwise it contains only those added since the last update, and these
-    /// were removed.
+    /// Null: <see cref="Parts"/> is the complete list. Otherwise it contains only those added since the last update,
+    /// and these were removed.
     /// </summary>
     public IReadOnlyList<string>? GoneParts { get; init; }
 
-    /// <summary>Where the file's subnet is the same on all nodes: the blocks of it from which this node gives addresses, CIDR.</summary>
-    public IReadOnlyList<string> Blocks { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// Where the file's subnet is the same on all nodes: the blocks of it from which this node gives addresses, CIDR.
+    /// </summary>
+    public IReadOnlyList<string> Blocks
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The IPv6 subnet, the same on all nodes, CIDR. Null: it has none that spans nodes.</summary>
     public string? Ipv6Subnet { get; init; }
 
     /// <summary>The blocks of <see cref="Ipv6Subnet"/> from which this node gives addresses, CIDR.</summary>
-    public IReadOnlyList<string> Ipv6Blocks { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Ipv6Blocks
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Addresses that files fix for certain tasks: no other task gets them.</summary>
-    public IReadOnlyList<string> FixedAddresses { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> FixedAddresses
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>
     /// Why there is no subnet, or no replacement for one that this node rejected, for display. Null when there is no
@@ -52,32 +71,60 @@ public sealed record AssignedNetwork(
     public string? Problem { get; init; }
 
     /// <summary>
-    /// Returns the network with its complete lists of services and parts, by applying this update to what the worker had
-    /// before.
+    /// Returns the network with its complete lists of services and parts, by applying this update to what the worker
+    /// had before.
     /// </summary>
     public AssignedNetwork ApplyTo(AssignedNetwork? before)
     {
-        var whole = GoneParts is { } goneParts ? this with { Parts = [.. (before?.Parts ?? []).Except(goneParts).Union(Parts)], GoneParts = null } : this;
+        var whole = GoneParts is { } goneParts
+            ? this with
+            {
+                Parts = [.. (before?.Parts ?? []).Except(goneParts).Union(Parts)],
+                GoneParts = null,
+            }
+            : this;
         if (Services is not { } reported)
             return whole with { Services = before?.Services };
         if (GoneServices is not { } removed)
             return whole;
-        var others = (before?.Services ?? []).ExceptBy(removed.Concat(reported.Select(s => s.FullName)), s => s.FullName);
-        return whole with { Services = [.. others.Concat(reported).OrderBy(s => s.FullName, StringComparer.Ordinal)], GoneServices = null };
+        var others = (before?.Services ?? []).ExceptBy(removed.Concat(reported.Select(s => s.FullName)), s =>
+            s.FullName
+        );
+        return whole with
+        {
+            Services = [.. others.Concat(reported).OrderBy(s => s.FullName, StringComparer.Ordinal)],
+            GoneServices = null,
+        };
     }
 
     /// <summary>Returns the update for a worker that knows the network as it was before.</summary>
     public AssignedNetwork DiffFrom(AssignedNetwork before)
     {
-        var next = ReferenceEquals(Parts, before.Parts) ? this with { Parts = [], GoneParts = [] }
-            : this with { Parts = [.. Parts.Except(before.Parts)], GoneParts = [.. before.Parts.Except(Parts)] };
+        var next = ReferenceEquals(Parts, before.Parts)
+            ? this with
+            {
+                Parts = [],
+                GoneParts = [],
+            }
+            : this with
+            {
+                Parts = [.. Parts.Except(before.Parts)],
+                GoneParts = [.. before.Parts.Except(Parts)],
+            };
         if (before.Services is not { } known || Services is not { } services)
             return next;
-        return ReferenceEquals(services, known) ? next with { Services = null }
+        return ReferenceEquals(services, known)
+            ? next with
+            {
+                Services = null,
+            }
             : next with
             {
                 Services = [.. services.Except(known)],
-                GoneServices = [.. known.ExceptBy(services.Select(s => s.FullName), s => s.FullName).Select(s => s.FullName)],
+                GoneServices =
+                [
+                    .. known.ExceptBy(services.Select(s => s.FullName), s => s.FullName).Select(s => s.FullName),
+                ],
             };
     }
 }

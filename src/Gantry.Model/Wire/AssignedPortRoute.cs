@@ -1,6 +1,8 @@
 namespace Gantry.Model.Wire;
 
-/// <summary>A published port of a service and the containers that may receive its traffic, on whatever node they run.</summary>
+/// <summary>
+/// A published port of a service and the containers that may receive its traffic, on whatever node they run.
+/// </summary>
 /// <param name="HostIp">The only address to listen on; null means every address.</param>
 public sealed record AssignedPortRoute(
     string Stack,
@@ -8,7 +10,8 @@ public sealed record AssignedPortRoute(
     int Published,
     string Protocol,
     string? HostIp,
-    IReadOnlyList<PortRouteBackend> Backends);
+    IReadOnlyList<PortRouteBackend> Backends
+);
 
 /// <summary>A container address and port that a published port routes to.</summary>
 /// <param name="IsRemote">It runs on another node.</param>

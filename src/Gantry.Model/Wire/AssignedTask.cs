@@ -6,7 +6,9 @@ namespace Gantry.Model.Wire;
 
 /// <summary>A task as assigned to its worker: what to run, and the desired state.</summary>
 /// <param name="SpecHash">Set as a label on the container.</param>
-/// <param name="Observed">The newest state stored by the manager: a task that has already run never gets a second container.</param>
+/// <param name="Observed">
+/// The newest state stored by the manager: a task that has already run never gets a second container.
+/// </param>
 /// <param name="Image">The image to run: the pinned digest, or the spec's image if none is pinned.</param>
 public sealed record AssignedTask(
     TaskId Id,
@@ -19,14 +21,17 @@ public sealed record AssignedTask(
     string Image,
     ContainerSpec Container,
     DesiredTaskState Desired,
-    TaskState Observed)
+    TaskState Observed
+)
 {
-    /// <summary>The <see cref="ObservedTaskStatus.ImageContent"/> that another image must have to run instead.</summary>
+    /// <summary>
+    /// The <see cref="ObservedTaskStatus.ImageContent"/> that another image must have to run instead.
+    /// </summary>
     public string? ImageContent { get; init; }
 
     /// <summary>
-    /// How long a stopping task may keep serving the connections that are open to it before it gets the stop signal. Null: it
-    /// is stopped at once.
+    /// How long a stopping task may keep serving the connections that are open to it before it gets the stop signal.
+    /// Null: it is stopped at once.
     /// </summary>
     public TimeSpan? DrainFor { get; init; }
 
@@ -41,10 +46,14 @@ public sealed record AssignedTask(
     /// <summary>For a sidecar: name of the container whose namespaces or volumes it uses. Null for others.</summary>
     public string? HostContainer { get; init; }
 
-    /// <summary>How long after the last contact with a manager the worker stops the task on its own; null: never.</summary>
+    /// <summary>
+    /// How long after the last contact with a manager the worker stops the task on its own; null: never.
+    /// </summary>
     public TimeSpan? StopAfter { get; init; }
 
-    /// <summary>The only access to the node that its container may get. Null: any, from a manager that does not record it.</summary>
+    /// <summary>
+    /// The only access to the node that its container may get. Null: any, from a manager that does not record it.
+    /// </summary>
     /// <inheritdoc cref="Stacks.Stack.GrantedAccess"/>
     public IReadOnlyList<string>? GrantedAccess { get; init; }
 
@@ -57,7 +66,9 @@ public sealed record AssignedTask(
     /// <summary>Its <see cref="AnonymousVolume"/>s are named after its slot, so that the next task gets them.</summary>
     public bool KeepsAnonymousVolumes { get; init; }
 
-    /// <summary>It must not start while a container that it replaces still writes to one of its volumes or folders.</summary>
+    /// <summary>
+    /// It must not start while a container that it replaces still writes to one of its volumes or folders.
+    /// </summary>
     public bool NeedsExclusiveStorage { get; init; }
 
     /// <summary>12 letters of the id: enough to be unique on a node, and short enough to read.</summary>
@@ -74,22 +85,32 @@ public sealed record AssignedTask(
     /// reports.
     /// </summary>
     /// <param name="slot">0 for a global service.</param>
-    public static Dictionary<string, string> GetPlaceholders(TaskId id, int slot, ServiceId serviceId, string stack, string service, NodeId node, string nodeName) => new()
-    {
-        [SwarmPlaceholderExpander.ServiceId] = $"{serviceId}",
-        [SwarmPlaceholderExpander.ServiceName] = $"{stack}_{service}",
-        [SwarmPlaceholderExpander.NodeId] = $"{node}",
-        [SwarmPlaceholderExpander.NodeHostname] = nodeName,
-        [SwarmPlaceholderExpander.TaskId] = $"{id}",
+    public static Dictionary<string, string> GetPlaceholders(
+        TaskId id,
+        int slot,
+        ServiceId serviceId,
+        string stack,
+        string service,
+        NodeId node,
+        string nodeName
+    ) =>
+        new()
+        {
+            [SwarmPlaceholderExpander.ServiceId] = $"{serviceId}",
+            [SwarmPlaceholderExpander.ServiceName] = $"{stack}_{service}",
+            [SwarmPlaceholderExpander.NodeId] = $"{node}",
+            [SwarmPlaceholderExpander.NodeHostname] = nodeName,
+            [SwarmPlaceholderExpander.TaskId] = $"{id}",
 
-        // In Swarm, the task's name is also its container's.
-        [SwarmPlaceholderExpander.TaskName] = FormatContainerName(stack, service, slot, id),
+            // In Swarm, the task's name is also its container's.
+            [SwarmPlaceholderExpander.TaskName] = FormatContainerName(stack, service, slot, id),
 
-        // source: swarmkit template/context.go, for global services
-        [SwarmPlaceholderExpander.TaskSlot] = slot > 0 ? $"{slot}" : $"{node}",
-    };
+            // source: swarmkit template/context.go, for global services
+            [SwarmPlaceholderExpander.TaskSlot] = slot > 0 ? $"{slot}" : $"{node}",
+        };
 
-    public static string FormatContainerName(string stack, string service, int slot, TaskId id) => slot > 0
-        ? $"{stack}-{service}.{slot}.{id.ToString()[..ShortIdLength]}"
-        : $"{stack}-{service}.{id.ToString()[..ShortIdLength]}";
+    public static string FormatContainerName(string stack, string service, int slot, TaskId id) =>
+        slot > 0
+            ? $"{stack}-{service}.{slot}.{id.ToString()[..ShortIdLength]}"
+            : $"{stack}-{service}.{id.ToString()[..ShortIdLength]}";
 }

@@ -11,7 +11,13 @@ namespace Gantry.Model.Wire;
 /// <param name="Term">The leader's term; a message with a lower term than seen before is refused.</param>
 /// <param name="Version">Counts the messages of a session from 1; after a gap the worker requests the full set.</param>
 /// <param name="IsFull">True: anything not listed here must be removed.</param>
-public sealed record Assignments(long Term, long Version, bool IsFull, IReadOnlyList<AssignedTask> Tasks, IReadOnlyList<TaskId> Gone)
+public sealed record Assignments(
+    long Term,
+    long Version,
+    bool IsFull,
+    IReadOnlyList<AssignedTask> Tasks,
+    IReadOnlyList<TaskId> Gone
+)
 {
     /// <summary>Null: unchanged.</summary>
     public IReadOnlyList<AssignedNetwork>? Networks { get; init; }
@@ -31,6 +37,8 @@ public sealed record Assignments(long Term, long Version, bool IsFull, IReadOnly
     /// <summary>How this node's containers reach those of others. Null: unchanged.</summary>
     public AssignedMesh? Mesh { get; init; }
 
-    /// <summary>Images that services still refer to, which image garbage collection must keep. Null: unchanged.</summary>
+    /// <summary>
+    /// Images that services still refer to, which image garbage collection must keep. Null: unchanged.
+    /// </summary>
     public IReadOnlyList<string>? ImagesToKeep { get; init; }
 }

@@ -12,10 +12,21 @@ public sealed class CachedServiceListConverter : JsonConverter<IReadOnlyList<Ser
 {
     private static readonly ConditionalWeakTable<ServiceNetworkEndpoints, byte[]> Cache = [];
 
-    public override IReadOnlyList<ServiceNetworkEndpoints>? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        JsonSerializer.Deserialize(ref reader, JsonWithoutDefaults.GetTypeInfo<IReadOnlyList<ServiceNetworkEndpoints>>());
+    public override IReadOnlyList<ServiceNetworkEndpoints>? Read(
+        ref Utf8JsonReader reader,
+        Type typeToConvert,
+        JsonSerializerOptions options
+    ) =>
+        JsonSerializer.Deserialize(
+            ref reader,
+            JsonWithoutDefaults.GetTypeInfo<IReadOnlyList<ServiceNetworkEndpoints>>()
+        );
 
-    public override void Write(Utf8JsonWriter writer, IReadOnlyList<ServiceNetworkEndpoints> value, JsonSerializerOptions options)
+    public override void Write(
+        Utf8JsonWriter writer,
+        IReadOnlyList<ServiceNetworkEndpoints> value,
+        JsonSerializerOptions options
+    )
     {
         writer.WriteStartArray();
         foreach (var service in value)

@@ -14,7 +14,10 @@ public sealed class ChunkedStreamReader(Stream stream) : UnseekableStream
         if (_left == 0 && !_isOver)
         {
             var length = new byte[sizeof(int)];
-            if (await stream.ReadAtLeastAsync(length, length.Length, throwOnEndOfStream: false, cancellationToken) < length.Length)
+            if (
+                await stream.ReadAtLeastAsync(length, length.Length, throwOnEndOfStream: false, cancellationToken)
+                < length.Length
+            )
                 throw new WorkerConnectionException("The connection was closed before all data was received.");
             _left = BinaryPrimitives.ReadInt32BigEndian(length);
             _isOver = _left == 0;

@@ -9,7 +9,10 @@ namespace Gantry.Model.Wire;
 /// </summary>
 public sealed class ChunkedStreamWriter(Stream stream) : UnseekableStream
 {
-    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer,
+        CancellationToken cancellationToken = default
+    )
     {
         if (buffer.Length == 0)
             return;

@@ -2,11 +2,18 @@ using System.IO.Pipelines;
 
 namespace Gantry.Model.Wire;
 
-/// <summary>Combines two streams into one: reads come from <paramref name="input"/>, writes go to <paramref name="output"/>.</summary>
+/// <summary>
+/// Combines two streams into one: reads come from <paramref name="input"/>, writes go to <paramref name="output"/>.
+/// </summary>
 public sealed class DuplexStream(Stream input, Stream output) : UnseekableStream
 {
     // Images pass through: in the default's blocks of 4 KB that takes twice the CPU.
-    private static readonly PipeOptions LargeBlocks = new(minimumSegmentSize: 1 << 16, pauseWriterThreshold: 1 << 20, resumeWriterThreshold: 1 << 19, useSynchronizationContext: false);
+    private static readonly PipeOptions LargeBlocks = new(
+        minimumSegmentSize: 1 << 16,
+        pauseWriterThreshold: 1 << 20,
+        resumeWriterThreshold: 1 << 19,
+        useSynchronizationContext: false
+    );
 
     /// <summary>Creates two connected in-process streams. A writer waits for a slow reader, as on a network.</summary>
     public static (Stream One, Stream Other) CreatePair()
@@ -14,17 +21,22 @@ public sealed class DuplexStream(Stream input, Stream output) : UnseekableStream
         var forth = new Pipe(LargeBlocks);
         var back = new Pipe(LargeBlocks);
         return (
-            new DuplexStream(back.Reader.AsStream(), forth.Writer.AsStream()), new DuplexStream(forth.Reader.AsStream(), back.Writer.AsStream()));
+            new DuplexStream(back.Reader.AsStream(), forth.Writer.AsStream()),
+            new DuplexStream(forth.Reader.AsStream(), back.Writer.AsStream())
+        );
     }
 
-    /// <summary>Copies in both directions until either side closes its own, which means that it has sent everything or left.</summary>
+    /// <summary>
+    /// Copies in both directions until either side closes its own, which means that it has sent everything or left.
+    /// </summary>
     public static async Task JoinAsync(Stream one, Stream other, CancellationToken ct)
     {
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         Task[] ways = [one.CopyToAsync(other, linkedCts.Token), other.CopyToAsync(one, linkedCts.Token)];
         var first = await Task.WhenAny(ways);
         await linkedCts.CancelAsync();
-        await Task.WhenAll(ways).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await Task.WhenAll(ways)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await first;
     }
 

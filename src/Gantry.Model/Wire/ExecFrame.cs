@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace Gantry.Model.Wire;
 
-/// <summary>One frame of an exec stream: one byte for the channel, four for the length (big-endian), then the data.</summary>
+/// <summary>
+/// One frame of an exec stream: one byte for the channel, four for the length (big-endian), then the data.
+/// </summary>
 public readonly record struct ExecFrame(ExecChannel Channel, ReadOnlyMemory<byte> Payload)
 {
     private const int HeaderLength = 5;
@@ -32,7 +34,9 @@ public readonly record struct ExecFrame(ExecChannel Channel, ReadOnlyMemory<byte
 
         var length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1));
         if (length is < 0 or > MaxPayload)
-            throw new WorkerConnectionException($"The exec stream contains a frame of {length} bytes, which exceeds the limit of {MaxPayload}.");
+            throw new WorkerConnectionException(
+                $"The exec stream contains a frame of {length} bytes, which exceeds the limit of {MaxPayload}."
+            );
         var payload = new byte[length];
         await stream.ReadExactlyAsync(payload, ct);
         return new ExecFrame((ExecChannel)header[0], payload);

@@ -12,7 +12,9 @@ public interface IManagerClient
 {
     Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct);
 
-    /// <summary>What the node should run: first the full set, then changes, indefinitely. Also carries requests for streams.</summary>
+    /// <summary>
+    /// What the node should run: first the full set, then changes, indefinitely. Also carries requests for streams.
+    /// </summary>
     IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, CancellationToken ct);
 
     /// <summary>Returns when the reports are stored; until then the worker resends them.</summary>
@@ -39,8 +41,8 @@ public interface IManagerClient
     Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct);
 
     /// <summary>
-    /// Opens a stream over which the node gets an image from another one: it sends an <see cref="ImageTransferRequest"/> and
-    /// receives an <see cref="ImageOffer"/>.
+    /// Opens a stream over which the node gets an image from another one: it sends an
+    /// <see cref="ImageTransferRequest"/> and receives an <see cref="ImageOffer"/>.
     /// </summary>
     Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct);
 }

@@ -6,8 +6,8 @@ namespace Gantry.Model.Wire;
 /// <summary>The tar archive that <c>docker save</c> writes and <c>docker load</c> reads.</summary>
 /// <remarks>
 /// From engine 25 on, each layer is a file named after its digest. An engine does not read the files of layers that it
-/// already has (source: moby image/tarexport/load.go), so they can be left out. Older engines name them differently, and
-/// everything is sent.
+/// already has (source: moby image/tarexport/load.go), so they can be left out. Older engines name them differently,
+/// and everything is sent.
 /// </remarks>
 public static class ImageArchiveSender
 {
@@ -16,7 +16,12 @@ public static class ImageArchiveSender
 
     /// <summary>Offers an image, and sends what the receiver lacks.</summary>
     /// <param name="save">Opens the archive; called only if something must be sent.</param>
-    public static async Task SendAsync(Stream to, ImageOffer offer, Func<CancellationToken, Task<Stream>> save, CancellationToken ct)
+    public static async Task SendAsync(
+        Stream to,
+        ImageOffer offer,
+        Func<CancellationToken, Task<Stream>> save,
+        CancellationToken ct
+    )
     {
         await to.WriteMessageAsync(offer, ct);
         var accepted = await to.ReadMessageAsync<ImageOfferResponse>(ct);
@@ -30,7 +35,12 @@ public static class ImageArchiveSender
     }
 
     /// <param name="layers">Digests of the layers to leave out.</param>
-    internal static async Task CopyAsync(Stream archive, Stream to, IReadOnlyCollection<string> layers, CancellationToken ct)
+    internal static async Task CopyAsync(
+        Stream archive,
+        Stream to,
+        IReadOnlyCollection<string> layers,
+        CancellationToken ct
+    )
     {
         if (layers.Count == 0)
         {

@@ -12,7 +12,11 @@ public sealed record ImageOffer(string Id, long Bytes, IReadOnlyList<string> Lay
     public string? Problem { get; init; }
 
     /// <summary>The names that it has on the sending node, as the engine lists them.</summary>
-    public IReadOnlyList<string> Tags { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Tags
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The node that sends it; set by the manager.</summary>
     public NodeId? From { get; init; }

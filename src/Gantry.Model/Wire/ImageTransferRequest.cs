@@ -2,8 +2,8 @@ using Gantry.Model.Ids;
 
 namespace Gantry.Model.Wire;
 
-// An image goes from one engine to another over a bidirectional stream: the request (from a worker only), the offer, the
-// acceptance, and then the archive as 'docker save' writes it, until the stream ends.
+// An image goes from one engine to another over a bidirectional stream: the request (from a worker only), the offer,
+// the acceptance, and then the archive as 'docker save' writes it, until the stream ends.
 
 /// <summary>The first message that a worker sends when it needs an image that other nodes may have.</summary>
 /// <param name="Image">Reference or id.</param>
@@ -13,5 +13,9 @@ public sealed record ImageTransferRequest(string Image)
     public bool IsOnlyIfLocal { get; init; }
 
     /// <summary>Nodes from which a transfer failed.</summary>
-    public IReadOnlyList<NodeId> Failed { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<NodeId> Failed
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

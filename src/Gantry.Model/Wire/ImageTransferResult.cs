@@ -1,6 +1,8 @@
 namespace Gantry.Model.Wire;
 
-/// <summary>The end of a transfer that a client started: the image as it is now on the node, or why it is not.</summary>
+/// <summary>
+/// The end of a transfer that a client started: the image as it is now on the node, or why it is not.
+/// </summary>
 public sealed record ImageTransferResult(string Id, string? Problem = null)
 {
     /// <summary>The node's name; set by the manager.</summary>

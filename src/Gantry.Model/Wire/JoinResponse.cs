@@ -7,7 +7,13 @@ namespace Gantry.Model.Wire;
 /// <param name="Authorities">PEM of every CA that may have signed manager certificates, the current one first.</param>
 /// <param name="Managers">Addresses of the managers, <c>https://host:port</c>.</param>
 public sealed record JoinResponse(
-    NodeId NodeId, string NodeName, string ClusterId, string Certificate, string Authorities, IReadOnlyList<string> Managers)
+    NodeId NodeId,
+    string NodeName,
+    string ClusterId,
+    string Certificate,
+    string Authorities,
+    IReadOnlyList<string> Managers
+)
 {
     /// <summary>
     /// When the certificate was issued, by the manager's clock; its validity starts earlier. Null when the manager is

@@ -30,7 +30,9 @@ public static class JsonLineStreamExtensions
 
             try
             {
-                return line.Count > 0 ? JsonWithoutDefaults.Read<T>(line.ToArray()) : throw new WorkerConnectionException("The peer closed the connection.");
+                return line.Count > 0
+                    ? JsonWithoutDefaults.Read<T>(line.ToArray())
+                    : throw new WorkerConnectionException("The peer closed the connection.");
             }
             catch (JsonException ex)
             {

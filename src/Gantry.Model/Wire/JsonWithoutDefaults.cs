@@ -12,10 +12,11 @@ namespace Gantry.Model.Wire;
 /// </remarks>
 public static class JsonWithoutDefaults
 {
-    public static JsonSerializerOptions Options { get; } = new(ModelJsonContext.Default.Options)
-    {
-        TypeInfoResolver = ((IJsonTypeInfoResolver)ModelJsonContext.Default).WithAddedModifier(SkipDefaults),
-    };
+    public static JsonSerializerOptions Options { get; } =
+        new(ModelJsonContext.Default.Options)
+        {
+            TypeInfoResolver = ((IJsonTypeInfoResolver)ModelJsonContext.Default).WithAddedModifier(SkipDefaults),
+        };
 
     public static JsonTypeInfo<T> GetTypeInfo<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
 
@@ -25,13 +26,17 @@ public static class JsonWithoutDefaults
 
     public static void Write<T>(IBufferWriter<byte> to, T value)
     {
-        using var writer = new Utf8JsonWriter(to, new JsonWriterOptions { Encoder = Options.Encoder, SkipValidation = true });
+        using var writer = new Utf8JsonWriter(
+            to,
+            new JsonWriterOptions { Encoder = Options.Encoder, SkipValidation = true }
+        );
         JsonSerializer.Serialize(writer, value, GetTypeInfo<T>());
     }
 
     /// <exception cref="JsonException">The text is not a <typeparamref name="T"/>.</exception>
     public static T Read<T>(ReadOnlySpan<byte> utf8) =>
-        JsonSerializer.Deserialize(utf8, GetTypeInfo<T>()) ?? throw new JsonException($"Expected {typeof(T).Name}, found null.");
+        JsonSerializer.Deserialize(utf8, GetTypeInfo<T>())
+        ?? throw new JsonException($"Expected {typeof(T).Name}, found null.");
 
     /// <summary>Whether both lists serialize to the same JSON.</summary>
     /// <remarks>
@@ -39,7 +44,12 @@ public static class JsonWithoutDefaults
     /// generated if necessary.
     /// </remarks>
     public static bool AreEqual<T>(IReadOnlyList<T> one, IReadOnlyList<T> other) =>
-        ReferenceEquals(one, other) || (one.Count == other.Count && one.Zip(other).All(p => EqualityComparer<T>.Default.Equals(p.First, p.Second) || Write(p.First) == Write(p.Second)));
+        ReferenceEquals(one, other)
+        || (
+            one.Count == other.Count
+            && one.Zip(other)
+                .All(p => EqualityComparer<T>.Default.Equals(p.First, p.Second) || Write(p.First) == Write(p.Second))
+        );
 
     private static void SkipDefaults(JsonTypeInfo type)
     {
@@ -66,17 +76,18 @@ public static class JsonWithoutDefaults
         return property.IsGetNullable ? static (_, value) => value is not null : static (_, value) => !IsZero(value);
     }
 
-    private static bool IsZero(object? value) => value switch
-    {
-        null => true,
-        bool flag => !flag,
-        int number => number == 0,
-        long number => number == 0,
-        double number => number == 0,
-        TimeSpan span => span == TimeSpan.Zero,
-        Enum member => Convert.ToInt64(member) == 0,
-        string text => text.Length == 0,
-        IEnumerable items => !items.GetEnumerator().MoveNext(),
-        _ => false,
-    };
+    private static bool IsZero(object? value) =>
+        value switch
+        {
+            null => true,
+            bool flag => !flag,
+            int number => number == 0,
+            long number => number == 0,
+            double number => number == 0,
+            TimeSpan span => span == TimeSpan.Zero,
+            Enum member => Convert.ToInt64(member) == 0,
+            string text => text.Length == 0,
+            IEnumerable items => !items.GetEnumerator().MoveNext(),
+            _ => false,
+        };
 }

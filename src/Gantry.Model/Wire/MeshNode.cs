@@ -7,14 +7,27 @@ namespace Gantry.Model.Wire;
 /// <param name="Range">The node's part of the address pool, CIDR.</param>
 public sealed record MeshNode(NodeId Id, string Name, string Address, string Range)
 {
-    /// <summary>WireGuard's public key, base64. Null: the node has none, so others reach it only without encryption.</summary>
+    /// <summary>
+    /// WireGuard's public key, base64. Null: the node has none, so others reach it only without encryption.
+    /// </summary>
     public string? PublicKey { get; init; }
 
-    /// <summary>Further addresses of its containers, in subnets that files set for all nodes, CIDR. Two nodes never have the same.</summary>
-    public IReadOnlyList<string> Blocks { get; init => field = value ?? []; } = [];
+    /// <summary>
+    /// Further addresses of its containers, in subnets that files set for all nodes, CIDR. Two nodes never have the
+    /// same.
+    /// </summary>
+    public IReadOnlyList<string> Blocks
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The same for IPv6. Workers of earlier releases know only <see cref="Blocks"/>.</summary>
-    public IReadOnlyList<string> Ipv6Blocks { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Ipv6Blocks
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>UDP port on which it receives WireGuard packets.</summary>
     public int Port { get; init; }

@@ -17,13 +17,17 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Model.Wire;
 
-/// <summary>JSON format for the store and the wire: always used through <see cref="JsonWithoutDefaults"/>. Unknown members are ignored.</summary>
+/// <summary>
+/// JSON format for the store and the wire: always used through <see cref="JsonWithoutDefaults"/>. Unknown members are
+/// ignored.
+/// </summary>
 [JsonSourceGenerationOptions(
     GenerationMode = JsonSourceGenerationMode.Metadata,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     IgnoreReadOnlyProperties = true,
     RespectNullableAnnotations = true,
-    AllowOutOfOrderMetadataProperties = true)]
+    AllowOutOfOrderMetadataProperties = true
+)]
 [JsonSerializable(typeof(Stack))]
 [JsonSerializable(typeof(StackRevision))]
 [JsonSerializable(typeof(StackSpec))]

@@ -6,12 +6,23 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Model.Wire;
 
-/// <summary>A worker's report about its node: sent when its properties change, and with usage every few seconds.</summary>
+/// <summary>
+/// A worker's report about its node: sent when its properties change, and with usage every few seconds.
+/// </summary>
 /// <param name="EngineProblem">Why the engine does not respond; null while it does.</param>
-public sealed record NodeReport(NodeId NodeId, ReportedNodeProperties Facts, NodeResourceUsage Usage, string? EngineProblem)
+public sealed record NodeReport(
+    NodeId NodeId,
+    ReportedNodeProperties Facts,
+    NodeResourceUsage Usage,
+    string? EngineProblem
+)
 {
     /// <summary>Resource usage of its running tasks.</summary>
-    public IReadOnlyList<TaskCgroupUsage> Tasks { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<TaskCgroupUsage> Tasks
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Subnets of foreign networks on its engine, CIDR. Null while the engine does not respond.</summary>
     public IReadOnlyList<string>? ForeignRanges { get; init; }
@@ -19,7 +30,9 @@ public sealed record NodeReport(NodeId NodeId, ReportedNodeProperties Facts, Nod
     /// <summary>Subnets of assigned networks that this node cannot use. Null: unchanged.</summary>
     public IReadOnlyList<SubnetConflict>? RefusedRanges { get; init; }
 
-    /// <summary>Named volumes on its engine that this cluster did not create. Null while the engine does not respond.</summary>
+    /// <summary>
+    /// Named volumes on its engine that this cluster did not create. Null while the engine does not respond.
+    /// </summary>
     public IReadOnlyList<string>? ForeignVolumes { get; init; }
 
     /// <summary>
@@ -52,7 +65,11 @@ public sealed record NodeReport(NodeId NodeId, ReportedNodeProperties Facts, Nod
     public string? IngressProblem { get; init; }
 
     /// <summary>The traffic of the node's ingress, by service.</summary>
-    public IReadOnlyList<ServiceIngressTraffic> Ingress { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<ServiceIngressTraffic> Ingress
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>The resource usage of a running task, from its cgroup.</summary>

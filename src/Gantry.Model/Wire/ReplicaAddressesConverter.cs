@@ -15,7 +15,11 @@ public sealed class ReplicaAddressesConverter : JsonConverter<IReadOnlyList<Repl
     private const char ValueSeparator = '=';
 
     /// <exception cref="JsonException">The text is not a valid list of replicas.</exception>
-    public override IReadOnlyList<ReplicaAddress> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    public override IReadOnlyList<ReplicaAddress> Read(
+        ref Utf8JsonReader reader,
+        Type typeToConvert,
+        JsonSerializerOptions options
+    )
     {
         var text = reader.GetString() ?? "";
         if (text.Length == 0)
@@ -33,11 +37,18 @@ public sealed class ReplicaAddressesConverter : JsonConverter<IReadOnlyList<Repl
         return replicas;
     }
 
-    public override void Write(Utf8JsonWriter writer, IReadOnlyList<ReplicaAddress> value, JsonSerializerOptions options)
+    public override void Write(
+        Utf8JsonWriter writer,
+        IReadOnlyList<ReplicaAddress> value,
+        JsonSerializerOptions options
+    )
     {
         var text = new StringBuilder();
         foreach (var replica in value)
-            text.Append(text.Length > 0 ? $"{EntrySeparator}" : "").Append(replica.Slot).Append(ValueSeparator).Append(replica.Address);
+            text.Append(text.Length > 0 ? $"{EntrySeparator}" : "")
+                .Append(replica.Slot)
+                .Append(ValueSeparator)
+                .Append(replica.Address);
         writer.WriteStringValue(text.ToString());
     }
 }

@@ -9,7 +9,8 @@ public sealed record ServiceNetworkEndpoints(
     string Stack,
     string Service,
     IReadOnlyList<string> Aliases,
-    [property: JsonConverter(typeof(ReplicaAddressesConverter))] IReadOnlyList<ReplicaAddress> Replicas)
+    [property: JsonConverter(typeof(ReplicaAddressesConverter))] IReadOnlyList<ReplicaAddress> Replicas
+)
 {
     /// <summary>The address that stands for all replicas. Null: the name resolves to theirs.</summary>
     public string? VirtualAddress { get; init; }
@@ -18,12 +19,19 @@ public sealed record ServiceNetworkEndpoints(
     [JsonConverter(typeof(ReplicaAddressesConverter))]
     public IReadOnlyList<ReplicaAddress>? Ipv6Replicas { get; init; }
 
-    /// <summary>The running containers by their <c>hostname</c>, which stands in place of the slot; ready or not, and IPv4 alone. Null: they have none.</summary>
+    /// <summary>
+    /// The running containers by their <c>hostname</c>, which stands in place of the slot; ready or not, and IPv4
+    /// alone. Null: they have none.
+    /// </summary>
     [JsonConverter(typeof(ReplicaAddressesConverter))]
     public IReadOnlyList<ReplicaAddress>? Hostnames { get; init; }
 
     /// <summary>The ports on which the containers are known to listen.</summary>
-    public IReadOnlyList<ContainerPort> Ports { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<ContainerPort> Ports
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Unique on the network.</summary>
     public string FullName => $"{Stack}_{Service}";

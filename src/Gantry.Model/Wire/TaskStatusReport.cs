@@ -8,7 +8,11 @@ namespace Gantry.Model.Wire;
 public sealed record TaskStatusReport(NodeId NodeId, long Term, IReadOnlyList<ReportedTaskStatus> Tasks)
 {
     /// <summary>Volumes whose removal was requested and that no longer exist on the node.</summary>
-    public IReadOnlyList<string> RemovedVolumes { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> RemovedVolumes
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>The status of one task in a worker's report.</summary>

@@ -22,9 +22,7 @@ public abstract class UnseekableStream : Stream
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    public override void Flush()
-    {
-    }
+    public override void Flush() { }
 
     // The default implementation would use a thread-pool thread, at the end of every command.
     public override Task FlushAsync(CancellationToken cancellationToken)

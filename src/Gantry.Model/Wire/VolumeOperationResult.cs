@@ -1,7 +1,7 @@
 namespace Gantry.Model.Wire;
 
-// A volume's content goes as blocks (see BlockWriter) of a VolumeArchive. A backup begins with a receipt that says whether
-// the node can read the volume; a restore ends with one that says whether the volume has the new content.
+// A volume's content goes as blocks (see BlockWriter) of a VolumeArchive. A backup begins with a receipt that says
+// whether the node can read the volume; a restore ends with one that says whether the volume has the new content.
 
 /// <summary>How an operation on a volume of a node ended.</summary>
 /// <param name="Problem">Why it failed; null when it did not.</param>
@@ -10,7 +10,9 @@ public sealed record VolumeOperationResult(string? Problem = null)
     /// <summary>The node's name; set by the manager.</summary>
     public string? Node { get; init; }
 
-    /// <summary>The containers that use the volume are paused, as requested. Workers of older versions cannot do that.</summary>
+    /// <summary>
+    /// The containers that use the volume are paused, as requested. Workers of older versions cannot do that.
+    /// </summary>
     public bool IsPaused { get; init; }
 
     /// <summary>The restored copy is not the current one; set by the manager.</summary>

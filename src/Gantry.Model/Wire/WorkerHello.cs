@@ -3,8 +3,17 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Model.Wire;
 
-/// <summary>The first message of a worker: the protocol versions that it supports, and the properties of its node.</summary>
-public sealed record WorkerHello(NodeId NodeId, string Hostname, string Address, int MinVersion, int MaxVersion, ReportedNodeProperties Facts)
+/// <summary>
+/// The first message of a worker: the protocol versions that it supports, and the properties of its node.
+/// </summary>
+public sealed record WorkerHello(
+    NodeId NodeId,
+    string Hostname,
+    string Address,
+    int MinVersion,
+    int MaxVersion,
+    ReportedNodeProperties Facts
+)
 {
     /// <summary>
     /// A random value per process: if two processes connect for one node at the same time, two machines share a copied

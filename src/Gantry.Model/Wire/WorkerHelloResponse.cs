@@ -9,8 +9,16 @@ public sealed record WorkerHelloResponse(int Version, string ClusterId, string N
     public TimeSpan HeartbeatEvery { get; init; }
 
     /// <summary>Addresses of the managers, <c>https://host:port</c>; empty in-process.</summary>
-    public IReadOnlyList<string> Managers { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Managers
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>PEM of every CA that may have signed manager certificates; empty in-process.</summary>
-    public string Authorities { get; init => field = value ?? ""; } = "";
+    public string Authorities
+    {
+        get;
+        init => field = value ?? "";
+    } = "";
 }

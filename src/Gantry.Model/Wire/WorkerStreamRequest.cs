@@ -6,7 +6,9 @@ using Gantry.Model.Volumes;
 namespace Gantry.Model.Wire;
 
 /// <summary>Asks the worker to open a stream with this id.</summary>
-/// <param name="TaskId">The task whose logs to read or in which to run the command; null when no task is involved.</param>
+/// <param name="TaskId">
+/// The task whose logs to read or in which to run the command; null when no task is involved.
+/// </param>
 public sealed record WorkerStreamRequest(string Id, WorkerStreamType Kind, TaskId? TaskId = null)
 {
     public TaskLogOptions? Logs { get; init; }
@@ -23,22 +25,32 @@ public sealed record WorkerStreamRequest(string Id, WorkerStreamType Kind, TaskI
     /// <summary>Full name of the volume to read or write.</summary>
     public string? Volume { get; init; }
 
-    /// <summary>Writes the volume even while containers use it; removes a stale copy even if Gantry did not create it.</summary>
+    /// <summary>
+    /// Writes the volume even while containers use it; removes a stale copy even if Gantry did not create it.
+    /// </summary>
     public bool IsForced { get; init; }
 
     /// <summary>Pauses the containers that use the volume while it is read.</summary>
     public bool IsPaused { get; init; }
 
-    /// <summary>Refuses a volume that Gantry did not create or that has driver options; see <see cref="Stack.PlainVolumes"/>.</summary>
+    /// <summary>
+    /// Refuses a volume that Gantry did not create or that has driver options; see <see cref="Stack.PlainVolumes"/>.
+    /// </summary>
     public bool MustBePlain { get; init; }
 
     /// <summary>Also measures the volumes, which takes long.</summary>
     public bool IsMeasured { get; init; }
 
     /// <summary>Names or name templates of the volumes to inspect.</summary>
-    public IReadOnlyList<string> Volumes { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Volumes
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
-    /// <summary>How to create <see cref="Volume"/> if it is missing, and whether it is current on the node. Null: unknown.</summary>
+    /// <summary>
+    /// How to create <see cref="Volume"/> if it is missing, and whether it is current on the node. Null: unknown.
+    /// </summary>
     public VolumeSpec? VolumeSpec { get; init; }
 
     /// <summary>Disk space that the volume of a move takes.</summary>

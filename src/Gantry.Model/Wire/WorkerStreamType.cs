@@ -22,7 +22,9 @@ public enum WorkerStreamType
     /// <summary>Tests a registry login: returns one line, empty when it works, otherwise the error.</summary>
     TryLogin,
 
-    /// <summary>Asks a registry for the digest of an image's tag: returns one <see cref="ResolvedImage"/> as JSON.</summary>
+    /// <summary>
+    /// Asks a registry for the digest of an image's tag: returns one <see cref="ResolvedImage"/> as JSON.
+    /// </summary>
     ResolveImage,
 
     /// <summary>Carries no data: opening it proves that the worker is connected.</summary>
@@ -32,22 +34,30 @@ public enum WorkerStreamType
     SendImage,
 
     /// <summary>
-    /// Receives an image, beginning with the client's <see cref="ImageOffer"/>, and ends with an <see cref="ImageTransferResult"/>.
+    /// Receives an image, beginning with the client's <see cref="ImageOffer"/>, and ends with an
+    /// <see cref="ImageTransferResult"/>.
     /// </summary>
     ReceiveImage,
 
     /// <summary>Removes unused images, and sends a list of <see cref="Api.PrunedImage"/>.</summary>
     PruneImages,
 
-    /// <summary>Sends the content of <see cref="WorkerStreamRequest.Volume"/>, beginning with a <see cref="VolumeOperationResult"/>.</summary>
+    /// <summary>
+    /// Sends the content of <see cref="WorkerStreamRequest.Volume"/>, beginning with a
+    /// <see cref="VolumeOperationResult"/>.
+    /// </summary>
     SendVolume,
 
     /// <summary>
-    /// Replaces the content of <see cref="WorkerStreamRequest.Volume"/>, and ends with a <see cref="VolumeOperationResult"/>.
+    /// Replaces the content of <see cref="WorkerStreamRequest.Volume"/>, and ends with a
+    /// <see cref="VolumeOperationResult"/>.
     /// </summary>
     ReceiveVolume,
 
-    /// <summary>Removes <see cref="WorkerStreamRequest.Volume"/> with its data, and ends with a <see cref="VolumeOperationResult"/>.</summary>
+    /// <summary>
+    /// Removes <see cref="WorkerStreamRequest.Volume"/> with its data, and ends with a
+    /// <see cref="VolumeOperationResult"/>.
+    /// </summary>
     RemoveVolume,
 
     /// <summary>Sends a list of <see cref="VolumeDiskUsage"/>, one for each volume of the node.</summary>
@@ -57,8 +67,8 @@ public enum WorkerStreamType
     NetworkStatus,
 
     /// <summary>
-    /// Sends a list of <see cref="VolumeDiskUsage"/> for those of <see cref="WorkerStreamRequest.Volumes"/> that the node
-    /// has, and makes it report its volumes at once.
+    /// Sends a list of <see cref="VolumeDiskUsage"/> for those of <see cref="WorkerStreamRequest.Volumes"/> that the
+    /// node has, and makes it report its volumes at once.
     /// </summary>
     InspectVolumes,
 
@@ -68,6 +78,8 @@ public enum WorkerStreamType
     /// <summary>The target of a move, see <see cref="VolumeCopyPass"/>.</summary>
     ReceiveVolumeCopy,
 
-    /// <summary>Gets the image of <see cref="WorkerStreamRequest.Task"/>, and ends with a <see cref="VolumeOperationResult"/>.</summary>
+    /// <summary>
+    /// Gets the image of <see cref="WorkerStreamRequest.Task"/>, and ends with a <see cref="VolumeOperationResult"/>.
+    /// </summary>
     PrepareImage,
 }

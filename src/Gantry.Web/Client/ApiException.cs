@@ -4,7 +4,8 @@ namespace Gantry.Web.Client;
 
 /// <summary>A request to the control API failed.</summary>
 /// <param name="status">0: no answer.</param>
-public sealed class ApiException(HttpStatusCode status, string message, IReadOnlyList<string> problems) : Exception(message)
+public sealed class ApiException(HttpStatusCode status, string message, IReadOnlyList<string> problems)
+    : Exception(message)
 {
     public HttpStatusCode Status => status;
 

@@ -15,7 +15,12 @@ public sealed class BrowserTimeProvider(IJSRuntime browser) : TimeProvider
     private TimeSpan _serverAhead;
 
     public override TimeZoneInfo LocalTimeZone =>
-        _zone ??= TimeZoneInfo.CreateCustomTimeZone("browser", TimeSpan.FromMinutes(((IJSInProcessRuntime)browser).Invoke<int>("gantry.minutesAheadOfUtc")), displayName: null, standardDisplayName: null);
+        _zone ??= TimeZoneInfo.CreateCustomTimeZone(
+            "browser",
+            TimeSpan.FromMinutes(((IJSInProcessRuntime)browser).Invoke<int>("gantry.minutesAheadOfUtc")),
+            displayName: null,
+            standardDisplayName: null
+        );
 
     public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + _serverAhead;
 

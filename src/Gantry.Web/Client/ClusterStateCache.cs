@@ -45,7 +45,9 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
 
     public ServerStatus? System { get; private set; }
 
-    /// <summary>The server was replaced by another version since the page was loaded: the page no longer fits it.</summary>
+    /// <summary>
+    /// The server was replaced by another version since the page was loaded: the page no longer fits it.
+    /// </summary>
     public bool IsOutdated { get; private set; }
 
     public LiveList<StackItem> Stacks { get; } = new(WatchableApiLists.Stacks);
@@ -60,13 +62,18 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
 
     public LiveList<EventItem> Events { get; } = new(WatchableApiLists.ListEvents(stack: null));
 
-    public IEnumerable<NodeItem> TroubledNodes => Nodes.Items.Where(n => n.Problem is not null || n.State is not (NodeState.Ready or NodeState.Unknown));
+    public IEnumerable<NodeItem> TroubledNodes =>
+        Nodes.Items.Where(n => n.Problem is not null || n.State is not (NodeState.Ready or NodeState.Unknown));
 
-    public IEnumerable<ServiceSummary> TroubledServices => Services.Items.Where(s => s.Blocked is not null || s.State is "degraded" or ServiceTask.CrashLoop);
+    public IEnumerable<ServiceSummary> TroubledServices =>
+        Services.Items.Where(s => s.Blocked is not null || s.State is "degraded" or ServiceTask.CrashLoop);
 
     /// <summary>The last deployment of each stack, if it failed.</summary>
     public IEnumerable<Deployment> FailedDeployments =>
-        Deployments.Items.GroupBy(d => d.Stack).Select(ofStack => ofStack.MaxBy(d => d.CreatedAt)!).Where(d => d.State == DeploymentState.Failed);
+        Deployments
+            .Items.GroupBy(d => d.Stack)
+            .Select(ofStack => ofStack.MaxBy(d => d.CreatedAt)!)
+            .Where(d => d.State == DeploymentState.Failed);
 
     /// <summary>Enough is known to draw the overview.</summary>
     public bool HasOverview => Services.IsLoaded;
@@ -84,7 +91,9 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     /// </summary>
     public bool IsConnected => _open > 0 || time.GetElapsedTime(_lastOpen) < ShortInterruption;
 
-    /// <summary>Why the server refuses a list that is shown, which would otherwise look empty; null if it refuses none.</summary>
+    /// <summary>
+    /// Why the server refuses a list that is shown, which would otherwise look empty; null if it refuses none.
+    /// </summary>
     public string? Refusal => _rejections.Values.FirstOrDefault();
 
     /// <summary>False for users who have roles only in single stacks.</summary>
@@ -95,7 +104,11 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
 
     /// <param name="stack">Null: in the whole cluster.</param>
     public bool HasRole(Role role, string? stack = null) =>
-        Me is { } currentUser && (currentUser.Role >= role || (stack is not null && currentUser.Stacks.TryGetValue(stack, out var here) && here >= role));
+        Me is { } currentUser
+        && (
+            currentUser.Role >= role
+            || (stack is not null && currentUser.Stacks.TryGetValue(stack, out var here) && here >= role)
+        );
 
     public void Start()
     {
@@ -178,8 +191,8 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             }
             catch (Exception)
             {
-                // Boundary: the server restarted, the machine slept or changed its network. Browsers report that in many ways, and a
-                // list that is not followed any more would look as if nothing happened.
+                // Boundary: the server restarted, the machine slept or changed its network. Browsers report that in
+                // many ways, and a list that is not followed any more would look as if nothing happened.
             }
 
             if (isOpen)

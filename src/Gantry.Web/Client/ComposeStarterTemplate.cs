@@ -6,15 +6,20 @@ public sealed record ComposeStarterTemplate(string Name, string Text)
 {
     public static IReadOnlyList<ComposeStarterTemplate> All { get; } =
     [
-        new("Web server", """
+        new(
+            "Web server",
+            """
             services:
               web:
                 image: nginx:1.29
                 ports: ["8080:80"]
                 deploy: {replicas: 2}
 
-            """),
-        new("App with database", """
+            """
+        ),
+        new(
+            "App with database",
+            """
             services:
               app:
                 image: example/app:1.0      # your image
@@ -35,8 +40,11 @@ public sealed record ComposeStarterTemplate(string Name, string Text)
             volumes:
               data:
 
-            """),
-        new("Job by schedule", """
+            """
+        ),
+        new(
+            "Job by schedule",
+            """
             services:
               cleanup:
                 image: busybox:1.36
@@ -44,8 +52,11 @@ public sealed record ComposeStarterTemplate(string Name, string Text)
                 x-gantry:
                   cron: {schedule: "0 3 * * *", timezone: Europe/Berlin}
 
-            """),
-        new("Website with HTTPS", """
+            """
+        ),
+        new(
+            "Website with HTTPS",
+            """
             services:
               site:
                 image: nginx:1.29
@@ -56,6 +67,7 @@ public sealed record ComposeStarterTemplate(string Name, string Text)
                     port: 80
                     tls: auto
 
-            """),
+            """
+        ),
     ];
 }

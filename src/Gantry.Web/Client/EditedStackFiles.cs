@@ -10,7 +10,8 @@ public sealed partial record EditedStackFiles(IReadOnlyList<BundleFile> Compose,
 {
     private const string EnvFile = ".env";
 
-    public static EditedStackFiles New { get; } = new([new BundleFile("compose.yaml", ComposeStarterTemplate.All[0].Text)], []);
+    public static EditedStackFiles New { get; } =
+        new([new BundleFile("compose.yaml", ComposeStarterTemplate.All[0].Text)], []);
 
     public IEnumerable<BundleFile> All => Compose.Concat(Named);
 
@@ -20,19 +21,29 @@ public sealed partial record EditedStackFiles(IReadOnlyList<BundleFile> Compose,
     {
         return new EditedStackFiles(ReplaceContent(Compose), ReplaceContent(Named));
 
-        IReadOnlyList<BundleFile> ReplaceContent(IReadOnlyList<BundleFile> files) => [.. files.Select(f => f.Path == path ? f with { Content = content } : f)];
+        IReadOnlyList<BundleFile> ReplaceContent(IReadOnlyList<BundleFile> files) =>
+            [.. files.Select(f => f.Path == path ? f with { Content = content } : f)];
     }
 
     /// <summary>
     /// Adds an empty file. Its name determines whether it is a compose override file or a referenced file.
     /// </summary>
-    public EditedStackFiles Add(string path) => ComposeNameRegex().IsMatch(path)
-        ? this with { Compose = [.. Compose, new BundleFile(path, "")] }
-        : this with { Named = [.. Named, new BundleFile(path, "")] };
+    public EditedStackFiles Add(string path) =>
+        ComposeNameRegex().IsMatch(path)
+            ? this with
+            {
+                Compose = [.. Compose, new BundleFile(path, "")],
+            }
+            : this with
+            {
+                Named = [.. Named, new BundleFile(path, "")],
+            };
 
-    public EditedStackFiles Remove(string path) => new([.. Compose.Where(f => f.Path != path)], [.. Named.Where(f => f.Path != path)]);
+    public EditedStackFiles Remove(string path) =>
+        new([.. Compose.Where(f => f.Path != path)], [.. Named.Where(f => f.Path != path)]);
 
-    public Bundle ToBundle() => new(Compose, Named, new Dictionary<string, string>(), []) { EnvFile = Find(EnvFile)?.Path };
+    public Bundle ToBundle() =>
+        new(Compose, Named, new Dictionary<string, string>(), []) { EnvFile = Find(EnvFile)?.Path };
 
     [GeneratedRegex(@"^(docker-)?compose(\.[^/]+)?\.ya?ml$")]
     private static partial Regex ComposeNameRegex();

@@ -31,7 +31,13 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     /// <inheritdoc cref="GetAsync"/>
     /// <param name="tag">The ETag that the object must still have; null for no precondition.</param>
     public async Task<TAnswer> SendAsync<TRequest, TAnswer>(
-        HttpMethod method, string path, TRequest body, JsonTypeInfo<TRequest> type, JsonTypeInfo<TAnswer> responseType, string? tag = null)
+        HttpMethod method,
+        string path,
+        TRequest body,
+        JsonTypeInfo<TRequest> type,
+        JsonTypeInfo<TAnswer> responseType,
+        string? tag = null
+    )
     {
         var request = new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) };
         if (tag is not null)
@@ -43,14 +49,22 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     /// <inheritdoc cref="GetAsync"/>
     public async Task<TAnswer> PostAsync<TAnswer>(string path, JsonTypeInfo<TAnswer> responseType)
     {
-        using var response = await SendAsync(new HttpRequestMessage(HttpMethod.Post, path), ResponseContentRead, CancellationToken.None);
+        using var response = await SendAsync(
+            new HttpRequestMessage(HttpMethod.Post, path),
+            ResponseContentRead,
+            CancellationToken.None
+        );
         return (await response.Content.ReadFromJsonAsync(responseType))!;
     }
 
     /// <inheritdoc cref="GetAsync"/>
     public async Task SendAsync<TRequest>(HttpMethod method, string path, TRequest body, JsonTypeInfo<TRequest> type)
     {
-        using var response = await SendAsync(new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) }, ResponseContentRead, CancellationToken.None);
+        using var response = await SendAsync(
+            new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) },
+            ResponseContentRead,
+            CancellationToken.None
+        );
     }
 
     /// <summary>Creates or updates an object as requested, and never falls back to the other operation.</summary>
@@ -65,7 +79,11 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     /// <inheritdoc cref="GetAsync"/>
     public async Task SendAsync(HttpMethod method, string path)
     {
-        using var response = await SendAsync(new HttpRequestMessage(method, path), ResponseContentRead, CancellationToken.None);
+        using var response = await SendAsync(
+            new HttpRequestMessage(method, path),
+            ResponseContentRead,
+            CancellationToken.None
+        );
     }
 
     /// <summary>
@@ -75,7 +93,10 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     /// The log path of a stack, service or task, for example <c>v1/services/shop_web/logs?tail=100</c>.
     /// </param>
     /// <inheritdoc cref="GetAsync" path="/exception"/>
-    public async IAsyncEnumerable<IReadOnlyList<LogLine>> ReadLogsAsync(string path, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<IReadOnlyList<LogLine>> ReadLogsAsync(
+        string path,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         using var response = await OpenAsync(path, ResponseHeadersRead, ct);
         yield return [];
@@ -87,20 +108,36 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
             var text = rest + new string(chunk, 0, count);
             var end = text.LastIndexOf('\n') + 1;
             rest = text[end..];
-            yield return [.. text[..end].Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => JsonSerializer.Deserialize(l, ApiJsonContext.Default.LogLine)!)];
+            yield return
+            [
+                .. text[..end]
+                    .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                    .Select(l => JsonSerializer.Deserialize(l, ApiJsonContext.Default.LogLine)!),
+            ];
         }
     }
 
     /// <summary>Yields the whole list first, then each change, until the connection ends.</summary>
     /// <inheritdoc cref="GetAsync" path="/exception"/>
-    public async IAsyncEnumerable<ListUpdate<T>> WatchAsync<T>(WatchableApiList<T> resource, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<ListUpdate<T>> WatchAsync<T>(
+        WatchableApiList<T> resource,
+        [EnumeratorCancellation] CancellationToken ct
+    )
         where T : class
     {
-        using var response = await OpenAsync($"{resource.Path}{(resource.Path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watch=true", ResponseHeadersRead, ct);
+        using var response = await OpenAsync(
+            $"{resource.Path}{(resource.Path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watch=true",
+            ResponseHeadersRead,
+            ct
+        );
 
         // The parser reads a kilobyte at a time, and each read from the browser takes milliseconds.
-        await using var buffered = PipeReader.Create(await response.Content.ReadAsStreamAsync(ct), new StreamPipeReaderOptions(bufferSize: EventChunk)).AsStream();
-        await foreach (var reported in SseParser.Create(buffered, static (_, data) => data.ToArray()).EnumerateAsync(ct))
+        await using var buffered = PipeReader
+            .Create(await response.Content.ReadAsStreamAsync(ct), new StreamPipeReaderOptions(bufferSize: EventChunk))
+            .AsStream();
+        await foreach (
+            var reported in SseParser.Create(buffered, static (_, data) => data.ToArray()).EnumerateAsync(ct)
+        )
         {
             yield return reported.EventType == "list"
                 ? new ListUpdate<T>(await ReadListAsync(resource, reported.Data, ct), null)
@@ -109,7 +146,11 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     }
 
     // 5,000 tasks take a browser one to three seconds.
-    private async Task<Dictionary<string, T>> ReadListAsync<T>(WatchableApiList<T> resource, byte[] json, CancellationToken ct)
+    private async Task<Dictionary<string, T>> ReadListAsync<T>(
+        WatchableApiList<T> resource,
+        byte[] json,
+        CancellationToken ct
+    )
         where T : class
     {
         var slicer = new TimeSlicer(time);
@@ -124,7 +165,8 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         return byId;
     }
 
-    // Browsers abort requests when the machine's networks change, as they do when a container starts there. Reading again is safe.
+    // Browsers abort requests when the machine's networks change, as they do when a container starts there. Reading
+    // again is safe.
     private async Task<HttpResponseMessage> OpenAsync(string path, HttpCompletionOption until, CancellationToken ct)
     {
         try
@@ -144,7 +186,11 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         }
     }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, HttpCompletionOption until, CancellationToken ct)
+    private async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request,
+        HttpCompletionOption until,
+        CancellationToken ct
+    )
     {
         HttpResponseMessage response;
         var sent = time.GetTimestamp();
@@ -164,10 +210,15 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         NeedsFirstUser |= response.Headers.Contains(LoginRequest.FirstUserHeader);
         using (response)
         {
-            var problem = response.Content.Headers.ContentType?.MediaType?.Contains("json", StringComparison.Ordinal) == true
-                ? await response.Content.ReadFromJsonAsync(ApiJsonContext.Default.ApiProblem, ct)
-                : null;
-            throw new ApiException(response.StatusCode, problem?.Detail ?? $"The server returned status {(int)response.StatusCode}.", problem?.Problems ?? []);
+            var problem =
+                response.Content.Headers.ContentType?.MediaType?.Contains("json", StringComparison.Ordinal) == true
+                    ? await response.Content.ReadFromJsonAsync(ApiJsonContext.Default.ApiProblem, ct)
+                    : null;
+            throw new ApiException(
+                response.StatusCode,
+                problem?.Detail ?? $"The server returned status {(int)response.StatusCode}.",
+                problem?.Problems ?? []
+            );
         }
     }
 }

@@ -17,7 +17,8 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
     public T? Find(string id) => _items.GetValueOrDefault(id);
 
     /// <param name="start">An ID prefix, as printed by commands.</param>
-    public T? FindShort(string start) => Find(start) ?? _items.FirstOrDefault(i => i.Key.StartsWith(start, StringComparison.Ordinal)).Value;
+    public T? FindShort(string start) =>
+        Find(start) ?? _items.FirstOrDefault(i => i.Key.StartsWith(start, StringComparison.Ordinal)).Value;
 
     public void Apply(ListUpdate<T> change)
     {

@@ -5,6 +5,7 @@ public static class LocalTimeFormatter
 {
     extension(TimeProvider time)
     {
-        public DateTimeOffset ToLocal(DateTimeOffset timestamp) => TimeZoneInfo.ConvertTime(timestamp, time.LocalTimeZone);
+        public DateTimeOffset ToLocal(DateTimeOffset timestamp) =>
+            TimeZoneInfo.ConvertTime(timestamp, time.LocalTimeZone);
     }
 }

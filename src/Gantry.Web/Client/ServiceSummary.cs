@@ -19,4 +19,5 @@ public sealed record ServiceSummary(
     int InService,
     int Revision,
     IReadOnlyList<string> Ports,
-    string? Blocked);
+    string? Blocked
+);

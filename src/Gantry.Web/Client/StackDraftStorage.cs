@@ -11,12 +11,19 @@ public sealed class StackDraftStorage(IJSRuntime browser)
 {
     /// <param name="page">The stack that is edited; empty for a new one.</param>
     public async Task<StackDraft?> FindAsync(string page) =>
-        await browser.InvokeAsync<string?>("sessionStorage.getItem", GetKey(page)) is { } text ? JsonSerializer.Deserialize(text, WebUiJsonContext.Default.StackDraft) : null;
+        await browser.InvokeAsync<string?>("sessionStorage.getItem", GetKey(page)) is { } text
+            ? JsonSerializer.Deserialize(text, WebUiJsonContext.Default.StackDraft)
+            : null;
 
     public async Task SaveAsync(string page, StackDraft draft) =>
-        await browser.InvokeVoidAsync("sessionStorage.setItem", GetKey(page), JsonSerializer.Serialize(draft, WebUiJsonContext.Default.StackDraft));
+        await browser.InvokeVoidAsync(
+            "sessionStorage.setItem",
+            GetKey(page),
+            JsonSerializer.Serialize(draft, WebUiJsonContext.Default.StackDraft)
+        );
 
-    public async Task RemoveAsync(string page) => await browser.InvokeVoidAsync("sessionStorage.removeItem", GetKey(page));
+    public async Task RemoveAsync(string page) =>
+        await browser.InvokeVoidAsync("sessionStorage.removeItem", GetKey(page));
 
     private static string GetKey(string page) => $"draft:{page}";
 }

@@ -59,7 +59,10 @@ public sealed class TimeSlicer(TimeProvider time)
 
     private sealed class SlicedStream(byte[] bytes, TimeSlicer slicer) : MemoryStream(bytes, writable: false)
     {
-        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        public override async ValueTask<int> ReadAsync(
+            Memory<byte> buffer,
+            CancellationToken cancellationToken = default
+        )
         {
             await slicer.PauseIfDueAsync();
             return await base.ReadAsync(buffer, cancellationToken);

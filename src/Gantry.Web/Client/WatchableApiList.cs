@@ -7,7 +7,12 @@ namespace Gantry.Web.Client;
 /// <param name="IdOf">The item's ID in the list's changes.</param>
 /// <param name="ListType">Evaluated lazily: preparing a type takes the browser up to a tenth of a second.</param>
 /// <param name="ChangeType">As <paramref name="ListType"/>.</param>
-public sealed record WatchableApiList<T>(string Path, Func<T, string> IdOf, Func<JsonTypeInfo<ListResponse<T>>> ListType, Func<JsonTypeInfo<WatchEvent<T>>> ChangeType)
+public sealed record WatchableApiList<T>(
+    string Path,
+    Func<T, string> IdOf,
+    Func<JsonTypeInfo<ListResponse<T>>> ListType,
+    Func<JsonTypeInfo<WatchEvent<T>>> ChangeType
+)
     where T : class
 {
     /// <summary>

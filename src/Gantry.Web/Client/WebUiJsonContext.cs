@@ -6,7 +6,10 @@ namespace Gantry.Web.Client;
 /// <summary>
 /// JSON serialization for responses that pages read in a different form than <see cref="ApiJsonContext"/>.
 /// </summary>
-[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase
+)]
 [JsonSerializable(typeof(ListResponse<ServiceSummary>))]
 [JsonSerializable(typeof(WatchEvent<ServiceSummary>))]
 [JsonSerializable(typeof(StackDraft))]

@@ -3,7 +3,10 @@ using MudBlazor;
 
 namespace Gantry.Web.Layout;
 
-/// <summary>Writes a theme's rules into a style element: MudBlazor's own provider writes markup, which the content security policy refuses.</summary>
+/// <summary>
+/// Writes a theme's rules into a style element: MudBlazor's own provider writes markup, which the content security
+/// policy refuses.
+/// </summary>
 public sealed class ThemeStyle : MudThemeProvider
 {
     protected override void BuildRenderTree(RenderTreeBuilder __builder)
@@ -13,5 +16,6 @@ public sealed class ThemeStyle : MudThemeProvider
         __builder.CloseElement();
     }
 
-    private static ReadOnlySpan<char> ExtractRules(string markup) => markup.AsSpan()[(markup.IndexOf('>', StringComparison.Ordinal) + 1)..markup.LastIndexOf('<')];
+    private static ReadOnlySpan<char> ExtractRules(string markup) =>
+        markup.AsSpan()[(markup.IndexOf('>', StringComparison.Ordinal) + 1)..markup.LastIndexOf('<')];
 }

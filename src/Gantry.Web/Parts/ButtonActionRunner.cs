@@ -36,16 +36,28 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
         var dialog = await dialogs.ShowAsync<ConfirmationDialog>(
             confirmation.Title,
             new DialogParameters<ConfirmationDialog> { { d => d.Confirmation, confirmation } },
-            new DialogOptions { MaxWidth = MaxWidth.ExtraSmall, FullWidth = true, CloseOnEscapeKey = true });
+            new DialogOptions
+            {
+                MaxWidth = MaxWidth.ExtraSmall,
+                FullWidth = true,
+                CloseOnEscapeKey = true,
+            }
+        );
         return await dialog.Result is { Canceled: false } && await RunAsync(done, confirmation.Command, change);
     }
 
     /// <summary>Deploys an earlier revision of a stack.</summary>
     /// <param name="runsJobs">Also runs its <c>pre_deploy</c> commands and other one-time jobs.</param>
-    public Task RollBackAsync(string stack, int revision, bool runsJobs = false) => RunAsync(
-        $"Rolling {stack} back to revision {revision}.",
-        $"gantry stack rollback {stack} {revision}{(runsJobs ? " --run-jobs" : "")}",
-        () => api.SendAsync(HttpMethod.Post, $"v1/stacks/{stack}/rollback?revision={revision}{(runsJobs ? "&runJobs=true" : "")}"));
+    public Task RollBackAsync(string stack, int revision, bool runsJobs = false) =>
+        RunAsync(
+            $"Rolling {stack} back to revision {revision}.",
+            $"gantry stack rollback {stack} {revision}{(runsJobs ? " --run-jobs" : "")}",
+            () =>
+                api.SendAsync(
+                    HttpMethod.Post,
+                    $"v1/stacks/{stack}/rollback?revision={revision}{(runsJobs ? "&runJobs=true" : "")}"
+                )
+        );
 
     /// <summary>Shows why a requested action was not performed.</summary>
     public void ShowRejection(string reason) => ShowToast(reason, command: null, Severity.Error);
@@ -57,12 +69,20 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     {
         if (_done is not null)
             toasts.Remove(_done);
-        var toast = toasts.Add<ToastText>(new Dictionary<string, object> { [nameof(ToastText.Text)] = text, [nameof(ToastText.Command)] = command ?? "" }, severity, options =>
-        {
-            options.HideIcon = true;
-            if (severity == Severity.Error)
-                options.VisibleStateDuration = RefusalMilliseconds;
-        });
+        var toast = toasts.Add<ToastText>(
+            new Dictionary<string, object>
+            {
+                [nameof(ToastText.Text)] = text,
+                [nameof(ToastText.Command)] = command ?? "",
+            },
+            severity,
+            options =>
+            {
+                options.HideIcon = true;
+                if (severity == Severity.Error)
+                    options.VisibleStateDuration = RefusalMilliseconds;
+            }
+        );
         _done = severity == Severity.Normal ? toast : null;
     }
 }
@@ -75,4 +95,10 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
 /// <param name="Name">
 /// The name that the user must type to confirm data loss; null if nothing is lost permanently.
 /// </param>
-public sealed record ConfirmationDialogContent(string Title, IReadOnlyList<string> Gone, string Verb, string Command, string? Name = null);
+public sealed record ConfirmationDialogContent(
+    string Title,
+    IReadOnlyList<string> Gone,
+    string Verb,
+    string Command,
+    string? Name = null
+);

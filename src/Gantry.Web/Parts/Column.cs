@@ -28,13 +28,14 @@ public sealed class Column<T> : ComponentBase
     [Parameter, EditorRequired]
     public RenderFragment<T> ChildContent { get; set; } = null!;
 
-    public string? Class => (IsNumber, IsWide) switch
-    {
-        (true, true) => "number wide",
-        (true, false) => "number",
-        (false, true) => "wide",
-        (false, false) => null,
-    };
+    public string? Class =>
+        (IsNumber, IsWide) switch
+        {
+            (true, true) => "number wide",
+            (true, false) => "number",
+            (false, true) => "wide",
+            (false, false) => null,
+        };
 
     [CascadingParameter]
     private DataTable<T> Table { get; set; } = null!;
@@ -51,7 +52,12 @@ public sealed record ItemInspection<T>(JsonTypeInfo<T> Type, Func<T, string> Com
         var json = new ArrayBufferWriter<byte>();
 
         // It is shown as text, never as markup.
-        using (var writer = new Utf8JsonWriter(json, new JsonWriterOptions { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        using (
+            var writer = new Utf8JsonWriter(
+                json,
+                new JsonWriterOptions { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }
+            )
+        )
             JsonSerializer.Serialize(writer, item, Type);
         return Encoding.UTF8.GetString(json.WrittenSpan);
     }

@@ -43,12 +43,20 @@ public abstract class LivePage : ComponentBase, IDisposable
 
     protected override void OnInitialized() => Cluster.Changed += Render;
 
-    /// <summary>May be asked at each render: the browser shows another service on the same page, with other tasks.</summary>
-    /// <returns>A list that is kept up to date while the page is shown, or until it asks for another list of such items.</returns>
+    /// <summary>
+    /// May be asked at each render: the browser shows another service on the same page, with other tasks.
+    /// </summary>
+    /// <returns>
+    /// A list that is kept up to date while the page is shown, or until it asks for another list of such items.
+    /// </returns>
     protected LiveList<T> Follow<T>(WatchableApiList<T> resource)
         where T : class
     {
-        if (_followed.TryGetValue(typeof(T), out var known) && known.List is LiveList<T> followed && followed.Resource.Path == resource.Path)
+        if (
+            _followed.TryGetValue(typeof(T), out var known)
+            && known.List is LiveList<T> followed
+            && followed.Resource.Path == resource.Path
+        )
             return followed;
         known.Ending?.Cancel();
         var list = new LiveList<T>(resource);

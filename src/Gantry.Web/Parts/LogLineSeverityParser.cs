@@ -11,14 +11,19 @@ public static partial class LogLineSeverityParser
     public static LogLineSeverity Parse(string line)
     {
         var match = WordRegex().Match(line, 0, Math.Min(line.Length, MaxPrefixLength));
-        return !match.Success ? LogLineSeverity.None : char.ToLowerInvariant(match.Value[0]) switch
-        {
-            'w' => LogLineSeverity.Warning,
-            'd' or 't' => LogLineSeverity.Debug,
-            _ => LogLineSeverity.Error,
-        };
+        return !match.Success
+            ? LogLineSeverity.None
+            : char.ToLowerInvariant(match.Value[0]) switch
+            {
+                'w' => LogLineSeverity.Warning,
+                'd' or 't' => LogLineSeverity.Debug,
+                _ => LogLineSeverity.Error,
+            };
     }
 
-    [GeneratedRegex(@"\b(error|err|fatal|critical|crit|panic|emerg|fail|warning|warn|debug|dbg|trace)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"\b(error|err|fatal|critical|crit|panic|emerg|fail|warning|warn|debug|dbg|trace)\b",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
+    )]
     private static partial Regex WordRegex();
 }

@@ -4,8 +4,8 @@ namespace Gantry.Web.Parts;
 
 /// <summary>The rows of a table, in the order and selection that the user chose.</summary>
 /// <remarks>
-/// Browsers interpret this code, and lists of thousands change several times a second: what was worked out for an item is kept,
-/// and only what is new is sorted.
+/// Browsers interpret this code, and lists of thousands change several times a second: what was worked out for an item
+/// is kept, and only what is new is sorted.
 /// </remarks>
 /// <param name="getKey">
 /// Returns the key that identifies an item and orders the rows until the user chooses a column.
@@ -14,7 +14,9 @@ namespace Gantry.Web.Parts;
 public sealed class TableRows<T>(Func<T, IComparable> getKey, Func<T, string> getText)
     where T : class
 {
-    /// <summary>Shorter lists are sorted anew each time: what a column shows may come from elsewhere than the item.</summary>
+    /// <summary>
+    /// Shorter lists are sorted anew each time: what a column shows may come from elsewhere than the item.
+    /// </summary>
     private const int BulkThreshold = 100;
 
     private readonly Dictionary<T, TableRow<T>> _byItem = new(ReferenceEqualityComparer.Instance);
@@ -26,7 +28,12 @@ public sealed class TableRows<T>(Func<T, IComparable> getKey, Func<T, string> ge
     /// <param name="order">Null: by the key.</param>
     /// <param name="query">Words that all have to occur.</param>
     /// <returns>Completes immediately for up to 100 items. Await it before the next call.</returns>
-    public async Task<List<TableRow<T>>> ArrangeAsync(IReadOnlyCollection<T> items, TableSortOrder<T>? order, string query, TimeSlicer slicer)
+    public async Task<List<TableRow<T>>> ArrangeAsync(
+        IReadOnlyCollection<T> items,
+        TableSortOrder<T>? order,
+        string query,
+        TimeSlicer slicer
+    )
     {
         var keepsPlaces = order == _order && items.Count > BulkThreshold;
         var unplaced = new List<TableRow<T>>();
@@ -110,17 +117,22 @@ public sealed class TableRows<T>(Func<T, IComparable> getKey, Func<T, string> ge
             _byKey.Remove(row.Key);
     }
 
-    private int Compare(TableRow<T> a, TableRow<T> b) => Compare(a.SortedBy, b.SortedBy) switch
-    {
-        0 => Compare(a.Key, b.Key),
-        var order => _order!.IsDescending ? -order : order,
-    };
+    private int Compare(TableRow<T> a, TableRow<T> b) =>
+        Compare(a.SortedBy, b.SortedBy) switch
+        {
+            0 => Compare(a.Key, b.Key),
+            var order => _order!.IsDescending ? -order : order,
+        };
 
     private static int Compare(IComparable? a, IComparable? b)
     {
         if (a is string x && b is string y)
             return string.CompareOrdinal(x, y);
-        return a is null ? b is null ? 0 : -1 : a.CompareTo(b);
+        return a is null
+            ? b is null
+                ? 0
+                : -1
+            : a.CompareTo(b);
     }
 }
 

@@ -13,7 +13,10 @@ public static partial class YamlLineHighlighter
         {
             if (match.Index > index)
                 yield return (line[index..match.Index], "");
-            yield return (match.Value, match.Groups.Keys.First(k => !char.IsAsciiDigit(k[0]) && match.Groups[k].Success));
+            yield return (
+                match.Value,
+                match.Groups.Keys.First(k => !char.IsAsciiDigit(k[0]) && match.Groups[k].Success)
+            );
             index = match.Index + match.Length;
         }
 
@@ -21,13 +24,16 @@ public static partial class YamlLineHighlighter
             yield return (line[index..], "");
     }
 
-    [GeneratedRegex("""
-        (?<yaml_comment>(?<=^|\s)\#.*$)
-        |(?<yaml_key>(?<=^[\s-]*|[{,]\s*)("[^"]*"|'[^']*'|[\w./$-]+)(?=\s*:(\s|$)))
-        |(?<yaml_variable>\$\{[^}]*\}|\$\w+)
-        |(?<yaml_string>"([^"\\]|\\.)*"|'[^']*')
-        |(?<yaml_value>(?<=[\s\[,:])(true|false|null|\d+(\.\d+)?)(?=[\s,\]}]|$))
-        |(?<yaml_anchor>(?<=\s)[&*]\w+|<<(?=:))
-        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        """
+            (?<yaml_comment>(?<=^|\s)\#.*$)
+            |(?<yaml_key>(?<=^[\s-]*|[{,]\s*)("[^"]*"|'[^']*'|[\w./$-]+)(?=\s*:(\s|$)))
+            |(?<yaml_variable>\$\{[^}]*\}|\$\w+)
+            |(?<yaml_string>"([^"\\]|\\.)*"|'[^']*')
+            |(?<yaml_value>(?<=[\s\[,:])(true|false|null|\d+(\.\d+)?)(?=[\s,\]}]|$))
+            |(?<yaml_anchor>(?<=\s)[&*]\w+|<<(?=:))
+            """,
+        RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant
+    )]
     private static partial Regex TokenRegex();
 }

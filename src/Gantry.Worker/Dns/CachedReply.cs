@@ -6,7 +6,12 @@ namespace Gantry.Worker.Dns;
 /// <param name="Message">The reply as it came.</param>
 /// <param name="Ttls">The records' times to live in seconds, with their offsets in the message.</param>
 /// <param name="At">The timestamp at which the reply arrived.</param>
-internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, uint Seconds)> Ttls, long At, TimeSpan Lifetime)
+internal sealed record CachedReply(
+    byte[] Message,
+    IReadOnlyList<(int Offset, uint Seconds)> Ttls,
+    long At,
+    TimeSpan Lifetime
+)
 {
     private const int Truncated = 0x02;
     private const int Authoritative = 0x04;
@@ -22,7 +27,10 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
     /// <returns>Null if it must not be used again.</returns>
     public static CachedReply? FromPacket(byte[] reply, in DnsQuery query, long now)
     {
-        if ((reply[2] & Truncated) != 0 || (ResponseCode)(reply[3] & 0xF) is not (ResponseCode.NoError or ResponseCode.NameError))
+        if (
+            (reply[2] & Truncated) != 0
+            || (ResponseCode)(reply[3] & 0xF) is not (ResponseCode.NoError or ResponseCode.NameError)
+        )
             return null;
 
         var answers = ReadUInt16(reply, 6);
@@ -75,7 +83,9 @@ internal sealed record CachedReply(byte[] Message, IReadOnlyList<(int Offset, ui
     }
 
     // Times with the highest bit count as none (RFC 2181 8).
-    private static uint ReadTtl(byte[] reply, int index) => BinaryPrimitives.ReadUInt32BigEndian(reply.AsSpan(index)) is <= int.MaxValue and var ttl ? ttl : 0;
+    private static uint ReadTtl(byte[] reply, int index) =>
+        BinaryPrimitives.ReadUInt32BigEndian(reply.AsSpan(index)) is <= int.MaxValue and var ttl ? ttl : 0;
 
-    private static ushort ReadUInt16(byte[] reply, int index) => BinaryPrimitives.ReadUInt16BigEndian(reply.AsSpan(index));
+    private static ushort ReadUInt16(byte[] reply, int index) =>
+        BinaryPrimitives.ReadUInt16BigEndian(reply.AsSpan(index));
 }

@@ -11,7 +11,13 @@ internal sealed class ClientVisibleNames
     private readonly Dictionary<string, NameTarget[]>? _own;
     private ClientVisibleNames? _ipv6;
 
-    private ClientVisibleNames(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, bool onlyFullNames, Dictionary<string, NameTarget[]>? own = null)
+    private ClientVisibleNames(
+        IReadOnlyList<NetworkNameIndex> networks,
+        IReadOnlyList<IPEndPoint> servers,
+        string? stack,
+        bool onlyFullNames,
+        Dictionary<string, NameTarget[]>? own = null
+    )
     {
         _own = own;
         _networks = [.. networks];
@@ -27,23 +33,37 @@ internal sealed class ClientVisibleNames
 
     /// <summary>The names that a container of a stack on these networks sees.</summary>
     /// <param name="own">Names that resolve to the container itself if they have no other address.</param>
-    public static ClientVisibleNames CreateForContainer(IReadOnlyList<NetworkNameIndex> networks, IReadOnlyList<IPEndPoint> servers, string? stack, ExternalLookupPolicy outside, Dictionary<string, NameTarget[]>? own = null) =>
+    public static ClientVisibleNames CreateForContainer(
+        IReadOnlyList<NetworkNameIndex> networks,
+        IReadOnlyList<IPEndPoint> servers,
+        string? stack,
+        ExternalLookupPolicy outside,
+        Dictionary<string, NameTarget[]>? own = null
+    ) =>
         new(networks, servers, stack, onlyFullNames: false, own)
         {
             Outside = outside,
-            _ipv6 = networks.Any(n => n.Ipv6 is not null) ? new([.. networks.Select(n => n.Ipv6).OfType<NetworkNameIndex>()], [], stack, onlyFullNames: false) : null,
+            _ipv6 = networks.Any(n => n.Ipv6 is not null)
+                ? new([.. networks.Select(n => n.Ipv6).OfType<NetworkNameIndex>()], [], stack, onlyFullNames: false)
+                : null,
         };
 
     /// <summary>
     /// The names that the host sees: full names of every network. Short names are excluded, because they mean a
-    /// different service in every stack. So is IPv6: all nodes have the same address there, and no answer would come back.
+    /// different service in every stack. So is IPv6: all nodes have the same address there, and no answer would come
+    /// back.
     /// </summary>
-    public static ClientVisibleNames CreateForHost(IReadOnlyList<NetworkNameIndex> networks) => new(networks, [], stack: null, onlyFullNames: true);
+    public static ClientVisibleNames CreateForHost(IReadOnlyList<NetworkNameIndex> networks) =>
+        new(networks, [], stack: null, onlyFullNames: true);
 
-    /// <returns>Null if this client may not see the name; empty if the service has neither a virtual address nor a replica in service.</returns>
+    /// <returns>
+    /// Null if this client may not see the name; empty if the service has neither a virtual address nor a replica in
+    /// service.
+    /// </returns>
     /// <remarks>
-    /// While a service of the client's own stack has no replica, its clients must not reach one of another stack that has the
-    /// same name: it may be somebody else's database. Nor does another stack's alias take the full name of a service.
+    /// While a service of the client's own stack has no replica, its clients must not reach one of another stack that
+    /// has the same name: it may be somebody else's database. Nor does another stack's alias take the full name of a
+    /// service.
     /// </remarks>
     public IReadOnlyList<NameTarget>? Find(string name)
     {
@@ -54,7 +74,8 @@ internal sealed class ClientVisibleNames
                 found = SelectFirstWithAddress(found, network.FindIn(_stack, name));
         }
 
-        found ??= FindOnAny(name, onlyFullNames: true) ?? (_onlyFullNames ? null : FindOnAny(name, onlyFullNames: false));
+        found ??= FindOnAny(name, onlyFullNames: true)
+            ?? (_onlyFullNames ? null : FindOnAny(name, onlyFullNames: false));
         return SelectFirstWithAddress(found, _own?.GetValueOrDefault(name));
     }
 
@@ -63,7 +84,18 @@ internal sealed class ClientVisibleNames
     /// </param>
     /// <returns>The IPv6 addresses of the same services.</returns>
     public IReadOnlyList<NameTarget> FindIpv6(string name, IReadOnlyList<NameTarget> targets) =>
-        _ipv6?.Find(name) is { } found ? [.. found.Where(f => targets.Any(t => t.Service.Name == f.Service.Name && t.Service.Stack == f.Service.Stack && t.IsUnserved == f.IsUnserved))] : [];
+        _ipv6?.Find(name) is { } found
+            ?
+            [
+                .. found.Where(f =>
+                    targets.Any(t =>
+                        t.Service.Name == f.Service.Name
+                        && t.Service.Stack == f.Service.Stack
+                        && t.IsUnserved == f.IsUnserved
+                    )
+                ),
+            ]
+            : [];
 
     private IReadOnlyList<NameTarget>? FindOnAny(string name, bool onlyFullNames)
     {
@@ -75,7 +107,10 @@ internal sealed class ClientVisibleNames
 
     // Only the first network with an address answers: mixing networks would return the same replica twice.
     // A virtual address without replicas gives way to an address at which something answers.
-    private static IReadOnlyList<NameTarget>? SelectFirstWithAddress(IReadOnlyList<NameTarget>? found, IReadOnlyList<NameTarget>? next) =>
+    private static IReadOnlyList<NameTarget>? SelectFirstWithAddress(
+        IReadOnlyList<NameTarget>? found,
+        IReadOnlyList<NameTarget>? next
+    ) =>
         found switch
         {
             null or [] => next ?? found,
@@ -83,7 +118,9 @@ internal sealed class ClientVisibleNames
             _ => found,
         };
 
-    /// <returns>The full name of the replica or service at this address, or null if it is on none of this client's networks.</returns>
+    /// <returns>
+    /// The full name of the replica or service at this address, or null if it is on none of this client's networks.
+    /// </returns>
     public string? FindName(IPAddress address) =>
         _networks.Select(network => network.FindName(address)).FirstOrDefault(name => name is not null);
 }

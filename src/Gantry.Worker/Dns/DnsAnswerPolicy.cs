@@ -19,7 +19,12 @@ internal static class DnsAnswerPolicy
     private static readonly DnsDecision BadVersion = new DnsDecision.EmptyReply(ResponseCode.BadVersion);
 
     /// <param name="view">The names visible to the client; null for an unknown client.</param>
-    public static DnsDecision Decide(QueryParseResult result, in DnsQuery query, ClientVisibleNames? view, NameTable names)
+    public static DnsDecision Decide(
+        QueryParseResult result,
+        in DnsQuery query,
+        ClientVisibleNames? view,
+        NameTable names
+    )
     {
         if (result == QueryParseResult.NotAQuery)
             return Drop;
@@ -43,7 +48,10 @@ internal static class DnsAnswerPolicy
             return Zone;
         if (view.Find(query.Name) is { } targets)
             return DecideName(query, view, targets);
-        if (SrvQueryName.Parse(query.Name) is { } service && (view.Find(service.Host) is not null || IsOurs(service.Host)))
+        if (
+            SrvQueryName.Parse(query.Name) is { } service
+            && (view.Find(service.Host) is not null || IsOurs(service.Host))
+        )
             return DecidePort(query.Type, service, view.Find(service.Host));
         if (ParseReverseAddress(query.Name) is { } address && names.Owns(address))
             return DecideReverse(query.Type, view.FindName(address));
@@ -52,15 +60,26 @@ internal static class DnsAnswerPolicy
     }
 
     // The query has waited for its client to be listed. Without a reply the client asks again.
-    private static DnsDecision DecideExternalName(ExternalLookupPolicy access) => access == ExternalLookupPolicy.Allowed ? Forward : access == ExternalLookupPolicy.Denied ? Refused : Drop;
+    private static DnsDecision DecideExternalName(ExternalLookupPolicy access) =>
+        access == ExternalLookupPolicy.Allowed ? Forward
+        : access == ExternalLookupPolicy.Denied ? Refused
+        : Drop;
 
-    private static DnsDecision DecideName(in DnsQuery query, ClientVisibleNames view, IReadOnlyList<NameTarget> targets) => query.Type switch
-    {
-        RecordType.Srv when SrvQueryName.GetAllRecords(targets) is { Count: > 0 } records => new DnsDecision.ServiceRecords(records),
-        RecordType.Aaaa when view.FindIpv6(query.Name, targets) is { Count: > 0 } ipv6 => new DnsDecision.Addresses(ipv6),
-        RecordType.A or RecordType.Any when targets.Count > 0 => new DnsDecision.Addresses(targets),
-        _ => NoData,
-    };
+    private static DnsDecision DecideName(
+        in DnsQuery query,
+        ClientVisibleNames view,
+        IReadOnlyList<NameTarget> targets
+    ) =>
+        query.Type switch
+        {
+            RecordType.Srv when SrvQueryName.GetAllRecords(targets) is { Count: > 0 } records =>
+                new DnsDecision.ServiceRecords(records),
+            RecordType.Aaaa when view.FindIpv6(query.Name, targets) is { Count: > 0 } ipv6 => new DnsDecision.Addresses(
+                ipv6
+            ),
+            RecordType.A or RecordType.Any when targets.Count > 0 => new DnsDecision.Addresses(targets),
+            _ => NoData,
+        };
 
     // The ports of a service without replicas are unknown, so any may exist.
     private static DnsDecision DecidePort(ushort type, in SrvQueryName question, IReadOnlyList<NameTarget>? targets)
@@ -88,7 +107,9 @@ internal static class DnsAnswerPolicy
         if (name.Length == 0)
             return false;
         var last = name.AsSpan(name.LastIndexOf('.') + 1);
-        return last.Length == name.Length || !last.ContainsAnyExceptInRange('0', '9') || $".{name}".EndsWith($".{NetworkNameIndex.Domain}", StringComparison.Ordinal);
+        return last.Length == name.Length
+            || !last.ContainsAnyExceptInRange('0', '9')
+            || $".{name}".EndsWith($".{NetworkNameIndex.Domain}", StringComparison.Ordinal);
     }
 
     private static IPAddress? ParseReverseAddress(string name)
@@ -109,7 +130,9 @@ internal static class DnsAnswerPolicy
 
     // A label for each hexadecimal digit, the last first (RFC 3596 2.5).
     private static IPAddress? ParseReverseIpv6Address(string name) =>
-        name.EndsWith(ReverseIpv6Suffix, StringComparison.Ordinal) && name[..^ReverseIpv6Suffix.Length].Split('.') is { Length: 32 } digits && digits.All(d => d is [var one] && char.IsAsciiHexDigit(one))
+        name.EndsWith(ReverseIpv6Suffix, StringComparison.Ordinal)
+        && name[..^ReverseIpv6Suffix.Length].Split('.') is { Length: 32 } digits
+        && digits.All(d => d is [var one] && char.IsAsciiHexDigit(one))
             ? new IPAddress(Convert.FromHexString(string.Concat(digits.Reverse())))
             : null;
 }
@@ -117,9 +140,7 @@ internal static class DnsAnswerPolicy
 /// <summary>The action for a packet.</summary>
 internal abstract record DnsDecision
 {
-    private DnsDecision()
-    {
-    }
+    private DnsDecision() { }
 
     /// <summary>Send no reply.</summary>
     internal sealed record Drop : DnsDecision;

@@ -9,13 +9,17 @@ namespace Gantry.Worker.Dns;
 /// address that its routes choose towards our gateway address, and must look up its other networks by it.
 /// </summary>
 /// <param name="Addresses">All its addresses; any of them identifies it.</param>
-/// <param name="Networks">Ids of its networks, the preferred first: the first that has an address for a name answers.</param>
+/// <param name="Networks">
+/// Ids of its networks, the preferred first: the first that has an address for a name answers.
+/// </param>
 internal sealed record DnsClientContainer(IReadOnlyList<IPAddress> Addresses, IReadOnlyList<string> Networks)
 {
     /// <summary>DNS servers for names that we do not know, in order of preference. Empty uses the node's.</summary>
     public IReadOnlyList<IPEndPoint> Servers { get; init; } = [];
 
-    /// <summary>Its stack, whose services have precedence over those of others with the same name. Null: none has.</summary>
+    /// <summary>
+    /// Its stack, whose services have precedence over those of others with the same name. Null: none has.
+    /// </summary>
     public string? Stack { get; init; }
 
     /// <summary>

@@ -20,7 +20,9 @@ internal sealed class DnsCounters
 
     public long Refused => Volatile.Read(ref _rejected);
 
-    /// <summary>Not answered: not a query, over the client's rate limit, or too many queries waiting for an upstream.</summary>
+    /// <summary>
+    /// Not answered: not a query, over the client's rate limit, or too many queries waiting for an upstream.
+    /// </summary>
     public long Dropped => Volatile.Read(ref _dropped);
 
     /// <summary>Forwarded, but no upstream gave a usable reply.</summary>

@@ -5,12 +5,23 @@ namespace Gantry.Worker.Dns;
 
 /// <summary>A parsed DNS query (RFC 1035 4.1, RFC 6891).</summary>
 /// <param name="Flags">The second 16-bit word of the header.</param>
-/// <param name="Name">Lower case, without the last dot; bytes that are not plain characters are written <c>\ddd</c>.</param>
+/// <param name="Name">
+/// Lower case, without the last dot; bytes that are not plain characters are written <c>\ddd</c>.
+/// </param>
 /// <param name="QuestionEnd">Offset in the packet where the question ends; it starts after the header.</param>
 /// <param name="PayloadBytes">The largest UDP reply that the client accepts; 512 when it specifies none.</param>
 internal readonly record struct DnsQuery(
-    ushort Id, ushort Flags, string Name, ushort Type, ushort Class, int QuestionEnd,
-    bool HasEdns, byte EdnsVersion, bool DnssecOk, int PayloadBytes)
+    ushort Id,
+    ushort Flags,
+    string Name,
+    ushort Type,
+    ushort Class,
+    int QuestionEnd,
+    bool HasEdns,
+    byte EdnsVersion,
+    bool DnssecOk,
+    int PayloadBytes
+)
 {
     public const int HeaderBytes = 12;
     public const int MinPayload = 512;
@@ -67,7 +78,11 @@ internal readonly record struct DnsQuery(
                 return true;
             }
 
-            if (labelBytes > DnsNameEncoder.MaxLabel || end + labelBytes > packet.Length || end + labelBytes - HeaderBytes >= MaxNameBytes)
+            if (
+                labelBytes > DnsNameEncoder.MaxLabel
+                || end + labelBytes > packet.Length
+                || end + labelBytes - HeaderBytes >= MaxNameBytes
+            )
                 return false;
             if (length > 0)
                 text[length++] = '.';
@@ -125,7 +140,8 @@ internal readonly record struct DnsQuery(
         return true;
     }
 
-    private static ushort ReadUInt16(ReadOnlySpan<byte> packet, int index) => BinaryPrimitives.ReadUInt16BigEndian(packet[index..]);
+    private static ushort ReadUInt16(ReadOnlySpan<byte> packet, int index) =>
+        BinaryPrimitives.ReadUInt16BigEndian(packet[index..]);
 }
 
 /// <summary>The result of parsing a packet.</summary>

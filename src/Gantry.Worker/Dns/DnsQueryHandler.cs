@@ -2,11 +2,19 @@ using System.Net;
 
 namespace Gantry.Worker.Dns;
 
-/// <summary>Answers one DNS packet, over UDP or TCP: from the name table, or with what upstream resolvers reply or replied.</summary>
+/// <summary>
+/// Answers one DNS packet, over UDP or TCP: from the name table, or with what upstream resolvers reply or replied.
+/// </summary>
 /// <param name="names">Called once per packet.</param>
 /// <param name="seed">Seed for the order of addresses; the same seed gives the same orders.</param>
 internal sealed class DnsQueryHandler(
-    Func<NameTable> names, UpstreamReplyCache upstreams, UpstreamQueryRateLimiter rates, StartingDnsClients starting, DnsCounters counters, uint seed)
+    Func<NameTable> names,
+    UpstreamReplyCache upstreams,
+    UpstreamQueryRateLimiter rates,
+    StartingDnsClients starting,
+    DnsCounters counters,
+    uint seed
+)
 {
     // Unknown clients share one rate limit, because their addresses may be forged.
     private static readonly IPAddress UnknownClients = IPAddress.None;
@@ -19,7 +27,13 @@ internal sealed class DnsQueryHandler(
     /// <param name="length">Length of the reply; 0 if there is none (yet).</param>
     /// <returns>True when the packet must be forwarded, or wait until its client is known.</returns>
     public bool MustForward(
-        ReadOnlySpan<byte> packet, IPAddress client, bool overTcp, Span<byte> reply, out DnsQuery query, out int length)
+        ReadOnlySpan<byte> packet,
+        IPAddress client,
+        bool overTcp,
+        Span<byte> reply,
+        out DnsQuery query,
+        out int length
+    )
     {
         counters.CountQuery();
         length = 0;
@@ -31,7 +45,13 @@ internal sealed class DnsQueryHandler(
             return true;
         if (decision is DnsDecision.Forward && upstreams.Find(query, view?.Servers ?? []) is { } known)
         {
-            length = DnsReplyWriter.WriteForwarded(reply, known, packet, query, DnsReplyWriter.GetSizeLimit(query, overTcp));
+            length = DnsReplyWriter.WriteForwarded(
+                reply,
+                known,
+                packet,
+                query,
+                DnsReplyWriter.GetSizeLimit(query, overTcp)
+            );
             counters.CountAnswered();
             return false;
         }
@@ -48,20 +68,38 @@ internal sealed class DnsQueryHandler(
             return true;
         Count(decision);
         if (decision is not DnsDecision.Drop)
-            length = DnsReplyWriter.Write(reply, packet, query, decision, DnsReplyWriter.GetSizeLimit(query, overTcp), GetNextRotation());
+            length = DnsReplyWriter.Write(
+                reply,
+                packet,
+                query,
+                decision,
+                DnsReplyWriter.GetSizeLimit(query, overTcp),
+                GetNextRotation()
+            );
         return false;
     }
 
     /// <returns>The reply's length; 0 if there is none.</returns>
     public async Task<int> ForwardAsync(
-        ReadOnlyMemory<byte> packet, DnsQuery query, IPAddress client, bool overTcp, Memory<byte> reply, CancellationToken ct)
+        ReadOnlyMemory<byte> packet,
+        DnsQuery query,
+        IPAddress client,
+        bool overTcp,
+        Memory<byte> reply,
+        CancellationToken ct
+    )
     {
         var limit = DnsReplyWriter.GetSizeLimit(query, overTcp);
-        await starting.WaitWhileAsync(() => CanAnswerChange(QueryParseResult.Query, DecideNow(query, client), names(), client), ct);
+        await starting.WaitWhileAsync(
+            () => CanAnswerChange(QueryParseResult.Query, DecideNow(query, client), names(), client),
+            ct
+        );
         if (DecideNow(query, client) is not DnsDecision.Forward and var decision)
         {
             Count(decision);
-            return decision is DnsDecision.Drop ? 0 : DnsReplyWriter.Write(reply.Span, packet.Span, query, decision, limit, GetNextRotation());
+            return decision is DnsDecision.Drop
+                ? 0
+                : DnsReplyWriter.Write(reply.Span, packet.Span, query, decision, limit, GetNextRotation());
         }
 
         counters.CountForwarded();
@@ -81,8 +119,10 @@ internal sealed class DnsQueryHandler(
     }
 
     private bool CanAnswerChange(QueryParseResult result, DnsDecision decision, NameTable table, IPAddress client) =>
-        result == QueryParseResult.Query && decision is DnsDecision.Drop or DnsDecision.EmptyReply { Code: ResponseCode.NameError }
-        && starting.IsAnyExpected && !table.ContainsClient(client);
+        result == QueryParseResult.Query
+        && decision is DnsDecision.Drop or DnsDecision.EmptyReply { Code: ResponseCode.NameError }
+        && starting.IsAnyExpected
+        && !table.ContainsClient(client);
 
     private void Count(DnsDecision decision)
     {

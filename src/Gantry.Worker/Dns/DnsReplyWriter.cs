@@ -29,17 +29,33 @@ internal static class DnsReplyWriter
     /// <param name="first">Index of the address to put first, modulo their number.</param>
     /// <returns>The reply's length.</returns>
     public static int Write(
-        Span<byte> buffer, ReadOnlySpan<byte> packet, in DnsQuery query, DnsDecision decision, int limit, uint first)
+        Span<byte> buffer,
+        ReadOnlySpan<byte> packet,
+        in DnsQuery query,
+        DnsDecision decision,
+        int limit,
+        uint first
+    )
     {
         var code = decision is DnsDecision.EmptyReply status ? status.Code : ResponseCode.NoError;
         packet[..query.QuestionEnd].CopyTo(buffer);
-        var records = new RecordWriter(buffer[..(Math.Min(buffer.Length, limit) - (query.HasEdns ? OptBytes : 0))], query.QuestionEnd);
+        var records = new RecordWriter(
+            buffer[..(Math.Min(buffer.Length, limit) - (query.HasEdns ? OptBytes : 0))],
+            query.QuestionEnd
+        );
         WriteRecords(ref records, query, decision, first);
 
         var flags = (query.Flags & (Operation | RecursionDesired)) | Reply | RecursionAvailable | ((byte)code & 0xF);
         flags |= records.Answers + records.Authorities > 0 ? Authoritative : 0;
         flags |= records.IsTruncated ? Truncated : 0;
-        WriteHeader(buffer, (ushort)flags, query.QuestionEnd, records.Answers, records.Authorities, records.Additional + (query.HasEdns ? 1 : 0));
+        WriteHeader(
+            buffer,
+            (ushort)flags,
+            query.QuestionEnd,
+            records.Answers,
+            records.Authorities,
+            records.Additional + (query.HasEdns ? 1 : 0)
+        );
         var index = records.End;
         if (query.HasEdns)
             WriteOpt(buffer, ref index, MaxUdpPayload, (byte)((byte)code >> 4), query.DnssecOk);
@@ -47,12 +63,20 @@ internal static class DnsReplyWriter
     }
 
     /// <summary>The flags of a query that matter to an upstream.</summary>
-    public static ushort GetUpstreamFlags(in DnsQuery query) => (ushort)(query.Flags & (RecursionDesired | AuthenticData | CheckingDisabled));
+    public static ushort GetUpstreamFlags(in DnsQuery query) =>
+        (ushort)(query.Flags & (RecursionDesired | AuthenticData | CheckingDisabled));
 
-    /// <summary>Writes the query for an upstream: only the question and its options, nothing else from the client's packet.</summary>
+    /// <summary>
+    /// Writes the query for an upstream: only the question and its options, nothing else from the client's packet.
+    /// </summary>
     /// <returns>The length.</returns>
     public static int WriteUpstreamQuery(
-        Span<byte> buffer, ReadOnlySpan<byte> packet, in DnsQuery query, ushort id, int payloadBytes)
+        Span<byte> buffer,
+        ReadOnlySpan<byte> packet,
+        in DnsQuery query,
+        ushort id,
+        int payloadBytes
+    )
     {
         packet[..query.QuestionEnd].CopyTo(buffer);
         var index = query.QuestionEnd;
@@ -64,11 +88,17 @@ internal static class DnsReplyWriter
     }
 
     /// <summary>
-    /// Writes an upstream's reply for the client: with the client's id and question, whose letter case may be another one, and
-    /// truncated if it is too long.
+    /// Writes an upstream's reply for the client: with the client's id and question, whose letter case may be another
+    /// one, and truncated if it is too long.
     /// </summary>
     /// <returns>The length.</returns>
-    public static int WriteForwarded(Span<byte> buffer, ReadOnlySpan<byte> upstream, ReadOnlySpan<byte> packet, in DnsQuery query, int limit)
+    public static int WriteForwarded(
+        Span<byte> buffer,
+        ReadOnlySpan<byte> upstream,
+        ReadOnlySpan<byte> packet,
+        in DnsQuery query,
+        int limit
+    )
     {
         var index = upstream.Length;
         if (index <= Math.Min(limit, buffer.Length))
@@ -78,7 +108,14 @@ internal static class DnsReplyWriter
         else
         {
             index = query.QuestionEnd;
-            WriteHeader(buffer, (ushort)(BinaryPrimitives.ReadUInt16BigEndian(upstream[2..]) | Truncated), index, 0, 0, query.HasEdns ? 1 : 0);
+            WriteHeader(
+                buffer,
+                (ushort)(BinaryPrimitives.ReadUInt16BigEndian(upstream[2..]) | Truncated),
+                index,
+                0,
+                0,
+                query.HasEdns ? 1 : 0
+            );
             if (query.HasEdns)
                 WriteOpt(buffer, ref index, MaxUdpPayload, extendedCode: 0, query.DnssecOk);
         }
@@ -126,7 +163,13 @@ internal static class DnsReplyWriter
     }
 
     private static void WriteHeader(
-        Span<byte> buffer, ushort flags, int questionEnd, int answers, int authorities, int additional)
+        Span<byte> buffer,
+        ushort flags,
+        int questionEnd,
+        int answers,
+        int authorities,
+        int additional
+    )
     {
         BinaryPrimitives.WriteUInt16BigEndian(buffer[2..], flags);
         BinaryPrimitives.WriteUInt16BigEndian(buffer[4..], (ushort)(questionEnd > DnsQuery.HeaderBytes ? 1 : 0));

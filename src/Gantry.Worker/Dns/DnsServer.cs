@@ -30,21 +30,24 @@ internal sealed partial class DnsServer : BackgroundService
     private readonly PendingUpstreamQueries _forwards = new();
     private readonly Dictionary<IPEndPoint, Listener> _listeners = [];
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(capacity: 1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite });
+        new BoundedChannelOptions(capacity: 1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite }
+    );
 
     private ImmutableHashSet<IPEndPoint> _desired;
     private ImmutableDictionary<IPEndPoint, string> _problems = [];
     private NameTable _names = NameTable.Empty;
 
     public DnsServer(DnsSettings settings, TimeProvider time, Random random, ILogger<DnsServer> log)
-        : this(settings, new ResolvConfReader(settings.ResolvConfPath).GetServers, time, random, log)
-    {
-    }
+        : this(settings, new ResolvConfReader(settings.ResolvConfPath).GetServers, time, random, log) { }
 
     /// <param name="upstreams">Resolvers to use instead of the servers in resolv.conf.</param>
     public DnsServer(
-        DnsSettings settings, Func<IReadOnlyList<IPEndPoint>> upstreams, TimeProvider time, Random random,
-        ILogger<DnsServer> log)
+        DnsSettings settings,
+        Func<IReadOnlyList<IPEndPoint>> upstreams,
+        TimeProvider time,
+        Random random,
+        ILogger<DnsServer> log
+    )
     {
         _settings = settings;
         _time = time;
@@ -53,11 +56,23 @@ internal sealed partial class DnsServer : BackgroundService
         Starting = new StartingDnsClients(time);
 
         // Never query ourselves: a resolv.conf with one of our own addresses would cause an endless loop.
-        var others = new UpstreamQueryForwarder(() => [.. upstreams().Where(server => !_desired.Contains(server))], time);
-        _resolver = new DnsQueryHandler(() => Names, new UpstreamReplyCache(others, time), new UpstreamQueryRateLimiter(time), Starting, Counters, (uint)random.Next());
+        var others = new UpstreamQueryForwarder(
+            () => [.. upstreams().Where(server => !_desired.Contains(server))],
+            time
+        );
+        _resolver = new DnsQueryHandler(
+            () => Names,
+            new UpstreamReplyCache(others, time),
+            new UpstreamQueryRateLimiter(time),
+            Starting,
+            Counters,
+            (uint)random.Next()
+        );
     }
 
-    /// <summary>Replaced by a single write; a running query sees either the old table or the new one, never a mixture.</summary>
+    /// <summary>
+    /// Replaced by a single write; a running query sees either the old table or the new one, never a mixture.
+    /// </summary>
     public NameTable Names
     {
         get => Volatile.Read(ref _names);
@@ -71,7 +86,9 @@ internal sealed partial class DnsServer : BackgroundService
     /// <summary>Addresses that could not be bound, with the reason. They are retried four times a second.</summary>
     public IReadOnlyDictionary<IPEndPoint, string> Problems => Volatile.Read(ref _problems);
 
-    /// <summary>The addresses that are bound now. If port 0 was requested, this has the port that the kernel chose.</summary>
+    /// <summary>
+    /// The addresses that are bound now. If port 0 was requested, this has the port that the kernel chose.
+    /// </summary>
     public IReadOnlyList<IPEndPoint> Bound { get; private set; } = [];
 
     /// <summary>
@@ -98,9 +115,7 @@ internal sealed partial class DnsServer : BackgroundService
                     change = _changes.Reader.ReadAsync(stoppingToken).AsTask();
             }
         }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested) { }
         finally
         {
             foreach (var listener in _listeners.Values)
@@ -116,7 +131,9 @@ internal sealed partial class DnsServer : BackgroundService
     private async Task MatchListenersAsync(CancellationToken ct)
     {
         var desired = Volatile.Read(ref _desired);
-        foreach (var (endpoint, listener) in _listeners.Where(l => !desired.Contains(l.Key) || l.Value.HasEnded).ToList())
+        foreach (
+            var (endpoint, listener) in _listeners.Where(l => !desired.Contains(l.Key) || l.Value.HasEnded).ToList()
+        )
         {
             _listeners.Remove(endpoint);
             if (await listener.StopAsync() is { } reason)
@@ -176,8 +193,13 @@ internal sealed partial class DnsServer : BackgroundService
         public IPEndPoint Endpoint => (IPEndPoint)_socket.Udp.LocalEndPoint!;
 
         public static Listener Start(
-            IPEndPoint endpoint, DnsQueryHandler resolver, PendingUpstreamQueries forwards, DnsCounters counters,
-            TimeProvider time, CancellationToken ct)
+            IPEndPoint endpoint,
+            DnsQueryHandler resolver,
+            PendingUpstreamQueries forwards,
+            DnsCounters counters,
+            TimeProvider time,
+            CancellationToken ct
+        )
         {
             var socket = DnsSocket.Bind(endpoint);
             var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -220,7 +242,9 @@ internal sealed partial class DnsServer : BackgroundService
 }
 
 /// <summary>The settings of the node's DNS server.</summary>
-/// <param name="Loopback">Address on which the host itself can query; null for none. Failing to bind it is only a warning.</param>
+/// <param name="Loopback">
+/// Address on which the host itself can query; null for none. Failing to bind it is only a warning.
+/// </param>
 /// <param name="ResolvConfPath">The file that lists the upstream resolvers; read again when it changes.</param>
 internal sealed record DnsSettings(IPEndPoint? Loopback, string ResolvConfPath)
 {

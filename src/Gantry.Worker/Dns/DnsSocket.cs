@@ -34,7 +34,11 @@ internal sealed class DnsSocket : IDisposable
             {
                 return BindOnce(endpoint);
             }
-            catch (SocketException ex) when (endpoint.Port == 0 && ex.SocketErrorCode == SocketError.AddressAlreadyInUse && attempt < MaxAttempts)
+            catch (SocketException ex)
+                when (endpoint.Port == 0
+                    && ex.SocketErrorCode == SocketError.AddressAlreadyInUse
+                    && attempt < MaxAttempts
+                )
             {
                 // Try another port.
             }

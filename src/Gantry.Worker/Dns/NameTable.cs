@@ -20,7 +20,12 @@ internal sealed class NameTable
         var names = networks.ToDictionary(n => n.Id, n => new NetworkNameIndex(n));
         foreach (var network in networks)
         {
-            var view = ClientVisibleNames.CreateForContainer([names[network.Id]], [], network.Stack, network.IsInternal ? ExternalLookupPolicy.Unknown : ExternalLookupPolicy.Allowed);
+            var view = ClientVisibleNames.CreateForContainer(
+                [names[network.Id]],
+                [],
+                network.Stack,
+                network.IsInternal ? ExternalLookupPolicy.Unknown : ExternalLookupPolicy.Allowed
+            );
             _subnets.Add((network.Subnet, view));
             if (network.Ipv6 is { } ipv6)
                 _subnets.Add((ipv6.Subnet, view));
@@ -29,8 +34,17 @@ internal sealed class NameTable
         var closed = networks.Where(n => n.IsInternal).Select(n => n.Id).ToHashSet();
         foreach (var client in clients)
         {
-            var outside = client.Servers.Count == 0 && client.Networks.Count > 0 && client.Networks.All(closed.Contains) ? ExternalLookupPolicy.Denied : ExternalLookupPolicy.Allowed;
-            var view = ClientVisibleNames.CreateForContainer([.. client.Networks.Where(names.ContainsKey).Select(id => names[id])], client.Servers, client.Stack, outside, BuildOwnNames(client, networks));
+            var outside =
+                client.Servers.Count == 0 && client.Networks.Count > 0 && client.Networks.All(closed.Contains)
+                    ? ExternalLookupPolicy.Denied
+                    : ExternalLookupPolicy.Allowed;
+            var view = ClientVisibleNames.CreateForContainer(
+                [.. client.Networks.Where(names.ContainsKey).Select(id => names[id])],
+                client.Servers,
+                client.Stack,
+                outside,
+                BuildOwnNames(client, networks)
+            );
             foreach (var address in client.Addresses)
                 _clients[address] = view;
         }
@@ -40,7 +54,9 @@ internal sealed class NameTable
 
     public static NameTable Empty { get; } = new([], []);
 
-    /// <summary>Whether the client is known by its address, with all its networks, and not only by its subnet.</summary>
+    /// <summary>
+    /// Whether the client is known by its address, with all its networks, and not only by its subnet.
+    /// </summary>
     public bool ContainsClient(IPAddress source) => _clients.ContainsKey(source) || IPAddress.IsLoopback(source);
 
     /// <returns>Null for an unknown client: its address is neither in a known subnet nor loopback.</returns>
@@ -67,8 +83,12 @@ internal sealed class NameTable
     public bool Owns(IPAddress address) =>
         _host.FindName(address) is not null || _subnets.Any(s => s.Subnet.Contains(address));
 
-    // A health check often calls its own service by name, as it may with Docker Compose. The first replica could never pass it.
-    private static Dictionary<string, NameTarget[]>? BuildOwnNames(DnsClientContainer client, IReadOnlyList<DnsNetwork> networks)
+    // A health check often calls its own service by name, as it may with Docker Compose. The first replica could never
+    // pass it.
+    private static Dictionary<string, NameTarget[]>? BuildOwnNames(
+        DnsClientContainer client,
+        IReadOnlyList<DnsNetwork> networks
+    )
     {
         Dictionary<string, NameTarget[]>? names = null;
         var unserved =
@@ -81,7 +101,12 @@ internal sealed class NameTable
             select new NameTarget(service, null, address);
         foreach (var self in unserved)
         {
-            foreach (var name in NetworkNameIndex.GetFullNames(self.Service).Concat(self.Service.Aliases).Append(self.Service.Name))
+            foreach (
+                var name in NetworkNameIndex
+                    .GetFullNames(self.Service)
+                    .Concat(self.Service.Aliases)
+                    .Append(self.Service.Name)
+            )
                 (names ??= new(StringComparer.OrdinalIgnoreCase)).TryAdd(name, [self]);
         }
 
@@ -89,12 +114,21 @@ internal sealed class NameTable
     }
 }
 
-/// <summary>A container network of this node, with every service that has a name on it, on whatever node the service runs.</summary>
-/// <param name="Id">Any text that is unique among the networks; <see cref="DnsClientContainer.Networks"/> refers to it.</param>
-/// <param name="Subnet">The part of the network on this node: a client with an address in it is on this network.</param>
+/// <summary>
+/// A container network of this node, with every service that has a name on it, on whatever node the service runs.
+/// </summary>
+/// <param name="Id">
+/// Any text that is unique among the networks; <see cref="DnsClientContainer.Networks"/> refers to it.
+/// </param>
+/// <param name="Subnet">
+/// The part of the network on this node: a client with an address in it is on this network.
+/// </param>
 internal sealed record DnsNetwork(string Id, IPNetwork Subnet, IReadOnlyList<DnsServiceEntry> Services)
 {
-    /// <summary>The stack that owns the network and has the containers that are not listed as clients. Null: an external network.</summary>
+    /// <summary>
+    /// The stack that owns the network and has the containers that are not listed as clients. Null: an external
+    /// network.
+    /// </summary>
     public string? Stack { get; init; }
 
     /// <summary>
@@ -127,9 +161,15 @@ internal enum ExternalLookupPolicy
 /// </summary>
 /// <param name="Aliases">Further names of the service on this network.</param>
 internal sealed record DnsServiceEntry(
-    string Stack, string Name, IReadOnlyList<string> Aliases, IReadOnlyList<DnsReplicaAddress> Replicas)
+    string Stack,
+    string Name,
+    IReadOnlyList<string> Aliases,
+    IReadOnlyList<DnsReplicaAddress> Replicas
+)
 {
-    /// <summary>What the service's names resolve to, with or without replicas. Null: the addresses of the replicas.</summary>
+    /// <summary>
+    /// What the service's names resolve to, with or without replicas. Null: the addresses of the replicas.
+    /// </summary>
     public IPAddress? VirtualAddress { get; init; }
 
     public IReadOnlyList<ContainerPort> Ports { get; init; } = [];
@@ -141,16 +181,21 @@ internal sealed record DnsServiceEntry(
 }
 
 /// <summary>One replica's address for a service on one network.</summary>
-/// <param name="Slot">The part after the dot in <c>web.1</c>: the slot's number, or the node's name for a global service.</param>
+/// <param name="Slot">
+/// The part after the dot in <c>web.1</c>: the slot's number, or the node's name for a global service.
+/// </param>
 internal sealed record DnsReplicaAddress(string Slot, IPAddress Address);
 
 /// <summary>An address that a name resolves to: of one replica, or the virtual address of a service.</summary>
 /// <param name="Slot">Null: the address stands for the whole service.</param>
 internal sealed record NameTarget(DnsServiceEntry Service, string? Slot, IPAddress Address)
 {
-    /// <summary>The virtual address of a service without a ready replica: connections to it are refused for now.</summary>
+    /// <summary>
+    /// The virtual address of a service without a ready replica: connections to it are refused for now.
+    /// </summary>
     public bool IsUnserved { get; init; }
 
     /// <summary>A name that resolves to this address alone.</summary>
-    public string HostName => $"{(Slot is null ? "" : $"{Slot}.")}{Service.Name}.{Service.Stack}.{NetworkNameIndex.Domain}";
+    public string HostName =>
+        $"{(Slot is null ? "" : $"{Slot}.")}{Service.Name}.{Service.Stack}.{NetworkNameIndex.Domain}";
 }

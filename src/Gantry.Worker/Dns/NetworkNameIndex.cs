@@ -5,11 +5,15 @@ namespace Gantry.Worker.Dns;
 /// <summary>Index of every name on one network, in every spelling. Pure and immutable.</summary>
 internal sealed class NetworkNameIndex
 {
-    /// <summary>Names below it are never forwarded. The top-level domain is reserved for private use (ICANN, 2024).</summary>
+    /// <summary>
+    /// Names below it are never forwarded. The top-level domain is reserved for private use (ICANN, 2024).
+    /// </summary>
     public const string Domain = "gantry.internal";
 
     private readonly Dictionary<string, List<NameTarget>> _short = new(StringComparer.OrdinalIgnoreCase);
-    private readonly Dictionary<string, Dictionary<string, List<NameTarget>>> _shortByStack = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Dictionary<string, List<NameTarget>>> _shortByStack = new(
+        StringComparer.Ordinal
+    );
     private readonly Dictionary<string, List<NameTarget>> _full = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<IPAddress, string> _owners = [];
 
@@ -25,7 +29,9 @@ internal sealed class NetworkNameIndex
             var replicas = service.Replicas.Select(r => new NameTarget(service, r.Slot, r.Address)).ToList();
 
             // Also without replicas: programs such as nginx resolve a name once at their start, and exit if that fails.
-            var targets = service.VirtualAddress is { } one ? [new NameTarget(service, null, one) { IsUnserved = replicas.Count == 0 }] : replicas;
+            var targets = service.VirtualAddress is { } one
+                ? [new NameTarget(service, null, one) { IsUnserved = replicas.Count == 0 }]
+                : replicas;
             Add(_full, $"{service.Stack}.{Domain}", []);
             foreach (var name in GetFullNames(service))
                 AddForms(_full, name, targets, replicas);
@@ -49,7 +55,8 @@ internal sealed class NetworkNameIndex
     /// <summary>The same names with their IPv6 addresses; null if the network has none.</summary>
     public NetworkNameIndex? Ipv6 { get; }
 
-    public static string[] GetFullNames(DnsServiceEntry service) => [service.FullName, $"{service.Name}.{service.Stack}", $"{service.Name}.{service.Stack}.{Domain}"];
+    public static string[] GetFullNames(DnsServiceEntry service) =>
+        [service.FullName, $"{service.Name}.{service.Stack}", $"{service.Name}.{service.Stack}.{Domain}"];
 
     public IReadOnlyList<NameTarget>? Find(string name, bool onlyFullNames)
     {
@@ -59,21 +66,31 @@ internal sealed class NetworkNameIndex
     }
 
     /// <summary>Finds a short name among the services of one stack.</summary>
-    public IReadOnlyList<NameTarget>? FindIn(string stack, string name) => _shortByStack.GetValueOrDefault(stack)?.GetValueOrDefault(name);
+    public IReadOnlyList<NameTarget>? FindIn(string stack, string name) =>
+        _shortByStack.GetValueOrDefault(stack)?.GetValueOrDefault(name);
 
     public string? FindName(IPAddress address) => _owners.GetValueOrDefault(address) ?? Ipv6?.FindName(address);
 
     // After all other names: `hostname: db` on the service db must not resolve to replicas that are not ready.
     private void AddHostnames(DnsServiceEntry service)
     {
-        foreach (var group in service.Hostnames.GroupBy(h => h.Slot, h => new NameTarget(service, null, h.Address)).Where(h => !_full.ContainsKey(h.Key)))
+        foreach (
+            var group in service
+                .Hostnames.GroupBy(h => h.Slot, h => new NameTarget(service, null, h.Address))
+                .Where(h => !_full.ContainsKey(h.Key))
+        )
         {
             _short.TryAdd(group.Key, [.. group]);
             _shortByStack[service.Stack].TryAdd(group.Key, [.. group]);
         }
     }
 
-    private static void AddForms(Dictionary<string, List<NameTarget>> names, string name, List<NameTarget> targets, List<NameTarget> replicas)
+    private static void AddForms(
+        Dictionary<string, List<NameTarget>> names,
+        string name,
+        List<NameTarget> targets,
+        List<NameTarget> replicas
+    )
     {
         Add(names, name, targets);
         Add(names, $"tasks.{name}", replicas);
@@ -84,7 +101,8 @@ internal sealed class NetworkNameIndex
         }
     }
 
-    // Two services with the same alias share it, as with the engine's own aliases: both answer, unless only one has a replica.
+    // Two services with the same alias share it, as with the engine's own aliases: both answer, unless only one has a
+    // replica.
     private static void Add(Dictionary<string, List<NameTarget>> names, string name, IEnumerable<NameTarget> targets)
     {
         if (!names.TryGetValue(name, out var known))

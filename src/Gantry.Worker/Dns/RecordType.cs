@@ -10,7 +10,9 @@ internal static class RecordType
     public const ushort Srv = 33;
     public const ushort Opt = 41;
 
-    /// <summary>Types from here to 255 are requests, not data: zone transfers, ANY, key exchange (RFC 6895 3.1).</summary>
+    /// <summary>
+    /// Types from here to 255 are requests, not data: zone transfers, ANY, key exchange (RFC 6895 3.1).
+    /// </summary>
     public const ushort FirstMeta = 249;
     public const ushort Any = 255;
 }

@@ -9,7 +9,8 @@ namespace Gantry.Worker.Dns;
 /// <param name="questionEnd">Where the records begin.</param>
 internal ref struct RecordWriter(Span<byte> buffer, int questionEnd)
 {
-    // The client is on this machine and the answer comes from memory: caching would only keep addresses of dead replicas.
+    // The client is on this machine and the answer comes from memory: caching would only keep addresses of dead
+    // replicas.
     private const uint TtlSeconds = 1;
 
     private const ushort PointerBits = 0xC000;
@@ -54,7 +55,9 @@ internal ref struct RecordWriter(Span<byte> buffer, int questionEnd)
         }
     }
 
-    /// <summary>Writes SRV records, and as many addresses of their hosts as fit: the client asks for the others.</summary>
+    /// <summary>
+    /// Writes SRV records, and as many addresses of their hosts as fit: the client asks for the others.
+    /// </summary>
     public void WriteServices(IReadOnlyList<SrvRecord> services, uint first)
     {
         var answers = End;
@@ -98,9 +101,14 @@ internal ref struct RecordWriter(Span<byte> buffer, int questionEnd)
     public void WriteAuthority(in DnsQuery query)
     {
         // A short name is a zone of its own, so that no other name is affected.
-        WriteStartOfAuthority($".{query.Name}".EndsWith($".{NetworkNameIndex.Domain}", StringComparison.Ordinal)
-            ? (ushort)(PointerBits | (query.QuestionEnd - TypeAndClassBytes - DnsNameEncoder.GetByteCount(NetworkNameIndex.Domain)))
-            : PointerToQuestion);
+        WriteStartOfAuthority(
+            $".{query.Name}".EndsWith($".{NetworkNameIndex.Domain}", StringComparison.Ordinal)
+                ? (ushort)(
+                    PointerBits
+                    | (query.QuestionEnd - TypeAndClassBytes - DnsNameEncoder.GetByteCount(NetworkNameIndex.Domain))
+                )
+                : PointerToQuestion
+        );
         Authorities++;
     }
 
@@ -158,7 +166,8 @@ internal ref struct RecordWriter(Span<byte> buffer, int questionEnd)
 
     private static int GetAddressLength(IPAddress address) => address.IsIpv6() ? 16 : 4;
 
-    private static int GetSrvRecordLength(string host) => HeadBytes + PriorityWeightPortBytes + DnsNameEncoder.GetByteCount(host);
+    private static int GetSrvRecordLength(string host) =>
+        HeadBytes + PriorityWeightPortBytes + DnsNameEncoder.GetByteCount(host);
 
     private static int RotateIndex(int index, int count, uint first) => (int)((first + (uint)index) % (uint)count);
 }

@@ -7,10 +7,14 @@ namespace Gantry.Worker.Dns;
 /// </summary>
 internal sealed class StartingDnsClients(TimeProvider time)
 {
-    /// <summary>From the end of a start until its addresses are in the name table: some 10 ms, on a busy node far more.</summary>
+    /// <summary>
+    /// From the end of a start until its addresses are in the name table: some 10 ms, on a busy node far more.
+    /// </summary>
     private static readonly TimeSpan ListingTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Clients on one network are never listed, and wait this long meanwhile. Resolvers ask again after 2.5 s or more.</summary>
+    /// <summary>
+    /// Clients on one network are never listed, and wait this long meanwhile. Resolvers ask again after 2.5 s or more.
+    /// </summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
@@ -18,7 +22,9 @@ internal sealed class StartingDnsClients(TimeProvider time)
     private int _starting;
     private long _lastEnded;
 
-    public bool IsAnyExpected => Volatile.Read(ref _starting) > 0 || (Volatile.Read(ref _lastEnded) is not 0 and var ended && time.GetElapsedTime(ended) < ListingTimeout);
+    public bool IsAnyExpected =>
+        Volatile.Read(ref _starting) > 0
+        || (Volatile.Read(ref _lastEnded) is not 0 and var ended && time.GetElapsedTime(ended) < ListingTimeout);
 
     public async Task TrackAsync(Func<Task> start)
     {

@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace Gantry.Worker.Dns;
 
-/// <summary>Reads and writes DNS messages on a stream: two bytes of length, then the message (RFC 1035 4.2.2).</summary>
+/// <summary>
+/// Reads and writes DNS messages on a stream: two bytes of length, then the message (RFC 1035 4.2.2).
+/// </summary>
 internal static class TcpMessageFraming
 {
     private const int LengthBytes = 2;

@@ -4,13 +4,16 @@ using System.Net.Sockets;
 
 namespace Gantry.Worker.Dns;
 
-/// <summary>Accepts connections on one TCP socket until cancelled, and answers the queries of each connection in turn.</summary>
+/// <summary>
+/// Accepts connections on one TCP socket until cancelled, and answers the queries of each connection in turn.
+/// </summary>
 internal sealed class TcpQueryListener(Socket socket, DnsQueryHandler resolver, DnsCounters counters, TimeProvider time)
 {
     private const int MaxConnections = 128;
     private const int MaxConnectionsPerClient = 16;
 
-    // TCP is only for the rare reply that did not fit into UDP; a client that is silent this long is done (RFC 7766 6.2.3).
+    // TCP is only for the rare reply that did not fit into UDP; a client that is silent this long is done (RFC 7766
+    // 6.2.3).
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<Task, IPAddress> _open = [];
@@ -67,7 +70,12 @@ internal sealed class TcpQueryListener(Socket socket, DnsQueryHandler resolver, 
         }
     }
 
-    private async Task<bool> HandleQueryAsync(NetworkStream stream, IPAddress client, byte[] reply, CancellationToken ct)
+    private async Task<bool> HandleQueryAsync(
+        NetworkStream stream,
+        IPAddress client,
+        byte[] reply,
+        CancellationToken ct
+    )
     {
         using var idle = new CancellationTokenSource(IdleTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, idle.Token);

@@ -5,8 +5,8 @@ using System.Runtime.InteropServices;
 namespace Gantry.Worker.Dns;
 
 /// <summary>
-/// Receives and sends up to sixteen IPv4 datagrams with one system call (recvmmsg(2), sendmmsg(2)): under load, the calls
-/// cost more than finding the answers.
+/// Receives and sends up to sixteen IPv4 datagrams with one system call (recvmmsg(2), sendmmsg(2)): under load, the
+/// calls cost more than finding the answers.
 /// </summary>
 internal sealed unsafe partial class UdpBatch : IDisposable
 {
@@ -23,12 +23,14 @@ internal sealed unsafe partial class UdpBatch : IDisposable
 
     // Pages that were never used take no memory, and most batches are of one packet.
     private readonly byte* _slots = (byte*)NativeMemory.AllocZeroed(Size, SlotBytes);
-    private readonly NativeMessageHeader* _messages = (NativeMessageHeader*)NativeMemory.AllocZeroed(Size, (nuint)sizeof(NativeMessageHeader));
+    private readonly NativeMessageHeader* _messages = (NativeMessageHeader*)
+        NativeMemory.AllocZeroed(Size, (nuint)sizeof(NativeMessageHeader));
     private readonly IoVector* _vectors = (IoVector*)NativeMemory.AllocZeroed(Size, (nuint)sizeof(IoVector));
     private readonly int[] _queryBytes = new int[Size];
     private readonly int[] _replyBytes = new int[Size];
 
-    public ReadOnlySpan<byte> GetQuery(int index) => new(_slots + (index * SlotBytes) + AddressBytes, _queryBytes[index]);
+    public ReadOnlySpan<byte> GetQuery(int index) =>
+        new(_slots + (index * SlotBytes) + AddressBytes, _queryBytes[index]);
 
     public Span<byte> GetReplyBuffer(int index) => new(GetReplyPointer(index), PacketBytes);
 
@@ -56,7 +58,12 @@ internal sealed unsafe partial class UdpBatch : IDisposable
         if (count < 0)
         {
             var error = Marshal.GetLastPInvokeError();
-            return error == Interrupted ? 0 : throw new SocketException((int)SocketError.SocketError, $"recvmmsg: {Marshal.GetPInvokeErrorMessage(error)}");
+            return error == Interrupted
+                ? 0
+                : throw new SocketException(
+                    (int)SocketError.SocketError,
+                    $"recvmmsg: {Marshal.GetPInvokeErrorMessage(error)}"
+                );
         }
 
         for (var i = 0; i < count; i++)
@@ -76,7 +83,7 @@ internal sealed unsafe partial class UdpBatch : IDisposable
 
         // Sending stops at a client that cannot be reached (container or bridge removed). This must not affect the
         // others.
-        for (var sent = 0; sent < count;)
+        for (var sent = 0; sent < count; )
             sent += Math.Max(1, SendMessages(socket.SafeHandle, _messages + sent, (uint)(count - sent), DontWait));
     }
 
@@ -92,11 +99,23 @@ internal sealed unsafe partial class UdpBatch : IDisposable
     private void SetMessageBuffer(int message, int slot, byte* packet, int bytes)
     {
         _vectors[message] = new IoVector((nint)packet, bytes);
-        _messages[message] = new NativeMessageHeader { Address = (nint)(_slots + (slot * SlotBytes)), AddressLength = AddressBytes, Vectors = (nint)(_vectors + message), VectorCount = 1 };
+        _messages[message] = new NativeMessageHeader
+        {
+            Address = (nint)(_slots + (slot * SlotBytes)),
+            AddressLength = AddressBytes,
+            Vectors = (nint)(_vectors + message),
+            VectorCount = 1,
+        };
     }
 
     [LibraryImport("libc", EntryPoint = "recvmmsg", SetLastError = true)]
-    private static partial int ReceiveMessages(SafeHandle socket, NativeMessageHeader* messages, uint count, int flags, void* timeout);
+    private static partial int ReceiveMessages(
+        SafeHandle socket,
+        NativeMessageHeader* messages,
+        uint count,
+        int flags,
+        void* timeout
+    );
 
     [LibraryImport("libc", EntryPoint = "sendmmsg")]
     private static partial int SendMessages(SafeHandle socket, NativeMessageHeader* messages, uint count, int flags);

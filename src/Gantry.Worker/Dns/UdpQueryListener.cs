@@ -4,13 +4,24 @@ using System.Net.Sockets;
 namespace Gantry.Worker.Dns;
 
 /// <summary>
-/// Reads one UDP socket until cancelled. Answers from memory in turn; forwarded queries wait in the background.
-/// Has a thread of its own: with the thread pool, a packet wakes two threads one after the other, which costs more than its answer.
+/// Reads one UDP socket until cancelled. Answers from memory in turn; forwarded queries wait in the background. Has a
+/// thread of its own: with the thread pool, a packet wakes two threads one after the other, which costs more than its
+/// answer.
 /// </summary>
-internal sealed class UdpQueryListener(Socket socket, DnsQueryHandler resolver, PendingUpstreamQueries forwards, DnsCounters counters)
+internal sealed class UdpQueryListener(
+    Socket socket,
+    DnsQueryHandler resolver,
+    PendingUpstreamQueries forwards,
+    DnsCounters counters
+)
 {
     public Task RunAsync(CancellationToken ct) =>
-        Task.Factory.StartNew(() => Run(ct), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.Factory.StartNew(
+            () => Run(ct),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
     private void Run(CancellationToken ct)
     {
@@ -42,7 +53,16 @@ internal sealed class UdpQueryListener(Socket socket, DnsQueryHandler resolver, 
     {
         var query = batch.GetQuery(index);
         var client = batch.GetClient(index);
-        if (resolver.MustForward(query, client.Address, overTcp: false, batch.GetReplyBuffer(index), out var question, out var length))
+        if (
+            resolver.MustForward(
+                query,
+                client.Address,
+                overTcp: false,
+                batch.GetReplyBuffer(index),
+                out var question,
+                out var length
+            )
+        )
             Forward(query.ToArray(), question, client, ct);
         else
             batch.SetReply(index, length);
@@ -55,12 +75,14 @@ internal sealed class UdpQueryListener(Socket socket, DnsQueryHandler resolver, 
             try
             {
                 var reply = new byte[DnsReplyWriter.MaxUdpPayload];
-                if (await resolver.ForwardAsync(packet, query, client.Address, overTcp: false, reply, ct) is > 0 and var length)
+                if (
+                    await resolver.ForwardAsync(packet, query, client.Address, overTcp: false, reply, ct)
+                    is > 0
+                        and var length
+                )
                     Send(reply.AsSpan(0, length), client);
             }
-            catch (OperationCanceledException) when (ct.IsCancellationRequested)
-            {
-            }
+            catch (OperationCanceledException) when (ct.IsCancellationRequested) { }
             catch (ObjectDisposedException)
             {
                 // The socket was closed while the upstream was queried; its network is gone.

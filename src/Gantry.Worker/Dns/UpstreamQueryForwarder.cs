@@ -5,7 +5,9 @@ using System.Security.Cryptography;
 
 namespace Gantry.Worker.Dns;
 
-/// <summary>Forwards queries that the node cannot answer to the host's resolvers, or to the container's own DNS servers.</summary>
+/// <summary>
+/// Forwards queries that the node cannot answer to the host's resolvers, or to the container's own DNS servers.
+/// </summary>
 /// <param name="servers">Returns the resolvers to ask; called for every query.</param>
 internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> servers, TimeProvider time)
 {
@@ -26,7 +28,12 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
     /// <param name="packet">The packet from which <paramref name="query"/> was parsed.</param>
     /// <param name="own">Servers to use instead of the host's resolvers; empty for none.</param>
     /// <returns>A validated reply with an arbitrary id, or null if no server gave one.</returns>
-    public async Task<byte[]?> QueryAsync(ReadOnlyMemory<byte> packet, DnsQuery query, IReadOnlyList<IPEndPoint> own, CancellationToken ct)
+    public async Task<byte[]?> QueryAsync(
+        ReadOnlyMemory<byte> packet,
+        DnsQuery query,
+        IReadOnlyList<IPEndPoint> own,
+        CancellationToken ct
+    )
     {
         // The container's own servers are asked in the order that the user chose; of the host's, any may answer.
         var hasOwn = own.Count > 0;
@@ -54,7 +61,11 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
     }
 
     private async Task<byte[]?> TryQueryAsync(
-        IPEndPoint server, ReadOnlyMemory<byte> packet, DnsQuery query, CancellationToken ct)
+        IPEndPoint server,
+        ReadOnlyMemory<byte> packet,
+        DnsQuery query,
+        CancellationToken ct
+    )
     {
         using var timeout = new CancellationTokenSource(AttemptTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
@@ -80,7 +91,11 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
     }
 
     private static async Task<byte[]> QueryOverUdpAsync(
-        IPEndPoint server, ReadOnlyMemory<byte> question, DnsQuery query, CancellationToken ct)
+        IPEndPoint server,
+        ReadOnlyMemory<byte> question,
+        DnsQuery query,
+        CancellationToken ct
+    )
     {
         // Connected, so that the kernel accepts only packets from this server.
         using var socket = new Socket(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
@@ -96,7 +111,11 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
     }
 
     private static async Task<byte[]?> QueryOverTcpAsync(
-        IPEndPoint server, ReadOnlyMemory<byte> question, DnsQuery query, CancellationToken ct)
+        IPEndPoint server,
+        ReadOnlyMemory<byte> question,
+        DnsQuery query,
+        CancellationToken ct
+    )
     {
         using var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(server, ct);
@@ -114,7 +133,9 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
         if ((reply[2] & 0x80) == 0 || BinaryPrimitives.ReadUInt16BigEndian(reply[4..]) != 1)
             return false;
         return System.Text.Ascii.EqualsIgnoreCase(
-            reply[DnsQuery.HeaderBytes..query.QuestionEnd], question[DnsQuery.HeaderBytes..query.QuestionEnd])
+                reply[DnsQuery.HeaderBytes..query.QuestionEnd],
+                question[DnsQuery.HeaderBytes..query.QuestionEnd]
+            )
             || reply[DnsQuery.HeaderBytes..query.QuestionEnd]
                 .SequenceEqual(question[DnsQuery.HeaderBytes..query.QuestionEnd]);
     }
@@ -122,6 +143,7 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
     private static bool IsTruncated(byte[]? reply) => reply is not null && (reply[2] & 0x02) != 0;
 
     // SERVFAIL, NOTIMP and REFUSED are about the server, not about the name: the next one may know it.
-    private static bool IsFinal(byte[] reply) => (ResponseCode)(reply[3] & 0x0F) is not
-        (ResponseCode.ServerFailure or ResponseCode.NotImplemented or ResponseCode.Refused);
+    private static bool IsFinal(byte[] reply) =>
+        (ResponseCode)(reply[3] & 0x0F)
+            is not (ResponseCode.ServerFailure or ResponseCode.NotImplemented or ResponseCode.Refused);
 }

@@ -3,15 +3,16 @@ using System.Net;
 namespace Gantry.Worker.Dns;
 
 /// <summary>
-/// Limits with a token bucket how often each client makes us ask upstream resolvers. Queries over the limit are dropped,
-/// so that one container in a loop does not get the node banned there.
+/// Limits with a token bucket how often each client makes us ask upstream resolvers. Queries over the limit are
+/// dropped, so that one container in a loop does not get the node banned there.
 /// </summary>
 internal sealed class UpstreamQueryRateLimiter(TimeProvider time)
 {
     public const int QueriesPerSecond = 1_000;
     public const int Burst = 2_000;
 
-    // A full bucket is the same as none, so it can be removed. Finding them means a walk over all clients, so not at every query.
+    // A full bucket is the same as none, so it can be removed. Finding them means a walk over all clients, so not at
+    // every query.
     private static readonly TimeSpan EvictionInterval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();

@@ -28,7 +28,9 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     }
 
     /// <param name="own">The container's own DNS servers, which may know other names than those of the host.</param>
-    /// <returns>A reply with an arbitrary id, whose records have the time that they have left; null if none is known.</returns>
+    /// <returns>
+    /// A reply with an arbitrary id, whose records have the time that they have left; null if none is known.
+    /// </returns>
     public byte[]? Find(in DnsQuery query, IReadOnlyList<IPEndPoint> own)
     {
         var cacheKey = CreateKey(query, own);
@@ -49,12 +51,19 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     /// <summary>Returns a known reply, or asks for one.</summary>
     /// <param name="packet">The packet from which <paramref name="query"/> was parsed.</param>
     /// <returns>Null if no server gave a reply.</returns>
-    public async Task<byte[]?> QueryAsync(ReadOnlyMemory<byte> packet, DnsQuery query, IReadOnlyList<IPEndPoint> own, CancellationToken ct)
+    public async Task<byte[]?> QueryAsync(
+        ReadOnlyMemory<byte> packet,
+        DnsQuery query,
+        IReadOnlyList<IPEndPoint> own,
+        CancellationToken ct
+    )
     {
         var cacheKey = CreateKey(query, own);
         while (true)
         {
-            var outcome = new TaskCompletionSource<UpstreamQueryResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var outcome = new TaskCompletionSource<UpstreamQueryResult>(
+                TaskCreationOptions.RunContinuationsAsynchronously
+            );
             TaskCompletionSource<UpstreamQueryResult>? other;
             lock (_lock)
             {
@@ -74,7 +83,13 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     }
 
     private async Task<byte[]?> QueryUpstreamAsync(
-        UpstreamReplyCacheKey cacheKey, ReadOnlyMemory<byte> packet, DnsQuery query, IReadOnlyList<IPEndPoint> own, TaskCompletionSource<UpstreamQueryResult> outcome, CancellationToken ct)
+        UpstreamReplyCacheKey cacheKey,
+        ReadOnlyMemory<byte> packet,
+        DnsQuery query,
+        IReadOnlyList<IPEndPoint> own,
+        TaskCompletionSource<UpstreamQueryResult> outcome,
+        CancellationToken ct
+    )
     {
         var result = new UpstreamQueryResult(null, IsAbandoned: true);
         try
@@ -112,7 +127,14 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     }
 
     private UpstreamReplyCacheKey CreateKey(in DnsQuery query, IReadOnlyList<IPEndPoint> own) =>
-        new(query.Name, query.Type, DnsReplyWriter.GetUpstreamFlags(query), query.HasEdns, query.DnssecOk, string.Join(' ', upstreams.SelectServers(own)));
+        new(
+            query.Name,
+            query.Type,
+            DnsReplyWriter.GetUpstreamFlags(query),
+            query.HasEdns,
+            query.DnssecOk,
+            string.Join(' ', upstreams.SelectServers(own))
+        );
 
     /// <param name="IsAbandoned">The client that asked left before there was a reply.</param>
     private sealed record UpstreamQueryResult(byte[]? Reply, bool IsAbandoned);
@@ -121,4 +143,11 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
 /// <summary>The inputs that determine an upstream reply.</summary>
 /// <param name="Flags">The query flags that are forwarded upstream.</param>
 /// <param name="Servers">The upstream servers to query, in order.</param>
-internal readonly record struct UpstreamReplyCacheKey(string Name, ushort Type, ushort Flags, bool HasEdns, bool DnssecOk, string Servers);
+internal readonly record struct UpstreamReplyCacheKey(
+    string Name,
+    ushort Type,
+    ushort Flags,
+    bool HasEdns,
+    bool DnssecOk,
+    string Servers
+);

@@ -7,8 +7,9 @@ using Gantry.Worker.Docker.Wire;
 namespace Gantry.Worker.Docker;
 
 /// <summary>
-/// Chooses the addresses of containers on networks where files fix some for certain tasks, and where the node has blocks of a
-/// subnet that all nodes share. The engine would give fixed ones to whichever container starts first, and knows only one block.
+/// Chooses the addresses of containers on networks where files fix some for certain tasks, and where the node has
+/// blocks of a subnet that all nodes share. The engine would give fixed ones to whichever container starts first, and
+/// knows only one block.
 /// </summary>
 internal sealed class ContainerAddressAllocator(IEngine engine)
 {
@@ -18,9 +19,15 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
     /// </summary>
     private readonly Dictionary<IPNetwork, UInt128> _next = [];
 
-    /// <returns>The attachment with addresses of its own where the network has fixed ones or blocks, otherwise unchanged.</returns>
+    /// <returns>
+    /// The attachment with addresses of its own where the network has fixed ones or blocks, otherwise unchanged.
+    /// </returns>
     /// <exception cref="SubnetUnavailableException">All addresses of the node's blocks are in use.</exception>
-    public async Task<NetworkAttachment> ChooseAsync(NetworkAttachment attachment, AssignedNetwork network, CancellationToken ct)
+    public async Task<NetworkAttachment> ChooseAsync(
+        NetworkAttachment attachment,
+        AssignedNetwork network,
+        CancellationToken ct
+    )
     {
         if (network is { FixedAddresses: [], Blocks: [], Ipv6Subnet: null } or { Spec.External: true })
             return attachment;
@@ -28,7 +35,8 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
             .Where(c => c.State != "exited")
             .Select(c => c.NetworkSettings?.Networks.GetValueOrDefault(attachment.Network))
             .OfType<EndpointSettings>();
-        var taken = endpoints.SelectMany(e => new[] { e.IpAddress, e.Ipv6Address, e.Addresses?.Ipv4Address, e.Addresses?.Ipv6Address })
+        var taken = endpoints
+            .SelectMany(e => new[] { e.IpAddress, e.Ipv6Address, e.Addresses?.Ipv4Address, e.Addresses?.Ipv6Address })
             .Concat(network.FixedAddresses)
             .Select(text => IPAddress.TryParse(text, out var address) ? address : null)
             .OfType<IPAddress>()
@@ -47,28 +55,43 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
         {
             { Subnet: null } or { Blocks: [], FixedAddresses: [] } => null,
             { Blocks: [] } => FindFreeAddress(network.Subnet, [ipam?.IpRange ?? network.Subnet], ipam, taken),
-            _ => FindFreeAddress(network.Subnet, network.Blocks, ipam, taken) ?? throw SubnetUnavailableException.CreateExhausted(network.Spec.Name, network.Problem),
+            _ => FindFreeAddress(network.Subnet, network.Blocks, ipam, taken)
+                ?? throw SubnetUnavailableException.CreateExhausted(network.Spec.Name, network.Problem),
         };
     }
 
     private async Task<string?> AllocateIpv6Async(AssignedNetwork network, List<IPAddress> taken, CancellationToken ct)
     {
         if (network.Ipv6Subnet is not { } subnet)
-            return network is { Spec.Ipv6Subnet: { } own, FixedAddresses.Count: > 0 } ? FindFreeAddress(own, [network.Spec.Ipv6Addresses?.IpRange ?? own], network.Spec.Ipv6Addresses, taken) : null;
+            return network is { Spec.Ipv6Subnet: { } own, FixedAddresses.Count: > 0 }
+                ? FindFreeAddress(own, [network.Spec.Ipv6Addresses?.IpRange ?? own], network.Spec.Ipv6Addresses, taken)
+                : null;
 
         // A network keeps the subnet that it was created with, whatever its file says later.
         var existing = await engine.Networks.InspectAsync(network.Spec.Name, ct);
-        if (existing.Addressing?.Config?.Any(pool => IPNetwork.TryParse(pool.Subnet, out var range) && range == IPNetwork.Parse(subnet)) != true)
+        if (
+            existing.Addressing?.Config?.Any(pool =>
+                IPNetwork.TryParse(pool.Subnet, out var range) && range == IPNetwork.Parse(subnet)
+            ) != true
+        )
             return null;
-        return FindFreeAddress(subnet, network.Ipv6Blocks, network.Spec.Ipv6Addresses, taken) ?? throw SubnetUnavailableException.CreateIpv6Exhausted(network.Spec.Name, subnet);
+        return FindFreeAddress(subnet, network.Ipv6Blocks, network.Spec.Ipv6Addresses, taken)
+            ?? throw SubnetUnavailableException.CreateIpv6Exhausted(network.Spec.Name, subnet);
     }
 
     /// <param name="parts">Of the subnet, CIDR.</param>
     /// <returns>Null when they have no free address.</returns>
     private string? FindFreeAddress(string subnet, IReadOnlyList<string> parts, IpamSpec? ipam, List<IPAddress> taken)
     {
-        HashSet<IPAddress> unusable = [.. taken, .. NetworkSubnetCalculator.GetReservedAddresses(IPNetwork.Parse(subnet), ipam)];
-        return parts.Select(part => FindFreeAddress(IPNetwork.Parse(part), unusable)).FirstOrDefault(address => address is not null)?.ToString();
+        HashSet<IPAddress> unusable =
+        [
+            .. taken,
+            .. NetworkSubnetCalculator.GetReservedAddresses(IPNetwork.Parse(subnet), ipam),
+        ];
+        return parts
+            .Select(part => FindFreeAddress(IPNetwork.Parse(part), unusable))
+            .FirstOrDefault(address => address is not null)
+            ?.ToString();
     }
 
     private IPAddress? FindFreeAddress(IPNetwork range, HashSet<IPAddress> unusable)

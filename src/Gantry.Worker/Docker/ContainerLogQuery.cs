@@ -12,4 +12,5 @@ internal sealed record ContainerLogQuery(
     int? Tail = null,
     bool Timestamps = false,
     bool StandardOutput = true,
-    bool StandardError = true);
+    bool StandardError = true
+);

@@ -40,31 +40,65 @@ internal sealed class DockerEngine : IEngine, IDisposable
 
     public Task<EngineApiVersion> PingAsync(CancellationToken ct) => _http.PingAsync(ct);
 
-    public Task<EngineVersion> GetVersionAsync(CancellationToken ct) => _http.SendAsync(
-        new EngineCallDescription("return its version"), HttpMethod.Get, EngineApiPath.FromSegments("version"), body: null,
-        DockerJsonContext.Default.EngineVersion, ct);
+    public Task<EngineVersion> GetVersionAsync(CancellationToken ct) =>
+        _http.SendAsync(
+            new EngineCallDescription("return its version"),
+            HttpMethod.Get,
+            EngineApiPath.FromSegments("version"),
+            body: null,
+            DockerJsonContext.Default.EngineVersion,
+            ct
+        );
 
-    public Task<EngineInfo> GetInfoAsync(CancellationToken ct) => _http.SendAsync(
-        new EngineCallDescription("return its system information"), HttpMethod.Get, EngineApiPath.FromSegments("info"), body: null,
-        DockerJsonContext.Default.EngineInfo, ct);
+    public Task<EngineInfo> GetInfoAsync(CancellationToken ct) =>
+        _http.SendAsync(
+            new EngineCallDescription("return its system information"),
+            HttpMethod.Get,
+            EngineApiPath.FromSegments("info"),
+            body: null,
+            DockerJsonContext.Default.EngineInfo,
+            ct
+        );
 
     public async Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct)
     {
         var call = new EngineCallDescription("log in to registry", login.Server);
         await RegistryAddressCheck.RunAsync(call, $"{login.Server}/", ct);
-        await _http.SendAsync(call, HttpMethod.Post, EngineApiPath.FromSegments("auth"), EngineRequestBody.From(login, DockerJsonContext.Default.EngineRegistryAuth), ct);
+        await _http.SendAsync(
+            call,
+            HttpMethod.Post,
+            EngineApiPath.FromSegments("auth"),
+            EngineRequestBody.From(login, DockerJsonContext.Default.EngineRegistryAuth),
+            ct
+        );
     }
 
-    public Task<byte[]> GetSecretAsync(string plugin, SecretProviderRequest request, CancellationToken ct) => new SecretPluginClient(_http).GetAsync(plugin, request, ct);
+    public Task<byte[]> GetSecretAsync(string plugin, SecretProviderRequest request, CancellationToken ct) =>
+        new SecretPluginClient(_http).GetAsync(plugin, request, ct);
 
     public async IAsyncEnumerable<EngineEvent> WatchEventsAsync(
-        EngineObjectFilter filter, EngineTimestamp? since, [EnumeratorCancellation] CancellationToken ct)
+        EngineObjectFilter filter,
+        EngineTimestamp? since,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("stream events");
-        var path = EngineApiPath.FromSegments("events").With("filters", filter.ToQuery()).With("since", since?.ToString());
+        var path = EngineApiPath
+            .FromSegments("events")
+            .With("filters", filter.ToQuery())
+            .With("since", since?.ToString());
         await using var stream = await _http.OpenAsync(
-            call, HttpMethod.Get, path, body: null, _http.Deadlines.Call, idleTimeout: null, ct);
-        await foreach (var engineEvent in _http.ReadValuesAsync(stream, call, DockerJsonContext.Default.EngineEvent, ct))
+            call,
+            HttpMethod.Get,
+            path,
+            body: null,
+            _http.Deadlines.Call,
+            idleTimeout: null,
+            ct
+        );
+        await foreach (
+            var engineEvent in _http.ReadValuesAsync(stream, call, DockerJsonContext.Default.EngineEvent, ct)
+        )
             yield return engineEvent;
 
         // This stream ends only when the engine stops.

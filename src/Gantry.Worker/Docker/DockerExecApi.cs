@@ -9,39 +9,84 @@ internal sealed class DockerExecApi(EngineHttpClient http) : IEngineExecApi
     public async Task<string> CreateAsync(string container, CreateExecRequest body, CancellationToken ct)
     {
         var created = await http.SendAsync(
-            new EngineCallDescription("create an exec in container", container), HttpMethod.Post,
-            EngineApiPath.FromSegments("containers", container, "exec"), EngineRequestBody.From(body, DockerJsonContext.Default.CreateExecRequest),
-            DockerJsonContext.Default.CreateObjectResponse, ct);
+            new EngineCallDescription("create an exec in container", container),
+            HttpMethod.Post,
+            EngineApiPath.FromSegments("containers", container, "exec"),
+            EngineRequestBody.From(body, DockerJsonContext.Default.CreateExecRequest),
+            DockerJsonContext.Default.CreateObjectResponse,
+            ct
+        );
         return created.Id;
     }
 
     public async Task<ExecProcessConnection> StartAsync(string exec, bool tty, CancellationToken ct)
     {
         var hijack = await http.HijackAsync(
-            new EngineCallDescription("start exec", exec), EngineApiPath.FromSegments("exec", exec, "start"),
-            EngineRequestBody.From(new StartExecRequest(Detach: false, tty), DockerJsonContext.Default.StartExecRequest), ct);
-        return new ExecProcessConnection(hijack.Stream, tty, hijack.CloseSending, hijack.Stream.CreateBrokenStreamError);
+            new EngineCallDescription("start exec", exec),
+            EngineApiPath.FromSegments("exec", exec, "start"),
+            EngineRequestBody.From(
+                new StartExecRequest(Detach: false, tty),
+                DockerJsonContext.Default.StartExecRequest
+            ),
+            ct
+        );
+        return new ExecProcessConnection(
+            hijack.Stream,
+            tty,
+            hijack.CloseSending,
+            hijack.Stream.CreateBrokenStreamError
+        );
     }
 
     public async Task<ExecProcessConnection> AttachAsync(string container, bool tty, CancellationToken ct)
     {
-        var path = EngineApiPath.FromSegments("containers", container, "attach").With("stream", true).With("stdout", true).With("stderr", true);
-        var hijack = await http.HijackAsync(new EngineCallDescription("attach to container", container), path, body: null, ct);
-        return new ExecProcessConnection(hijack.Stream, tty, hijack.CloseSending, hijack.Stream.CreateBrokenStreamError);
+        var path = EngineApiPath
+            .FromSegments("containers", container, "attach")
+            .With("stream", true)
+            .With("stdout", true)
+            .With("stderr", true);
+        var hijack = await http.HijackAsync(
+            new EngineCallDescription("attach to container", container),
+            path,
+            body: null,
+            ct
+        );
+        return new ExecProcessConnection(
+            hijack.Stream,
+            tty,
+            hijack.CloseSending,
+            hijack.Stream.CreateBrokenStreamError
+        );
     }
 
-    public Task StartDetachedAsync(string exec, bool tty, CancellationToken ct) => http.SendAsync(
-        new EngineCallDescription("start exec", exec), HttpMethod.Post, EngineApiPath.FromSegments("exec", exec, "start"),
-        EngineRequestBody.From(new StartExecRequest(Detach: true, tty), DockerJsonContext.Default.StartExecRequest), ct);
+    public Task StartDetachedAsync(string exec, bool tty, CancellationToken ct) =>
+        http.SendAsync(
+            new EngineCallDescription("start exec", exec),
+            HttpMethod.Post,
+            EngineApiPath.FromSegments("exec", exec, "start"),
+            EngineRequestBody.From(new StartExecRequest(Detach: true, tty), DockerJsonContext.Default.StartExecRequest),
+            ct
+        );
 
-    public Task ResizeAsync(string exec, int columns, int rows, CancellationToken ct) => http.SendAsync(
-        new EngineCallDescription("resize the terminal of exec", exec), HttpMethod.Post,
-        EngineApiPath.FromSegments("exec", exec, "resize")
-            .With("w", columns.ToString(CultureInfo.InvariantCulture))
-            .With("h", rows.ToString(CultureInfo.InvariantCulture)),
-        body: null, ct);
+    public Task ResizeAsync(string exec, int columns, int rows, CancellationToken ct) =>
+        http.SendAsync(
+            new EngineCallDescription("resize the terminal of exec", exec),
+            HttpMethod.Post,
+            EngineApiPath
+                .FromSegments("exec", exec, "resize")
+                .With("w", columns.ToString(CultureInfo.InvariantCulture))
+                .With("h", rows.ToString(CultureInfo.InvariantCulture)),
+            body: null,
+            ct
+        );
 
-    public Task<ExecDetails> InspectAsync(string exec, CancellationToken ct) => http.SendAsync(
-        new EngineCallDescription("inspect exec", exec), HttpMethod.Get, EngineApiPath.FromSegments("exec", exec, "json"), body: null,
-        DockerJsonContext.Default.ExecDetails, ct);
+    public Task<ExecDetails> InspectAsync(string exec, CancellationToken ct) =>
+        http.SendAsync(
+            new EngineCallDescription("inspect exec", exec),
+            HttpMethod.Get,
+            EngineApiPath.FromSegments("exec", exec, "json"),
+            body: null,
+            DockerJsonContext.Default.ExecDetails,
+            ct
+        );
 }

@@ -8,48 +8,98 @@ namespace Gantry.Worker.Docker;
 /// <summary>Calls the image endpoints of the Docker Engine API.</summary>
 internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineImageApi
 {
-    public Task<ImageDetails> InspectAsync(string image, CancellationToken ct) => http.SendAsync(
-        new EngineCallDescription("inspect image", image), HttpMethod.Get, EngineApiPath.FromSegments("images", image, "json"), body: null,
-        DockerJsonContext.Default.ImageDetails, ct);
+    public Task<ImageDetails> InspectAsync(string image, CancellationToken ct) =>
+        http.SendAsync(
+            new EngineCallDescription("inspect image", image),
+            HttpMethod.Get,
+            EngineApiPath.FromSegments("images", image, "json"),
+            body: null,
+            DockerJsonContext.Default.ImageDetails,
+            ct
+        );
 
     public async Task<IReadOnlyList<ImageSummary>> ListAsync(EngineObjectFilter filter, CancellationToken ct) =>
         await http.SendAsync(
-            new EngineCallDescription("list images"), HttpMethod.Get,
-            EngineApiPath.FromSegments("images", "json").With("filters", filter.ToQuery()), body: null,
-            DockerJsonContext.Default.ImageSummaries, ct);
+            new EngineCallDescription("list images"),
+            HttpMethod.Get,
+            EngineApiPath.FromSegments("images", "json").With("filters", filter.ToQuery()),
+            body: null,
+            DockerJsonContext.Default.ImageSummaries,
+            ct
+        );
 
     public async IAsyncEnumerable<PullProgress> PullAsync(
-        string image, string? platform, EngineRegistryAuth? login, [EnumeratorCancellation] CancellationToken ct)
+        string image,
+        string? platform,
+        EngineRegistryAuth? login,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("pull image", image);
         await RegistryAddressCheck.RunAsync(call, image, ct);
-        var path = EngineApiPath.FromSegments("images", "create").With("fromImage", ImageReferenceParser.WithTag(image)).With("platform", platform);
+        var path = EngineApiPath
+            .FromSegments("images", "create")
+            .With("fromImage", ImageReferenceParser.WithTag(image))
+            .With("platform", platform);
         await using var stream = await http.OpenAsync(
-            call, HttpMethod.Post, path, EngineRequestBody.FromLogin(login), http.Deadlines.PullSilence,
-            http.Deadlines.PullSilence, ct);
+            call,
+            HttpMethod.Post,
+            path,
+            EngineRequestBody.FromLogin(login),
+            http.Deadlines.PullSilence,
+            http.Deadlines.PullSilence,
+            ct
+        );
         await foreach (var progress in ReadAsync(stream, call, ct))
             yield return progress;
     }
 
-    public async Task<DistributionInspectResponse> InspectInRegistryAsync(string image, EngineRegistryAuth? login, CancellationToken ct)
+    public async Task<DistributionInspectResponse> InspectInRegistryAsync(
+        string image,
+        EngineRegistryAuth? login,
+        CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("get the registry digest of image", image);
         await RegistryAddressCheck.RunAsync(call, image, ct);
         return await http.SendAsync(
-            call, HttpMethod.Get, EngineApiPath.FromSegments("distribution", ImageReferenceParser.WithTag(image), "json"), EngineRequestBody.FromLogin(login), DockerJsonContext.Default.DistributionInspectResponse, ct);
+            call,
+            HttpMethod.Get,
+            EngineApiPath.FromSegments("distribution", ImageReferenceParser.WithTag(image), "json"),
+            EngineRequestBody.FromLogin(login),
+            DockerJsonContext.Default.DistributionInspectResponse,
+            ct
+        );
     }
 
-    public Task RemoveAsync(string image, bool force, CancellationToken ct) => http.SendAsync(
-        new EngineCallDescription("remove image", image), HttpMethod.Delete,
-        EngineApiPath.FromSegments("images", image).With("force", force), body: null, ct);
+    public Task RemoveAsync(string image, bool force, CancellationToken ct) =>
+        http.SendAsync(
+            new EngineCallDescription("remove image", image),
+            HttpMethod.Delete,
+            EngineApiPath.FromSegments("images", image).With("force", force),
+            body: null,
+            ct
+        );
 
-    public Task TagAsync(string image, string repository, string tag, CancellationToken ct) => http.SendAsync(
-        new EngineCallDescription("tag image", image), HttpMethod.Post,
-        EngineApiPath.FromSegments("images", image, "tag").With("repo", repository).With("tag", tag), body: null, ct);
+    public Task TagAsync(string image, string repository, string tag, CancellationToken ct) =>
+        http.SendAsync(
+            new EngineCallDescription("tag image", image),
+            HttpMethod.Post,
+            EngineApiPath.FromSegments("images", image, "tag").With("repo", repository).With("tag", tag),
+            body: null,
+            ct
+        );
 
-    public async Task<Stream> SaveAsync(string image, CancellationToken ct) => await http.OpenAsync(
-        new EngineCallDescription("save image", image), HttpMethod.Get, EngineApiPath.FromSegments("images", image, "get"), body: null, http.Deadlines.PullSilence,
-        http.Deadlines.PullSilence, ct);
+    public async Task<Stream> SaveAsync(string image, CancellationToken ct) =>
+        await http.OpenAsync(
+            new EngineCallDescription("save image", image),
+            HttpMethod.Get,
+            EngineApiPath.FromSegments("images", image, "get"),
+            body: null,
+            http.Deadlines.PullSilence,
+            http.Deadlines.PullSilence,
+            ct
+        );
 
     public async Task<string> LoadAsync(Stream archive, CancellationToken ct)
     {
@@ -59,10 +109,19 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
         // own timeout.
         using var content = new UnnamedImageArchive(archive, call);
         await using var stream = await http.OpenAsync(
-            call, HttpMethod.Post, EngineApiPath.FromSegments("images", "load").With("quiet", true), new EngineRequestBody(content), Timeout.InfiniteTimeSpan, http.Deadlines.PullSilence, ct);
+            call,
+            HttpMethod.Post,
+            EngineApiPath.FromSegments("images", "load").With("quiet", true),
+            new EngineRequestBody(content),
+            Timeout.InfiniteTimeSpan,
+            http.Deadlines.PullSilence,
+            ct
+        );
         string? loaded = null;
         await foreach (var line in ReadAsync(stream, call, ct))
-            loaded = LoadedImageRegex().Match(line.Text ?? "") is { Success: true } match ? match.Groups[1].Value : loaded;
+            loaded = LoadedImageRegex().Match(line.Text ?? "") is { Success: true } match
+                ? match.Groups[1].Value
+                : loaded;
         return loaded ?? throw EngineException.CreateRefused(status: null, call, "the archive contains no image");
     }
 
@@ -73,14 +132,30 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
     /// <summary>Creates an image with one layer from a tar of its files.</summary>
     /// <param name="changes">Dockerfile lines such as <c>CMD ["sh"]</c>.</param>
     public async Task ImportAsync(
-        Stream tar, string repository, string tag, IReadOnlyList<string> changes, CancellationToken ct)
+        Stream tar,
+        string repository,
+        string tag,
+        IReadOnlyList<string> changes,
+        CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("import image", $"{repository}:{tag}");
-        var path = EngineApiPath.FromSegments("images", "create").With("fromSrc", "-").With("repo", repository).With("tag", tag);
+        var path = EngineApiPath
+            .FromSegments("images", "create")
+            .With("fromSrc", "-")
+            .With("repo", repository)
+            .With("tag", tag);
         foreach (var change in changes)
             path = path.With("changes", change);
         await using var stream = await http.OpenAsync(
-            call, HttpMethod.Post, path, EngineRequestBody.FromTar(tar), http.Deadlines.PullSilence, http.Deadlines.PullSilence, ct);
+            call,
+            HttpMethod.Post,
+            path,
+            EngineRequestBody.FromTar(tar),
+            http.Deadlines.PullSilence,
+            http.Deadlines.PullSilence,
+            ct
+        );
         await foreach (var _ in ReadAsync(stream, call, ct))
         {
             // Only errors matter, and those are thrown.
@@ -89,7 +164,10 @@ internal sealed partial class DockerImageApi(EngineHttpClient http) : IEngineIma
 
     // The status code was sent before the work began, so an error arrives as one of the lines.
     private async IAsyncEnumerable<PullProgress> ReadAsync(
-        EngineResponseStream stream, EngineCallDescription call, [EnumeratorCancellation] CancellationToken ct)
+        EngineResponseStream stream,
+        EngineCallDescription call,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         await foreach (var progress in http.ReadValuesAsync(stream, call, DockerJsonContext.Default.PullProgress, ct))
         {

@@ -4,7 +4,10 @@ using Gantry.Worker.Docker.Wire;
 namespace Gantry.Worker.Docker;
 
 /// <summary>The engine's JSON: its own (Pascal case) names, null members left out, unknown ones ignored.</summary>
-[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+)]
 [JsonSerializable(typeof(Dictionary<string, IReadOnlyList<string>>), TypeInfoPropertyName = "FilterTerms")]
 [JsonSerializable(typeof(EngineRegistryAuth))]
 [JsonSerializable(typeof(EngineError))]

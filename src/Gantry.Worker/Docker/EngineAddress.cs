@@ -24,6 +24,7 @@ internal sealed record EngineAddress(string SocketPath)
         return path.StartsWith('/')
             ? new EngineAddress(path)
             : throw new FormatException(
-                $"{source} is '{text}', but only Unix sockets are supported. Use an address such as unix:///path/to/docker.sock.");
+                $"{source} is '{text}', but only Unix sockets are supported. Use an address such as unix:///path/to/docker.sock."
+            );
     }
 }

@@ -12,9 +12,10 @@ internal readonly record struct EngineApiPath(string Text)
     }
 
     /// <summary>Adds a query parameter; null omits it.</summary>
-    public EngineApiPath With(string key, string? value) => value is null
-        ? this
-        : new EngineApiPath($"{Text}{(Text.Contains('?') ? '&' : '?')}{key}={Uri.EscapeDataString(value)}");
+    public EngineApiPath With(string key, string? value) =>
+        value is null
+            ? this
+            : new EngineApiPath($"{Text}{(Text.Contains('?') ? '&' : '?')}{key}={Uri.EscapeDataString(value)}");
 
     public EngineApiPath With(string key, bool value) => value ? With(key, "1") : this;
 

@@ -13,8 +13,11 @@ internal readonly record struct EngineCallDescription(string Operation, string? 
 /// </param>
 internal sealed record EngineTimeouts(TimeSpan Ping, TimeSpan Call, TimeSpan PullSilence)
 {
-    public static readonly EngineTimeouts Default =
-        new(Ping: TimeSpan.FromSeconds(5), Call: TimeSpan.FromSeconds(30), PullSilence: TimeSpan.FromMinutes(5));
+    public static readonly EngineTimeouts Default = new(
+        Ping: TimeSpan.FromSeconds(5),
+        Call: TimeSpan.FromSeconds(30),
+        PullSilence: TimeSpan.FromMinutes(5)
+    );
 
     /// <summary>
     /// The timeout for a start. The engine aborts a start if its caller disconnects, which fails the task. A start

@@ -2,11 +2,19 @@ using System.Net;
 
 namespace Gantry.Worker.Docker;
 
-/// <summary>A call to the engine failed. The message contains the operation, the object, the engine's reason and a fix.</summary>
+/// <summary>
+/// A call to the engine failed. The message contains the operation, the object, the engine's reason and a fix.
+/// </summary>
 internal sealed class EngineException : Exception
 {
     private EngineException(
-        EngineFailureReason failure, HttpStatusCode? status, EngineCallDescription call, string reason, string message, Exception? cause)
+        EngineFailureReason failure,
+        HttpStatusCode? status,
+        EngineCallDescription call,
+        string reason,
+        string message,
+        Exception? cause
+    )
         : base(message, cause)
     {
         Failure = failure;
@@ -33,31 +41,64 @@ internal sealed class EngineException : Exception
     public bool IsConflict => Status == HttpStatusCode.Conflict;
 
     public static EngineException CreateRefused(HttpStatusCode? status, EngineCallDescription call, string reason) =>
-        new(EngineFailureReason.Refused, status, call, reason,
+        new(
+            EngineFailureReason.Refused,
+            status,
+            call,
+            reason,
             $"Docker could not {Describe(call)}: {reason.TrimEnd('.', ' ', '\n')}"
-            + (status is { } code ? $" ({(int)code})." : "."),
-            cause: null);
+                + (status is { } code ? $" ({(int)code})." : "."),
+            cause: null
+        );
 
-    public static EngineException CreateUnreachable(EngineCallDescription call, EngineAddress engine, string reason, Exception? cause) =>
-        new(EngineFailureReason.Unreachable, status: null, call, reason,
+    public static EngineException CreateUnreachable(
+        EngineCallDescription call,
+        EngineAddress engine,
+        string reason,
+        Exception? cause
+    ) =>
+        new(
+            EngineFailureReason.Unreachable,
+            status: null,
+            call,
+            reason,
             $"Cannot connect to Docker at {engine} to {Describe(call)}: {reason.TrimEnd('.', ' ')}. "
-            + "Check that Docker is running (systemctl status docker) and that this user has permission to open the socket.",
-            cause);
+                + "Check that Docker is running (systemctl status docker) and that this user has permission to open the socket.",
+            cause
+        );
 
     public static EngineException CreateTimeout(EngineCallDescription call, EngineAddress engine, TimeSpan timeout) =>
-        new(EngineFailureReason.DeadlinePassed, status: null, call, "timed out",
+        new(
+            EngineFailureReason.DeadlinePassed,
+            status: null,
+            call,
+            "timed out",
             $"Docker at {engine} did not respond within {timeout.TotalSeconds:0.###} s to a request to {Describe(call)}. "
-            + "It may be hanging or overloaded: check its log (journalctl -u docker).",
-            cause: null);
+                + "It may be hanging or overloaded: check its log (journalctl -u docker).",
+            cause: null
+        );
 
     /// <param name="registry">Its host.</param>
     /// <param name="stalled">The deadline that the pull exceeded.</param>
     public static EngineException CreatePullStalled(string image, string registry, EngineException stalled) =>
-        new(EngineFailureReason.PullStalled, status: null, stalled.Call, "stalled",
-            $"The pull of image '{image}' stalled and was cancelled. Check that {registry} is reachable from this node.", stalled);
+        new(
+            EngineFailureReason.PullStalled,
+            status: null,
+            stalled.Call,
+            "stalled",
+            $"The pull of image '{image}' stalled and was cancelled. Check that {registry} is reachable from this node.",
+            stalled
+        );
 
     public static EngineException CreateUnsupported(EngineCallDescription call, string reason) =>
-        new(EngineFailureReason.Unsupported, status: null, call, reason, $"Docker cannot {Describe(call)}: {reason}.", cause: null);
+        new(
+            EngineFailureReason.Unsupported,
+            status: null,
+            call,
+            reason,
+            $"Docker cannot {Describe(call)}: {reason}.",
+            cause: null
+        );
 
     private static string Describe(EngineCallDescription call) =>
         call.Target is null ? call.Operation : $"{call.Operation} '{call.Target}'";

@@ -5,37 +5,61 @@ using System.Text.Json;
 
 namespace Gantry.Worker.Docker;
 
-/// <summary>Converts exceptions from HTTP, sockets and JSON to <see cref="EngineException"/>, for calls and streams alike.</summary>
+/// <summary>
+/// Converts exceptions from HTTP, sockets and JSON to <see cref="EngineException"/>, for calls and streams alike.
+/// </summary>
 internal static class EngineExceptionMapper
 {
     // An error is a sentence. Anything longer is not from the engine, and would only fill the log.
     private const int MaxReasonLength = 8 * 1024;
 
     /// <returns>Null for exceptions that are not about the engine: bugs and cancellation.</returns>
-    public static EngineException? Translate(Exception exception, EngineCallDescription call, EngineAddress engine) => exception switch
-    {
-        HttpRequestException { InnerException: SocketException socket } =>
-            EngineException.CreateUnreachable(call, engine, Explain(socket), exception),
-        HttpRequestException or IOException or SocketException =>
-            EngineException.CreateUnreachable(call, engine, $"the connection was lost ({exception.Message})", exception),
-        JsonException => EngineException.CreateRefused(status: null, call, $"invalid response ({exception.Message})"),
-        _ => null,
-    };
+    public static EngineException? Translate(Exception exception, EngineCallDescription call, EngineAddress engine) =>
+        exception switch
+        {
+            HttpRequestException { InnerException: SocketException socket } => EngineException.CreateUnreachable(
+                call,
+                engine,
+                Explain(socket),
+                exception
+            ),
+            HttpRequestException or IOException or SocketException => EngineException.CreateUnreachable(
+                call,
+                engine,
+                $"the connection was lost ({exception.Message})",
+                exception
+            ),
+            JsonException => EngineException.CreateRefused(
+                status: null,
+                call,
+                $"invalid response ({exception.Message})"
+            ),
+            _ => null,
+        };
 
     /// <summary>Reads the error from the engine's response.</summary>
-    public static async Task<EngineException> ReadAsync(HttpResponseMessage response, EngineCallDescription call, CancellationToken ct)
+    public static async Task<EngineException> ReadAsync(
+        HttpResponseMessage response,
+        EngineCallDescription call,
+        CancellationToken ct
+    )
     {
         var body = new byte[MaxReasonLength];
         await using var stream = await response.Content.ReadAsStreamAsync(ct);
         var count = await stream.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false, ct);
-        return EngineException.CreateRefused(response.StatusCode, call, ReadReason(body.AsSpan(0, count), response.StatusCode));
+        return EngineException.CreateRefused(
+            response.StatusCode,
+            call,
+            ReadReason(body.AsSpan(0, count), response.StatusCode)
+        );
     }
 
     private static string ReadReason(ReadOnlySpan<byte> body, HttpStatusCode status)
     {
         try
         {
-            return JsonSerializer.Deserialize(body, DockerJsonContext.Default.EngineError)?.Text ?? $"it returned status {status}";
+            return JsonSerializer.Deserialize(body, DockerJsonContext.Default.EngineError)?.Text
+                ?? $"it returned status {status}";
         }
         catch (JsonException)
         {

@@ -6,13 +6,18 @@ internal enum EngineFailureReason
     /// <summary>The engine returned an error. <see cref="EngineException.Status"/> has its code.</summary>
     Refused,
 
-    /// <summary>Nothing listens at the socket, or the connection broke: the call may or may not have been carried out.</summary>
+    /// <summary>
+    /// Nothing listens at the socket, or the connection broke: the call may or may not have been carried out.
+    /// </summary>
     Unreachable,
 
     /// <summary>The engine accepted the call but did not respond in time: it may still be carrying it out.</summary>
     DeadlinePassed,
 
-    /// <summary>A pull made no progress for too long: the registry or this node's network hangs. Another node may be able to pull.</summary>
+    /// <summary>
+    /// A pull made no progress for too long: the registry or this node's network hangs. Another node may be able to
+    /// pull.
+    /// </summary>
     PullStalled,
 
     /// <summary>The engine is too old, in general or for a requested field. Nothing was sent.</summary>

@@ -33,15 +33,30 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     public async Task<EngineApiVersion> PingAsync(CancellationToken ct)
     {
         var call = new EngineCallDescription("answer a ping");
-        var negotiated = await RunWithTimeoutAsync(call, timeouts.Ping, async linkedToken =>
-        {
-            using var response = await SendAsync(_calls, call, CreateRequest(HttpMethod.Get, "/_ping", body: null), linkedToken);
-            var offered = response.Headers.TryGetValues("Api-Version", out var values) ? values.FirstOrDefault() : null;
-            if (_negotiated is { } known && known.Offered == offered)
-                return known;
-            var newest = SelectVersion(call, offered);
-            return new NegotiatedVersion(newest <= EngineApiVersion.Newest ? newest : await VerifyNewestVersionAsync(call, linkedToken), offered);
-        }, ct);
+        var negotiated = await RunWithTimeoutAsync(
+            call,
+            timeouts.Ping,
+            async linkedToken =>
+            {
+                using var response = await SendAsync(
+                    _calls,
+                    call,
+                    CreateRequest(HttpMethod.Get, "/_ping", body: null),
+                    linkedToken
+                );
+                var offered = response.Headers.TryGetValues("Api-Version", out var values)
+                    ? values.FirstOrDefault()
+                    : null;
+                if (_negotiated is { } known && known.Offered == offered)
+                    return known;
+                var newest = SelectVersion(call, offered);
+                return new NegotiatedVersion(
+                    newest <= EngineApiVersion.Newest ? newest : await VerifyNewestVersionAsync(call, linkedToken),
+                    offered
+                );
+            },
+            ct
+        );
         _negotiated = negotiated;
         return negotiated.Version;
     }
@@ -52,48 +67,100 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     /// <summary>Sends a call and ignores the response body.</summary>
     /// <param name="timeout">Null: <see cref="EngineTimeouts.Call"/>.</param>
     public async Task SendAsync(
-        EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, CancellationToken ct, TimeSpan? timeout = null)
+        EngineCallDescription call,
+        HttpMethod method,
+        EngineApiPath path,
+        EngineRequestBody? body,
+        CancellationToken ct,
+        TimeSpan? timeout = null
+    )
     {
         var version = await GetApiVersionAsync(ct);
-        await RunWithTimeoutAsync(call, timeout ?? timeouts.Call, async linkedToken =>
-        {
-            using var response = await SendAsync(_calls, call, CreateRequest(method, $"/v{version}{path}", body), linkedToken);
-            return response.StatusCode;
-        }, ct);
+        await RunWithTimeoutAsync(
+            call,
+            timeout ?? timeouts.Call,
+            async linkedToken =>
+            {
+                using var response = await SendAsync(
+                    _calls,
+                    call,
+                    CreateRequest(method, $"/v{version}{path}", body),
+                    linkedToken
+                );
+                return response.StatusCode;
+            },
+            ct
+        );
     }
 
     public async Task<T> SendAsync<T>(
-        EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, JsonTypeInfo<T> answer, CancellationToken ct)
+        EngineCallDescription call,
+        HttpMethod method,
+        EngineApiPath path,
+        EngineRequestBody? body,
+        JsonTypeInfo<T> answer,
+        CancellationToken ct
+    )
     {
         var version = await GetApiVersionAsync(ct);
-        return await RunWithTimeoutAsync(call, timeouts.Call, async linkedToken =>
-        {
-            using var response = await SendAsync(_calls, call, CreateRequest(method, $"/v{version}{path}", body), linkedToken);
-            await using var stream = await response.Content.ReadAsStreamAsync(linkedToken);
-            return await JsonSerializer.DeserializeAsync(stream, answer, linkedToken)
-                ?? throw new JsonException("null instead of an object");
-        }, ct);
+        return await RunWithTimeoutAsync(
+            call,
+            timeouts.Call,
+            async linkedToken =>
+            {
+                using var response = await SendAsync(
+                    _calls,
+                    call,
+                    CreateRequest(method, $"/v{version}{path}", body),
+                    linkedToken
+                );
+                await using var stream = await response.Content.ReadAsStreamAsync(linkedToken);
+                return await JsonSerializer.DeserializeAsync(stream, answer, linkedToken)
+                    ?? throw new JsonException("null instead of an object");
+            },
+            ct
+        );
     }
 
     /// <summary>Opens a long-running call on the connections for streams. The response may be endless.</summary>
     /// <param name="timeout">Timeout for the first byte.</param>
     /// <param name="idleTimeout">Timeout for each later piece; null waits forever.</param>
     public async Task<EngineResponseStream> OpenAsync(
-        EngineCallDescription call, HttpMethod method, EngineApiPath path, EngineRequestBody? body, TimeSpan timeout, TimeSpan? idleTimeout,
-        CancellationToken ct)
+        EngineCallDescription call,
+        HttpMethod method,
+        EngineApiPath path,
+        EngineRequestBody? body,
+        TimeSpan timeout,
+        TimeSpan? idleTimeout,
+        CancellationToken ct
+    )
     {
         var version = await GetApiVersionAsync(ct);
-        return await RunWithTimeoutAsync(call, timeout, async linkedToken =>
-        {
-            var response = await SendAsync(_streams, call, CreateRequest(method, $"/v{version}{path}", body), linkedToken);
-            var stream = await response.Content.ReadAsStreamAsync(linkedToken);
-            return new EngineResponseStream(stream, call, engine, idleTimeout, time, owner: response);
-        }, ct);
+        return await RunWithTimeoutAsync(
+            call,
+            timeout,
+            async linkedToken =>
+            {
+                var response = await SendAsync(
+                    _streams,
+                    call,
+                    CreateRequest(method, $"/v{version}{path}", body),
+                    linkedToken
+                );
+                var stream = await response.Content.ReadAsStreamAsync(linkedToken);
+                return new EngineResponseStream(stream, call, engine, idleTimeout, time, owner: response);
+            },
+            ct
+        );
     }
 
     /// <summary>Reads a stream of JSON values, as sent by events and pulls.</summary>
     public async IAsyncEnumerable<T> ReadValuesAsync<T>(
-        EngineResponseStream stream, EngineCallDescription call, JsonTypeInfo<T> type, [EnumeratorCancellation] CancellationToken ct)
+        EngineResponseStream stream,
+        EngineCallDescription call,
+        JsonTypeInfo<T> type,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var values = JsonSerializer.DeserializeAsyncEnumerable(stream, type, topLevelValues: true, ct);
         await using var enumerator = values.GetAsyncEnumerator(ct);
@@ -117,30 +184,47 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     }
 
     /// <summary>Switches the connection to a raw bidirectional stream, as exec does.</summary>
-    public async Task<HijackedEngineConnection> HijackAsync(EngineCallDescription call, EngineApiPath path, EngineRequestBody? body, CancellationToken ct)
+    public async Task<HijackedEngineConnection> HijackAsync(
+        EngineCallDescription call,
+        EngineApiPath path,
+        EngineRequestBody? body,
+        CancellationToken ct
+    )
     {
         var version = await GetApiVersionAsync(ct);
-        return await RunWithTimeoutAsync(call, timeouts.Call, async linkedToken =>
-        {
-            Socket? socket = null;
-            var invoker = new HttpMessageInvoker(CreateHandler(engine, connections: 1, opened => socket = opened));
-            try
+        return await RunWithTimeoutAsync(
+            call,
+            timeouts.Call,
+            async linkedToken =>
             {
-                var request = CreateRequest(HttpMethod.Post, $"/v{version}{path}", body);
-                request.Headers.Connection.Add("Upgrade");
-                request.Headers.Upgrade.Add(new ProductHeaderValue("tcp"));
-                var response = await SendAsync(invoker, call, request, linkedToken);
-                if (response.StatusCode != HttpStatusCode.SwitchingProtocols || socket is null)
-                    throw EngineException.CreateRefused(response.StatusCode, call, "it did not upgrade the connection");
-                var stream = await response.Content.ReadAsStreamAsync(linkedToken);
-                return new HijackedEngineConnection(new EngineResponseStream(stream, call, engine, idleTimeout: null, time, owner: invoker), socket);
-            }
-            catch
-            {
-                invoker.Dispose();
-                throw;
-            }
-        }, ct);
+                Socket? socket = null;
+                var invoker = new HttpMessageInvoker(CreateHandler(engine, connections: 1, opened => socket = opened));
+                try
+                {
+                    var request = CreateRequest(HttpMethod.Post, $"/v{version}{path}", body);
+                    request.Headers.Connection.Add("Upgrade");
+                    request.Headers.Upgrade.Add(new ProductHeaderValue("tcp"));
+                    var response = await SendAsync(invoker, call, request, linkedToken);
+                    if (response.StatusCode != HttpStatusCode.SwitchingProtocols || socket is null)
+                        throw EngineException.CreateRefused(
+                            response.StatusCode,
+                            call,
+                            "it did not upgrade the connection"
+                        );
+                    var stream = await response.Content.ReadAsStreamAsync(linkedToken);
+                    return new HijackedEngineConnection(
+                        new EngineResponseStream(stream, call, engine, idleTimeout: null, time, owner: invoker),
+                        socket
+                    );
+                }
+                catch
+                {
+                    invoker.Dispose();
+                    throw;
+                }
+            },
+            ct
+        );
     }
 
     public void Dispose()
@@ -150,29 +234,34 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     }
 
     /// <summary>Sends every request to the socket, whatever its host name.</summary>
-    public static SocketsHttpHandler CreateHandler(EngineAddress engine, int connections, Action<Socket>? onOpened = null) => new()
-    {
-        UseProxy = false,
-        UseCookies = false,
-        AllowAutoRedirect = false,
-        ActivityHeadersPropagator = null,
-        MaxConnectionsPerServer = connections,
-        ConnectCallback = async (_, ct) =>
+    public static SocketsHttpHandler CreateHandler(
+        EngineAddress engine,
+        int connections,
+        Action<Socket>? onOpened = null
+    ) =>
+        new()
         {
-            var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-            try
+            UseProxy = false,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+            ActivityHeadersPropagator = null,
+            MaxConnectionsPerServer = connections,
+            ConnectCallback = async (_, ct) =>
             {
-                await socket.ConnectAsync(new UnixDomainSocketEndPoint(engine.SocketPath), ct);
-                onOpened?.Invoke(socket);
-                return new NetworkStream(socket, ownsSocket: true);
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
-        },
-    };
+                var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+                try
+                {
+                    await socket.ConnectAsync(new UnixDomainSocketEndPoint(engine.SocketPath), ct);
+                    onOpened?.Invoke(socket);
+                    return new NetworkStream(socket, ownsSocket: true);
+                }
+                catch
+                {
+                    socket.Dispose();
+                    throw;
+                }
+            },
+        };
 
     // The host name is never resolved: the connection always goes to the socket.
     private static HttpRequestMessage CreateRequest(HttpMethod method, string path, EngineRequestBody? body)
@@ -184,7 +273,11 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     }
 
     private static async Task<HttpResponseMessage> SendAsync(
-        HttpMessageInvoker invoker, EngineCallDescription call, HttpRequestMessage request, CancellationToken ct)
+        HttpMessageInvoker invoker,
+        EngineCallDescription call,
+        HttpRequestMessage request,
+        CancellationToken ct
+    )
     {
         using var sent = request;
         var response = await invoker.SendAsync(request, ct);
@@ -199,11 +292,16 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
     private static EngineApiVersion SelectVersion(EngineCallDescription call, string? offered)
     {
         if (EngineApiVersion.Parse(offered) is not { } newest)
-            throw EngineException.CreateUnsupported(call, $"the server at this socket is not a Docker Engine (API version '{offered}')");
+            throw EngineException.CreateUnsupported(
+                call,
+                $"the server at this socket is not a Docker Engine (API version '{offered}')"
+            );
         if (newest < EngineApiVersion.Oldest)
         {
             throw EngineException.CreateUnsupported(
-                call, $"it supports API version {newest}, but Gantry needs at least {EngineApiVersion.Oldest} (Docker Engine 20.10). Upgrade Docker");
+                call,
+                $"it supports API version {newest}, but Gantry needs at least {EngineApiVersion.Oldest} (Docker Engine 20.10). Upgrade Docker"
+            );
         }
 
         return newest;
@@ -219,14 +317,20 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         if (EngineApiVersion.Parse(engineVersion?.OldestApiVersion) is { } oldest && oldest > EngineApiVersion.Newest)
         {
             throw EngineException.CreateUnsupported(
-                call, $"it no longer supports API versions below {oldest}, but this version of Gantry supports at most {EngineApiVersion.Newest}. Upgrade Gantry");
+                call,
+                $"it no longer supports API versions below {oldest}, but this version of Gantry supports at most {EngineApiVersion.Newest}. Upgrade Gantry"
+            );
         }
 
         return EngineApiVersion.Newest;
     }
 
     private async Task<T> RunWithTimeoutAsync<T>(
-        EngineCallDescription call, TimeSpan timeout, Func<CancellationToken, Task<T>> work, CancellationToken ct)
+        EngineCallDescription call,
+        TimeSpan timeout,
+        Func<CancellationToken, Task<T>> work,
+        CancellationToken ct
+    )
     {
         using var timer = new CancellationTokenSource(timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timer.Token);

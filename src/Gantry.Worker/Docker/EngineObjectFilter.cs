@@ -3,7 +3,9 @@ using System.Text.Json;
 
 namespace Gantry.Worker.Docker;
 
-/// <summary>Filters a list or an event stream. Values of one key are alternatives, except labels, which must all match.</summary>
+/// <summary>
+/// Filters a list or an event stream. Values of one key are alternatives, except labels, which must all match.
+/// </summary>
 internal sealed record EngineObjectFilter
 {
     public static readonly EngineObjectFilter None = new();
@@ -15,7 +17,10 @@ internal sealed record EngineObjectFilter
     public static EngineObjectFilter FromLabel(string label) => None.With("label", label);
 
     public EngineObjectFilter With(string key, string value) =>
-        this with { Terms = Terms.SetItem(key, Terms.GetValueOrDefault(key, []).Add(value)) };
+        this with
+        {
+            Terms = Terms.SetItem(key, Terms.GetValueOrDefault(key, []).Add(value)),
+        };
 
     /// <returns>The <c>filters</c> query value; null if there is nothing to filter.</returns>
     public string? ToQuery()
@@ -23,6 +28,8 @@ internal sealed record EngineObjectFilter
         if (Terms.IsEmpty)
             return null;
         return JsonSerializer.Serialize(
-            Terms.ToDictionary(t => t.Key, t => (IReadOnlyList<string>)t.Value), DockerJsonContext.Default.FilterTerms);
+            Terms.ToDictionary(t => t.Key, t => (IReadOnlyList<string>)t.Value),
+            DockerJsonContext.Default.FilterTerms
+        );
     }
 }

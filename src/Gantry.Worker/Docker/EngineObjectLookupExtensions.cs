@@ -17,8 +17,9 @@ internal static class EngineObjectLookupExtensions
             }
             catch (EngineException ex) when (ex.IsNotFound)
             {
-                // With containerd's image store, the default since Docker 29, an image that no registry has gets a digest all
-                // the same. It is the image's id, and once the tag refers to a newer build, only the id still finds the image.
+                // With containerd's image store, the default since Docker 29, an image that no registry has gets a
+                // digest all the same. It is the image's id, and once the tag refers to a newer build, only the id
+                // still finds the image.
                 return ImageReferenceParser.GetDigest(image) is { } id ? await images.FindAsync(id, ct) : null;
             }
         }

@@ -9,9 +9,12 @@ internal sealed record EngineRequestBody(HttpContent? Content, string? RegistryA
 {
     private static readonly MediaTypeHeaderValue Json = new("application/json");
 
-    // Bytes with a known length instead of streamed content: one write, and no chunked encoding for engines behind proxies.
+    // Bytes with a known length instead of streamed content: one write, and no chunked encoding for engines behind
+    // proxies.
     public static EngineRequestBody From<T>(T value, JsonTypeInfo<T> type) =>
-        new(new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(value, type)) { Headers = { ContentType = Json } });
+        new(
+            new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(value, type)) { Headers = { ContentType = Json } }
+        );
 
     /// <param name="tar">Sent while it is read; the caller must not dispose it before the call ends.</param>
     public static EngineRequestBody FromTar(Stream tar) =>

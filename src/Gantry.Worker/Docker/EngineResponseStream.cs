@@ -8,21 +8,32 @@ namespace Gantry.Worker.Docker;
 /// </summary>
 /// <param name="owner">Disposed together with the stream: the response or the connection.</param>
 internal sealed class EngineResponseStream(
-    Stream inner, EngineCallDescription call, EngineAddress engine, TimeSpan? idleTimeout, TimeProvider time, IDisposable owner) : UnseekableStream
+    Stream inner,
+    EngineCallDescription call,
+    EngineAddress engine,
+    TimeSpan? idleTimeout,
+    TimeProvider time,
+    IDisposable owner
+) : UnseekableStream
 {
     public override bool CanWrite => inner.CanWrite;
 
-    public EngineException CreateBrokenStreamError(string reason) => EngineException.CreateUnreachable(call, engine, reason, cause: null);
+    public EngineException CreateBrokenStreamError(string reason) =>
+        EngineException.CreateUnreachable(call, engine, reason, cause: null);
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         using var timer = idleTimeout is { } span ? new CancellationTokenSource(span, time) : null;
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timer?.Token ?? default);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(
+            cancellationToken,
+            timer?.Token ?? default
+        );
         try
         {
             return await inner.ReadAsync(buffer, linkedCts.Token);
         }
-        catch (Exception) when (timer is { IsCancellationRequested: true } && !cancellationToken.IsCancellationRequested)
+        catch (Exception)
+            when (timer is { IsCancellationRequested: true } && !cancellationToken.IsCancellationRequested)
         {
             throw EngineException.CreateTimeout(call, engine, idleTimeout ?? default);
         }
@@ -34,7 +45,10 @@ internal sealed class EngineResponseStream(
         }
     }
 
-    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer,
+        CancellationToken cancellationToken = default
+    )
     {
         try
         {

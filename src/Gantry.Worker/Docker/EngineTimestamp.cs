@@ -2,10 +2,13 @@ using System.Globalization;
 
 namespace Gantry.Worker.Docker;
 
-/// <summary>A time as the engine reports it: nanoseconds since 1970, more precise than <see cref="DateTimeOffset"/>.</summary>
+/// <summary>
+/// A time as the engine reports it: nanoseconds since 1970, more precise than <see cref="DateTimeOffset"/>.
+/// </summary>
 internal readonly record struct EngineTimestamp(long UnixNanos)
 {
-    public static EngineTimestamp From(DateTimeOffset timestamp) => new((timestamp - DateTimeOffset.UnixEpoch).Ticks * 100);
+    public static EngineTimestamp From(DateTimeOffset timestamp) =>
+        new((timestamp - DateTimeOffset.UnixEpoch).Ticks * 100);
 
     /// <summary>Truncated to 100 ns, the precision of <see cref="DateTimeOffset"/>.</summary>
     public DateTimeOffset ToMoment() => DateTimeOffset.UnixEpoch.AddTicks(UnixNanos / 100);

@@ -19,7 +19,9 @@ internal static class ExternalNetworkInspector
             return null;
 
         // Engine 20.10 returns the gateway only if a user set it, and with an ip_range it is not the first address.
-        var gateway = ParseAddress(pool.Gateway) ?? LocalBridges.FindHostAddress(range) ?? NetworkSubnetCalculator.GetGateway(range);
+        var gateway = ParseAddress(pool.Gateway)
+            ?? LocalBridges.FindHostAddress(range)
+            ?? NetworkSubnetCalculator.GetGateway(range);
         return new ExternalNetworkSubnet($"{range}", $"{gateway}", network.Internal);
     }
 
@@ -40,7 +42,10 @@ internal static class ExternalNetworkInspector
     {
         foreach (var pool in network.Addressing?.Config ?? [])
         {
-            if (IPNetwork.TryParse(pool.Subnet, out var range) && range.BaseAddress.AddressFamily == AddressFamily.InterNetwork)
+            if (
+                IPNetwork.TryParse(pool.Subnet, out var range)
+                && range.BaseAddress.AddressFamily == AddressFamily.InterNetwork
+            )
                 return (range, pool);
         }
 
@@ -49,5 +54,7 @@ internal static class ExternalNetworkInspector
 
     // Some engines append the prefix length of the range.
     private static IPAddress? ParseAddress(string? text) =>
-        IPAddress.TryParse(text?.Split('/')[0], out var address) && address.AddressFamily == AddressFamily.InterNetwork ? address : null;
+        IPAddress.TryParse(text?.Split('/')[0], out var address) && address.AddressFamily == AddressFamily.InterNetwork
+            ? address
+            : null;
 }

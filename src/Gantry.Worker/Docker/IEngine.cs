@@ -33,7 +33,9 @@ internal interface IEngine
     Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct);
 
     /// <summary>Asks a secret provider plug-in of this engine for a value.</summary>
-    /// <exception cref="EngineException">Refused: the plug-in is not installed, is disabled, does not respond, or has no such value.</exception>
+    /// <exception cref="EngineException">
+    /// Refused: the plug-in is not installed, is disabled, does not respond, or has no such value.
+    /// </exception>
     Task<byte[]> GetSecretAsync(string plugin, SecretProviderRequest request, CancellationToken ct);
 
     /// <summary>
@@ -42,5 +44,9 @@ internal interface IEngine
     /// </summary>
     /// <param name="since">Inclusive; null starts now. To resume, pass <see cref="EngineEvent.TimeNano"/> of the last
     /// event plus one. To miss nothing around a list call, pass the time just before it.</param>
-    IAsyncEnumerable<EngineEvent> WatchEventsAsync(EngineObjectFilter filter, EngineTimestamp? since, CancellationToken ct);
+    IAsyncEnumerable<EngineEvent> WatchEventsAsync(
+        EngineObjectFilter filter,
+        EngineTimestamp? since,
+        CancellationToken ct
+    );
 }

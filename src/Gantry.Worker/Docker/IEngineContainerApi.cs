@@ -7,7 +7,12 @@ internal interface IEngineContainerApi
 {
     /// <param name="platform">For example <c>linux/amd64</c>; null uses the engine's own.</param>
     /// <exception cref="EngineException">404 no such image; 409 the name is taken; 400 the body is invalid.</exception>
-    Task<CreateContainerResponse> CreateAsync(string name, CreateContainerRequest body, string? platform, CancellationToken ct);
+    Task<CreateContainerResponse> CreateAsync(
+        string name,
+        CreateContainerRequest body,
+        string? platform,
+        CancellationToken ct
+    );
 
     /// <summary>Idempotent: a running container is not changed.</summary>
     Task StartAsync(string container, CancellationToken ct);
@@ -37,14 +42,20 @@ internal interface IEngineContainerApi
     /// <param name="volumes">Also removes its anonymous volumes.</param>
     Task RemoveAsync(string container, bool force, bool volumes, CancellationToken ct);
 
-    /// <summary>Reads a file or folder of a container, which need not run, as a tar archive. Its volumes are mounted.</summary>
+    /// <summary>
+    /// Reads a file or folder of a container, which need not run, as a tar archive. Its volumes are mounted.
+    /// </summary>
     Task<Stream> ReadFilesAsync(string container, string path, CancellationToken ct);
 
-    /// <summary>Extracts a tar archive into a folder of a container, which need not run. Its volumes are mounted.</summary>
+    /// <summary>
+    /// Extracts a tar archive into a folder of a container, which need not run. Its volumes are mounted.
+    /// </summary>
     /// <remarks>A folder that the archive has as a file is removed with its content first.</remarks>
     Task WriteFilesAsync(string container, string folder, Stream tar, CancellationToken ct);
 
-    /// <summary>Waits until the container is not running; returns at once if it is not running now. No timeout.</summary>
+    /// <summary>
+    /// Waits until the container is not running; returns at once if it is not running now. No timeout.
+    /// </summary>
     Task<ContainerExit> WaitAsync(string container, CancellationToken ct);
 
     /// <summary>

@@ -9,10 +9,15 @@ internal interface IEngineExecApi
     /// <exception cref="EngineException">404 no such container; 409 it is not running.</exception>
     Task<string> CreateAsync(string container, CreateExecRequest body, CancellationToken ct);
 
-    /// <summary>Starts the exec and attaches to it. Disposing the session detaches but does not kill the process.</summary>
+    /// <summary>
+    /// Starts the exec and attaches to it. Disposing the session detaches but does not kill the process.
+    /// </summary>
     Task<ExecProcessConnection> StartAsync(string exec, bool tty, CancellationToken ct);
 
-    /// <summary>Attaches to the output of a container's own process, also before it starts. The output ends with the process, or when it cannot start.</summary>
+    /// <summary>
+    /// Attaches to the output of a container's own process, also before it starts. The output ends with the process, or
+    /// when it cannot start.
+    /// </summary>
     Task<ExecProcessConnection> AttachAsync(string container, bool tty, CancellationToken ct);
 
     /// <summary>Starts the exec without attaching to it.</summary>

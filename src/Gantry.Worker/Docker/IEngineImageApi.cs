@@ -9,17 +9,28 @@ internal interface IEngineImageApi
 
     Task<IReadOnlyList<ImageSummary>> ListAsync(EngineObjectFilter filter, CancellationToken ct);
 
-    /// <summary>Pulls an image and reports progress. The image is available when the sequence ends without an exception.</summary>
+    /// <summary>
+    /// Pulls an image and reports progress. The image is available when the sequence ends without an exception.
+    /// </summary>
     /// <param name="login">Null pulls anonymously.</param>
     /// <exception cref="EngineException">The registry denied access, does not have the image or cannot be reached; or
     /// it sent nothing for the idle timeout.</exception>
-    IAsyncEnumerable<PullProgress> PullAsync(string image, string? platform, EngineRegistryAuth? login, CancellationToken ct);
+    IAsyncEnumerable<PullProgress> PullAsync(
+        string image,
+        string? platform,
+        EngineRegistryAuth? login,
+        CancellationToken ct
+    );
 
     /// <summary>Asks the registry which image a tag currently refers to; nothing is pulled.</summary>
     /// <param name="login">Null asks anonymously.</param>
     /// <exception cref="EngineException">The registry denied access, does not have the image or cannot be reached. The
     /// status is unreliable: registries differ.</exception>
-    Task<DistributionInspectResponse> InspectInRegistryAsync(string image, EngineRegistryAuth? login, CancellationToken ct);
+    Task<DistributionInspectResponse> InspectInRegistryAsync(
+        string image,
+        EngineRegistryAuth? login,
+        CancellationToken ct
+    );
 
     /// <exception cref="EngineException">409 a container uses it.</exception>
     Task RemoveAsync(string image, bool force, CancellationToken ct);
@@ -30,7 +41,10 @@ internal interface IEngineImageApi
     /// <summary>Returns the image with all its layers as a tar archive, like <c>docker save</c>.</summary>
     Task<Stream> SaveAsync(string image, CancellationToken ct);
 
-    /// <summary>Creates an image from an archive of <see cref="SaveAsync"/>, which it reads to the end. Names in the archive are ignored.</summary>
+    /// <summary>
+    /// Creates an image from an archive of <see cref="SaveAsync"/>, which it reads to the end. Names in the archive are
+    /// ignored.
+    /// </summary>
     /// <returns>Its id, which engines with another image store compute differently.</returns>
     /// <exception cref="EngineException">
     /// The archive is invalid, or lacks a layer that the engine does not have either.

@@ -7,7 +7,11 @@ namespace Gantry.Worker.Docker;
 /// <param name="Gone">Images in the worker's memory that are no longer on the engine.</param>
 /// <param name="Used">Images that a container or a kept revision needs.</param>
 /// <param name="ToRemove">Least recently used first.</param>
-internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IReadOnlyList<string> Used, IReadOnlyList<ImageSummary> ToRemove)
+internal sealed record ImageGarbageCollectionPlan(
+    IReadOnlyList<string> Gone,
+    IReadOnlyList<string> Used,
+    IReadOnlyList<ImageSummary> ToRemove
+)
 {
     private static readonly TimeSpan MinUnusedAge = TimeSpan.FromHours(24);
 
@@ -23,7 +27,8 @@ internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IR
         IReadOnlyList<ContainerSummary> containers,
         IReadOnlyList<string> keep,
         bool isDiskFull,
-        DateTimeOffset now)
+        DateTimeOffset now
+    )
     {
         var present = images.GroupBy(i => i.Id).ToDictionary(g => g.Key, g => g.First());
         var inContainers = containers.Select(c => c.ImageId).OfType<string>().ToHashSet();
@@ -38,25 +43,36 @@ internal sealed record ImageGarbageCollectionPlan(IReadOnlyList<string> Gone, IR
         return new ImageGarbageCollectionPlan(
             [.. pulled.Where(p => !present.ContainsKey(p.Id)).Select(p => p.Id)],
             [.. used.Select(p => p.Id)],
-            [.. toRemove.Select(p => present[p.Id])]);
+            [.. toRemove.Select(p => present[p.Id])]
+        );
     }
 
     public static bool IsRetained(ImageSummary image, IReadOnlySet<string> retained) =>
-        retained.Contains(image.Id) || GetNames(image).Any(n => retained.Contains(ImageReferenceParser.ToFamiliarName(n)));
+        retained.Contains(image.Id)
+        || GetNames(image).Any(n => retained.Contains(ImageReferenceParser.ToFamiliarName(n)));
 
-    /// <summary>What to remove so that the image is deleted completely: every name, or the image itself if it has none.</summary>
+    /// <summary>
+    /// What to remove so that the image is deleted completely: every name, or the image itself if it has none.
+    /// </summary>
     public static IReadOnlyList<string> GetNamesToRemove(ImageSummary image)
     {
         var (tags, digests) = (WithoutPlaceholders(image.RepoTags), WithoutPlaceholders(image.RepoDigests));
 
         // Removing the last tag of a repository also removes its digest.
         if (tags.Count > 0)
-            return [.. tags, .. digests.Where(d => !tags.Any(t => ImageReferenceParser.GetRepository(t) == ImageReferenceParser.GetRepository(d)))];
+            return
+            [
+                .. tags,
+                .. digests.Where(d =>
+                    !tags.Any(t => ImageReferenceParser.GetRepository(t) == ImageReferenceParser.GetRepository(d))
+                ),
+            ];
         return digests.Count > 1 ? digests : [image.Id];
     }
 
     /// <summary>Without the placeholders that lists show for missing names.</summary>
     public static IReadOnlyList<string> WithoutPlaceholders(IEnumerable<string> names) => [.. names.Except(NoNames)];
 
-    private static IEnumerable<string> GetNames(ImageSummary image) => WithoutPlaceholders(image.RepoTags.Concat(image.RepoDigests));
+    private static IEnumerable<string> GetNames(ImageSummary image) =>
+        WithoutPlaceholders(image.RepoTags.Concat(image.RepoDigests));
 }

@@ -10,10 +10,16 @@ namespace Gantry.Worker.Docker;
 /// Garbage-collects images that this worker pulled and that are no longer used. Never removes an image that was on the
 /// node before.
 /// </summary>
-/// <param name="diskUsedShare">Used share of the disk that holds the engine's images, 0 to 1; null when unknown.</param>
+/// <param name="diskUsedShare">
+/// Used share of the disk that holds the engine's images, 0 to 1; null when unknown.
+/// </param>
 internal sealed partial class ImageGarbageCollector(
-    IEngine engine, PulledImages pulled, Func<string?, double?> diskUsedShare, TimeProvider time, ILogger<ImageGarbageCollector> log)
-    : BackgroundService
+    IEngine engine,
+    PulledImages pulled,
+    Func<string?, double?> diskUsedShare,
+    TimeProvider time,
+    ILogger<ImageGarbageCollector> log
+) : BackgroundService
 {
     private const double FullShare = 0.85;
 
@@ -35,7 +41,14 @@ internal sealed partial class ImageGarbageCollector(
         _engineFolder ??= (await engine.GetInfoAsync(ct)).DockerRootDir;
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
-        var plan = ImageGarbageCollectionPlan.Create(pulled.All, images, containers, keep, IsDiskFull(), time.GetUtcNow());
+        var plan = ImageGarbageCollectionPlan.Create(
+            pulled.All,
+            images,
+            containers,
+            keep,
+            IsDiskFull(),
+            time.GetUtcNow()
+        );
         foreach (var id in plan.Gone)
             pulled.Forget(id);
         pulled.Use(plan.Used, time.GetUtcNow());
@@ -60,10 +73,21 @@ internal sealed partial class ImageGarbageCollector(
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
         List<PrunedImage> pruned = [];
-        foreach (var image in ImageGarbageCollectionPlan.Create(pulled.All, images, containers, keep, isDiskFull: true, time.GetUtcNow()).ToRemove)
+        foreach (
+            var image in ImageGarbageCollectionPlan
+                .Create(pulled.All, images, containers, keep, isDiskFull: true, time.GetUtcNow())
+                .ToRemove
+        )
         {
             if (isDryRun || await RemoveAsync(image, ct))
-                pruned.Add(new PrunedImage(ImageGarbageCollectionPlan.WithoutPlaceholders(image.RepoTags) is [var tag, ..] ? tag : image.Id, image.Size));
+                pruned.Add(
+                    new PrunedImage(
+                        ImageGarbageCollectionPlan.WithoutPlaceholders(image.RepoTags) is [var tag, ..]
+                            ? tag
+                            : image.Id,
+                        image.Size
+                    )
+                );
         }
 
         return pruned;

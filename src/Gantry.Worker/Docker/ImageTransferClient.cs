@@ -8,8 +8,15 @@ namespace Gantry.Worker.Docker;
 
 /// <summary>Sends images of this node's engine to others, and receives images from them.</summary>
 /// <param name="open">Opens a stream to the manager that begins with an <see cref="ImageTransferRequest"/>.</param>
-/// <param name="folder">On disk: an archive is as large as its image, and the folder for temporary files is often in memory.</param>
-internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken, Task<Stream>> open, string folder, TimeProvider time)
+/// <param name="folder">
+/// On disk: an archive is as large as its image, and the folder for temporary files is often in memory.
+/// </param>
+internal sealed class ImageTransferClient(
+    IEngine engine,
+    Func<CancellationToken, Task<Stream>> open,
+    string folder,
+    TimeProvider time
+)
 {
     /// <summary>Without any data for this long, the transfer is given up and continued from another node.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
@@ -22,23 +29,39 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
 
     /// <summary>Gets an image from another node, and from the next one if that fails.</summary>
     /// <param name="image">Reference or id.</param>
-    /// <param name="name">The name that the image gets here, if no other image has it. An image that is asked for by its id gets it only if it has it on the other node.</param>
+    /// <param name="name">
+    /// The name that the image gets here, if no other image has it. An image that is asked for by its id gets it only
+    /// if it has it on the other node.
+    /// </param>
     /// <param name="isOnlyIfLocal">Only if no registry has the image.</param>
-    public async Task<ImageFetchResult> FetchAsync(string image, string name, bool isOnlyIfLocal, Action<string> progress, CancellationToken ct)
+    public async Task<ImageFetchResult> FetchAsync(
+        string image,
+        string name,
+        bool isOnlyIfLocal,
+        Action<string> progress,
+        CancellationToken ct
+    )
     {
         var failed = new List<NodeId>();
         while (true)
         {
             await using var stream = await open(ct);
-            await stream.WriteMessageAsync(new ImageTransferRequest(image) { IsOnlyIfLocal = isOnlyIfLocal, Failed = failed }, ct);
+            await stream.WriteMessageAsync(
+                new ImageTransferRequest(image) { IsOnlyIfLocal = isOnlyIfLocal, Failed = failed },
+                ct
+            );
             var offer = await stream.ReadMessageAsync<ImageOffer>(ct);
             if (offer.Problem is { } problem)
                 return new ImageFetchResult(null, problem);
             try
             {
                 // Any deployer can write a name beside the id of an image of their own.
-                var isNamed = !ImageReferenceParser.IsId(image) || offer.Tags.Contains(ImageReferenceParser.ToFamiliarName(name));
-                return new ImageFetchResult(await ReceiveAsync(stream, offer, isNamed ? name : null, takesName: false, progress, ct), null);
+                var isNamed =
+                    !ImageReferenceParser.IsId(image) || offer.Tags.Contains(ImageReferenceParser.ToFamiliarName(name));
+                return new ImageFetchResult(
+                    await ReceiveAsync(stream, offer, isNamed ? name : null, takesName: false, progress, ct),
+                    null
+                );
             }
             catch (WorkerConnectionException) when (offer.From is { } source && !failed.Contains(source))
             {
@@ -62,7 +85,11 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
         }
 
         await ImageArchiveSender.SendAsync(
-            stream, new ImageOffer(details.Id, details.Size, details.RootFS?.Layers ?? []) { Tags = details.RepoTags }, token => Task.FromResult(_archives.Open(details.Id)), ct);
+            stream,
+            new ImageOffer(details.Id, details.Size, details.RootFS?.Layers ?? []) { Tags = details.RepoTags },
+            token => Task.FromResult(_archives.Open(details.Id)),
+            ct
+        );
     }
 
     /// <summary>Receives the image of an offer.</summary>
@@ -71,10 +98,22 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
     /// <returns>The image's id here.</returns>
     /// <exception cref="WorkerConnectionException">The sender stopped before the end.</exception>
     /// <exception cref="EngineException">The engine does not accept the image.</exception>
-    public async Task<string> ReceiveAsync(Stream stream, ImageOffer offer, string? name, bool takesName, Action<string> progress, CancellationToken ct)
+    public async Task<string> ReceiveAsync(
+        Stream stream,
+        ImageOffer offer,
+        string? name,
+        bool takesName,
+        Action<string> progress,
+        CancellationToken ct
+    )
     {
         var id = await ReceiveOnceAsync(stream, offer, name, progress, ct);
-        if (name is null || ImageReferenceParser.IsId(name) || ImageReferenceParser.HasDigest(name) || (!takesName && await engine.Images.FindAsync(name, ct) is not null))
+        if (
+            name is null
+            || ImageReferenceParser.IsId(name)
+            || ImageReferenceParser.HasDigest(name)
+            || (!takesName && await engine.Images.FindAsync(name, ct) is not null)
+        )
             return id;
         var tagged = ImageReferenceParser.WithTag(name);
         var repository = ImageReferenceParser.GetRepository(tagged);
@@ -83,7 +122,13 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
     }
 
     // One task may need an image by its name and another by its id: the second waits, and then the image is here.
-    private async Task<string> ReceiveOnceAsync(Stream stream, ImageOffer offer, string? name, Action<string> progress, CancellationToken ct)
+    private async Task<string> ReceiveOnceAsync(
+        Stream stream,
+        ImageOffer offer,
+        string? name,
+        Action<string> progress,
+        CancellationToken ct
+    )
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         while (BeginOrFind(offer.Id, done.Task) is { } other)
@@ -110,10 +155,23 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
             return _receiving.TryAdd(id, transfer) ? null : _receiving[id];
     }
 
-    private async Task<string> LoadAsync(Stream stream, ImageOffer offer, string? name, Action<string> progress, CancellationToken ct)
+    private async Task<string> LoadAsync(
+        Stream stream,
+        ImageOffer offer,
+        string? name,
+        Action<string> progress,
+        CancellationToken ct
+    )
     {
         await stream.WriteMessageAsync(new ImageOfferResponse(await CountKnownLayersAsync(offer.Layers, ct)), ct);
-        var archive = new IncomingImageArchive(new ChunkedStreamReader(stream), name ?? offer.Id, offer.Bytes, IdleTimeout, progress, time);
+        var archive = new IncomingImageArchive(
+            new ChunkedStreamReader(stream),
+            name ?? offer.Id,
+            offer.Bytes,
+            IdleTimeout,
+            progress,
+            time
+        );
         try
         {
             return (await engine.Images.InspectAsync(await engine.Images.LoadAsync(archive, ct), ct)).Id;
@@ -124,7 +182,9 @@ internal sealed class ImageTransferClient(IEngine engine, Func<CancellationToken
         }
     }
 
-    /// <summary>Returns how many of the first layers some image here has. An engine can only reuse a layer on the same layers.</summary>
+    /// <summary>
+    /// Returns how many of the first layers some image here has. An engine can only reuse a layer on the same layers.
+    /// </summary>
     private async Task<int> CountKnownLayersAsync(IReadOnlyList<string> desired, CancellationToken ct)
     {
         var max = 0;

@@ -6,7 +6,14 @@ namespace Gantry.Worker.Docker;
 /// An image archive while it arrives: reports progress, and ends with an error if the sender sends nothing for too
 /// long.
 /// </summary>
-internal sealed class IncomingImageArchive(Stream blocks, string name, long bytes, TimeSpan idleTimeout, Action<string> progress, TimeProvider time) : UnseekableStream
+internal sealed class IncomingImageArchive(
+    Stream blocks,
+    string name,
+    long bytes,
+    TimeSpan idleTimeout,
+    Action<string> progress,
+    TimeProvider time
+) : UnseekableStream
 {
     private const int Mebibyte = 1 << 20;
 
@@ -29,14 +36,21 @@ internal sealed class IncomingImageArchive(Stream blocks, string name, long byte
             if (_received / Mebibyte != _reported)
             {
                 _reported = _received / Mebibyte;
-                progress($"Pulling image {name} from another node: {_reported} of {Math.Max(bytes, _received) / Mebibyte} MiB.");
+                progress(
+                    $"Pulling image {name} from another node: {_reported} of {Math.Max(bytes, _received) / Mebibyte} MiB."
+                );
             }
 
             return read;
         }
         catch (Exception ex) when (!cancellationToken.IsCancellationRequested)
         {
-            Failure = ex as WorkerConnectionException ?? new WorkerConnectionException($"The transfer of image {name} stopped: {(timeoutCts.IsCancellationRequested ? $"no data for {idleTimeout.TotalSeconds:0} s" : ex.Message)}.", ex);
+            Failure =
+                ex as WorkerConnectionException
+                ?? new WorkerConnectionException(
+                    $"The transfer of image {name} stopped: {(timeoutCts.IsCancellationRequested ? $"no data for {idleTimeout.TotalSeconds:0} s" : ex.Message)}.",
+                    ex
+                );
             throw Failure;
         }
     }

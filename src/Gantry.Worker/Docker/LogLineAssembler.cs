@@ -24,17 +24,30 @@ internal sealed class LogLineAssembler(bool tty)
 
     /// <summary>Joins the frames of a container's logs, which must have timestamps.</summary>
     /// <returns>For each frame the lines that it completes, and at the end those without a line end.</returns>
-    public static async IAsyncEnumerable<IReadOnlyList<OutputLine>> ReadAsync(IAsyncEnumerable<OutputFrame> frames, bool tty, [EnumeratorCancellation] CancellationToken ct)
+    public static async IAsyncEnumerable<IReadOnlyList<OutputLine>> ReadAsync(
+        IAsyncEnumerable<OutputFrame> frames,
+        bool tty,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var outputs = new SortedDictionary<OutputStreamType, LogLineAssembler>();
         await foreach (var frame in frames.WithCancellation(ct))
         {
             if (!outputs.TryGetValue(frame.Source, out var lines))
                 outputs[frame.Source] = lines = new LogLineAssembler(tty);
-            yield return [.. lines.Add(frame.Bytes.Span).Select(line => new OutputLine(frame.Source, line.At, line.Text))];
+            yield return
+            [
+                .. lines.Add(frame.Bytes.Span).Select(line => new OutputLine(frame.Source, line.At, line.Text)),
+            ];
         }
 
-        yield return [.. from output in outputs let rest = output.Value.Flush() where rest is not null select new OutputLine(output.Key, rest.Value.At, rest.Value.Text)];
+        yield return
+        [
+            .. from output in outputs
+            let rest = output.Value.Flush()
+            where rest is not null
+            select new OutputLine(output.Key, rest.Value.At, rest.Value.Text),
+        ];
     }
 
     /// <returns>The lines that this piece completes.</returns>
@@ -108,7 +121,8 @@ internal sealed class LogLineAssembler(bool tty)
     }
 
     // Parsing would round the extra digits, and with a time later than its line, --since would skip that line.
-    private static string TruncateTimestamp(string stamp) => stamp.Length > TicksEnd && stamp[^1] == 'Z' ? $"{stamp[..TicksEnd]}Z" : stamp;
+    private static string TruncateTimestamp(string stamp) =>
+        stamp.Length > TicksEnd && stamp[^1] == 'Z' ? $"{stamp[..TicksEnd]}Z" : stamp;
 }
 
 /// <summary>A line that a container wrote, without its end.</summary>

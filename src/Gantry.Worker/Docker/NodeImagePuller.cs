@@ -7,14 +7,17 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Docker;
 
 /// <summary>The images of this node: one pull per image at a time, however many tasks wait for it.</summary>
-/// <param name="loginFor">Returns the cluster's login for a registry host; called for each pull and never stored.</param>
+/// <param name="loginFor">
+/// Returns the cluster's login for a registry host; called for each pull and never stored.
+/// </param>
 internal sealed partial class NodeImagePuller(
     IEngine engine,
     Func<string, CancellationToken, Task<EngineRegistryAuth?>> loginFor,
     ImageTransferClient transfers,
     PulledImages pulled,
     TimeProvider time,
-    ILogger<NodeImagePuller> log)
+    ILogger<NodeImagePuller> log
+)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Image, PullPolicy Policy), SharedImagePull> _pulls = [];
@@ -24,16 +27,27 @@ internal sealed partial class NodeImagePuller(
 
     public ImageTransferClient Transfers => transfers;
 
-    /// <summary>Returns the image on this node. If it is missing, it is pulled, or sent by a node that has it.</summary>
+    /// <summary>
+    /// Returns the image on this node. If it is missing, it is pulled, or sent by a node that has it.
+    /// </summary>
     /// <param name="container">Has the pull policy, and the image's name.</param>
     /// <param name="progress">Called from time to time with the pull's progress, for display.</param>
     /// <param name="content">An image of the same name and with this content is as good as the one with the id.</param>
     /// <exception cref="EngineException">The image is not on this node and cannot be pulled.</exception>
-    public async Task<ImageDetails> EnsureAsync(string image, ContainerSpec container, Action<string> progress, CancellationToken ct, string? content = null)
+    public async Task<ImageDetails> EnsureAsync(
+        string image,
+        ContainerSpec container,
+        Action<string> progress,
+        CancellationToken ct,
+        string? content = null
+    )
     {
         var isId = ImageReferenceParser.IsId(image);
-        var present = container.PullPolicy == PullPolicy.Always && !isId ? null
-            : await engine.Images.FindAsync(_own.GetValueOrDefault(image, image), ct) ?? await FindSameContentAsync(container.Image, content, ct);
+        var present =
+            container.PullPolicy == PullPolicy.Always && !isId
+                ? null
+                : await engine.Images.FindAsync(_own.GetValueOrDefault(image, image), ct)
+                    ?? await FindSameContentAsync(container.Image, content, ct);
         if (present is not null && !(container.PullAfter is { } age && !isId && IsOlder(image, present, age)))
             return present;
         await GetSharedAsync(new ImagePullRequest(image, container, content), present is null, progress, ct);
@@ -46,11 +60,20 @@ internal sealed partial class NodeImagePuller(
     {
         var policy = container.PullPolicy == PullPolicy.Build ? PullPolicy.Missing : container.PullPolicy;
         foreach (var image in container.GetAuxiliaryImages())
-            await EnsureAsync(image, new ContainerSpec(image) { PullPolicy = policy, PullAfter = container.PullAfter }, progress, ct);
+            await EnsureAsync(
+                image,
+                new ContainerSpec(image) { PullPolicy = policy, PullAfter = container.PullAfter },
+                progress,
+                ct
+            );
     }
 
     private async Task<ImageDetails?> FindSameContentAsync(string name, string? content, CancellationToken ct) =>
-        content is not null && await engine.Images.FindAsync(name, ct) is { } named && ImageContentHash.Compute(named) == content ? named : null;
+        content is not null
+        && await engine.Images.FindAsync(name, ct) is { } named
+        && ImageContentHash.Compute(named) == content
+            ? named
+            : null;
 
     /// <summary>Receives an image that a client sends to this node.</summary>
     /// <param name="name">The name that it gets here, even if another image has it.</param>
@@ -73,7 +96,8 @@ internal sealed partial class NodeImagePuller(
         await stream.WriteMessageAsync(result, ct);
     }
 
-    // A digest always means the same image: there is nothing newer to pull. source: docker/compose pkg/compose/pull.go, mustPull
+    // A digest always means the same image: there is nothing newer to pull. source: docker/compose pkg/compose/pull.go,
+    // mustPull
     private bool IsOlder(string image, ImageDetails present, TimeSpan age)
     {
         var (tagged, pulledAt) = (present.Metadata?.LastTagTime, pulled.GetPullTime(present.Id));
@@ -81,14 +105,21 @@ internal sealed partial class NodeImagePuller(
         return !ImageReferenceParser.HasDigest(image) && !(time.GetUtcNow() - since <= age);
     }
 
-    private async Task GetSharedAsync(ImagePullRequest request, bool isMissing, Action<string> progress, CancellationToken ct)
+    private async Task GetSharedAsync(
+        ImagePullRequest request,
+        bool isMissing,
+        Action<string> progress,
+        CancellationToken ct
+    )
     {
         SharedImagePull pull;
         var key = (request.Image, request.Container.PullPolicy);
         lock (_lock)
         {
             if (!_pulls.TryGetValue(key, out var running) || running.IsAbandoned)
-                _pulls[key] = running = new SharedImagePull((report, token) => GetAsync(request, isMissing, report, token));
+                _pulls[key] = running = new SharedImagePull(
+                    (report, token) => GetAsync(request, isMissing, report, token)
+                );
             pull = running;
             pull.Join(progress);
         }
@@ -139,7 +170,11 @@ internal sealed partial class NodeImagePuller(
         var fix = ImageReferenceParser.IsId(image)
             ? "A newer build may have replaced the image. Send it again with 'gantry image push', or push it to a registry and use its registry name in the compose file"
             : $"The pull_policy is '{(container.PullPolicy is PullPolicy.Never ? "never" : "build")}', so the image is not pulled from a registry";
-        return EngineException.CreateRefused(null, new EngineCallDescription("use the image", container.Image), $"it is not on this node, and {problem}. {fix}");
+        return EngineException.CreateRefused(
+            null,
+            new EngineCallDescription("use the image", container.Image),
+            $"it is not on this node, and {problem}. {fix}"
+        );
     }
 
     private async Task PullOrFetchAsync(ImagePullRequest request, Action<string> progress, CancellationToken ct)
@@ -156,16 +191,31 @@ internal sealed partial class NodeImagePuller(
     }
 
     /// <returns>Null when the image is here; otherwise why no other node sends it.</returns>
-    private async Task<string?> FetchAsync(ImagePullRequest request, bool isOnlyIfLocal, Action<string> progress, CancellationToken ct)
+    private async Task<string?> FetchAsync(
+        ImagePullRequest request,
+        bool isOnlyIfLocal,
+        Action<string> progress,
+        CancellationToken ct
+    )
     {
         try
         {
-            var fetched = await transfers.FetchAsync(request.Image, request.Container.Image, isOnlyIfLocal, progress, ct);
-            if (fetched.Id is not { } id || id == request.Image || !(ImageReferenceParser.IsId(request.Image) || ImageReferenceParser.HasDigest(request.Image)))
+            var fetched = await transfers.FetchAsync(
+                request.Image,
+                request.Container.Image,
+                isOnlyIfLocal,
+                progress,
+                ct
+            );
+            if (
+                fetched.Id is not { } id
+                || id == request.Image
+                || !(ImageReferenceParser.IsId(request.Image) || ImageReferenceParser.HasDigest(request.Image))
+            )
                 return fetched.Problem;
 
-            // Engines with another image store give the same image another id. But the sender may be compromised: only an image
-            // with the content that the cluster has on record may run in place of the one that was asked for.
+            // Engines with another image store give the same image another id. But the sender may be compromised: only
+            // an image with the content that the cluster has on record may run in place of the one that was asked for.
             if (ImageContentHash.Compute(await engine.Images.InspectAsync(id, ct)) != request.Content)
                 return "the image that another node sent has different content";
             _own[request.Image] = id;
@@ -204,8 +254,15 @@ internal sealed partial class NodeImagePuller(
     {
         if (before.Any(i => i.Id == image.Id) && !pulled.Has(image.Id))
             return;
-        var foreign = before.SelectMany(i => i.RepoTags.Concat(i.RepoDigests)).Where(r => !pulled.HasReference(r)).ToHashSet();
-        pulled.Add(image.Id, [.. image.RepoTags.Concat(image.RepoDigests).Where(r => !foreign.Contains(r))], time.GetUtcNow());
+        var foreign = before
+            .SelectMany(i => i.RepoTags.Concat(i.RepoDigests))
+            .Where(r => !pulled.HasReference(r))
+            .ToHashSet();
+        pulled.Add(
+            image.Id,
+            [.. image.RepoTags.Concat(image.RepoDigests).Where(r => !foreign.Contains(r))],
+            time.GetUtcNow()
+        );
     }
 
     [LoggerMessage(LogLevel.Information, "Pulling {Image}")]

@@ -6,7 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Docker;
 
 /// <summary>Keeps the list of images on the engine, for the manager: other nodes can get them from here.</summary>
-internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time, ILogger<NodeImageWatcher> log) : BackgroundService
+internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time, ILogger<NodeImageWatcher> log)
+    : BackgroundService
 {
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
 
@@ -16,7 +17,9 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
     private readonly ChangeSignal _changed = new();
     private volatile IReadOnlyList<NodeImage>? _images;
 
-    /// <summary>Null until the engine was asked for the first time. Another object whenever the list has changed.</summary>
+    /// <summary>
+    /// Null until the engine was asked for the first time. Another object whenever the list has changed.
+    /// </summary>
     public IReadOnlyList<NodeImage>? Images => _images;
 
     /// <summary>Completes when <see cref="Images"/> changes.</summary>
@@ -42,7 +45,13 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
 
     private async Task ListenAsync(CancellationToken ct)
     {
-        await using var events = engine.WatchEventsAsync(EngineObjectFilter.None.With("type", "image"), since: EngineTimestamp.From(time.GetUtcNow()), ct).GetAsyncEnumerator(ct);
+        await using var events = engine
+            .WatchEventsAsync(
+                EngineObjectFilter.None.With("type", "image"),
+                since: EngineTimestamp.From(time.GetUtcNow()),
+                ct
+            )
+            .GetAsyncEnumerator(ct);
         var next = events.MoveNextAsync().AsTask();
         while (true)
         {
@@ -60,7 +69,11 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
     {
         var images = (await engine.Images.ListAsync(EngineObjectFilter.None, ct))
             .OrderBy(i => i.Id, StringComparer.Ordinal)
-            .Select(i => new NodeImage(i.Id, i.Size) { Tags = ImageGarbageCollectionPlan.WithoutPlaceholders(i.RepoTags), Digests = ImageGarbageCollectionPlan.WithoutPlaceholders(i.RepoDigests) })
+            .Select(i => new NodeImage(i.Id, i.Size)
+            {
+                Tags = ImageGarbageCollectionPlan.WithoutPlaceholders(i.RepoTags),
+                Digests = ImageGarbageCollectionPlan.WithoutPlaceholders(i.RepoDigests),
+            })
             .ToList();
         if (_images is { } known && JsonWithoutDefaults.AreEqual(known, images))
             return;

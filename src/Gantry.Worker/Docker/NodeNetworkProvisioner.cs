@@ -14,9 +14,15 @@ namespace Gantry.Worker.Docker;
 /// looks up the ranges of external ones.
 /// </summary>
 /// <param name="interfaces">Ranges of the machine's interfaces, CIDR.</param>
-/// <param name="onUpdated">Called with the ranges of all external networks by name whenever one of them changed.</param>
+/// <param name="onUpdated">
+/// Called with the ranges of all external networks by name whenever one of them changed.
+/// </param>
 internal sealed class NodeNetworkProvisioner(
-    IEngine engine, string clusterId, Func<IReadOnlyList<string>> interfaces, Action<IReadOnlyDictionary<string, ExternalNetworkSubnet>> onUpdated) : IDisposable
+    IEngine engine,
+    string clusterId,
+    Func<IReadOnlyList<string>> interfaces,
+    Action<IReadOnlyDictionary<string, ExternalNetworkSubnet>> onUpdated
+) : IDisposable
 {
     /// <summary>Engine 28.2.</summary>
     private static readonly EngineApiVersion FirstWithTrustedInterfaces = new(1, 50);
@@ -66,7 +72,9 @@ internal sealed class NodeNetworkProvisioner(
             return null;
         if (assigned.Spec.External)
             return _external?.GetValueOrDefault(network) is { } range ? IPAddress.Parse(range.Gateway) : null;
-        return assigned.Subnet is { } subnet ? NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(subnet), assigned.Gateway) : null;
+        return assigned.Subnet is { } subnet
+            ? NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(subnet), assigned.Gateway)
+            : null;
     }
 
     /// <summary>
@@ -75,9 +83,17 @@ internal sealed class NodeNetworkProvisioner(
     /// external access.
     /// </summary>
     public bool IsAmbiguous(string network, string stack) =>
-        _assigned.GetValueOrDefault(network) is { } assigned && (assigned.Spec.External || assigned.Spec.Internal || assigned.Spec.Subnet is not null || assigned.Stack != stack);
+        _assigned.GetValueOrDefault(network) is { } assigned
+        && (
+            assigned.Spec.External
+            || assigned.Spec.Internal
+            || assigned.Spec.Subnet is not null
+            || assigned.Stack != stack
+        );
 
-    /// <summary>Inspects every assigned external network, because others may create, change or remove them at any time.</summary>
+    /// <summary>
+    /// Inspects every assigned external network, because others may create, change or remove them at any time.
+    /// </summary>
     public async Task InspectExternalNetworksAsync(CancellationToken ct)
     {
         // Skip the engine call if there are no external networks and there were none before.
@@ -90,7 +106,10 @@ internal sealed class NodeNetworkProvisioner(
             var seen = new Dictionary<string, ExternalNetworkSubnet>();
             foreach (var network in desired)
             {
-                if (await FindAsync(network, ct) is { } details && ExternalNetworkInspector.FindRange(details) is { } range)
+                if (
+                    await FindAsync(network, ct) is { } details
+                    && ExternalNetworkInspector.FindRange(details) is { } range
+                )
                     seen[network] = range;
             }
 
@@ -118,28 +137,35 @@ internal sealed class NodeNetworkProvisioner(
 
         // A network of ours that is no longer assigned still occupies its range until its last container is gone.
         // Before the first assignment those cannot be identified.
-        var ours = networks.Where(n => IsOurs(n) && (!_hasAssignment || _assigned.ContainsKey(n.Name))).SelectMany(n => n.Addressing.GetRanges()).ToHashSet();
+        var ours = networks
+            .Where(n => IsOurs(n) && (!_hasAssignment || _assigned.ContainsKey(n.Name)))
+            .SelectMany(n => n.Addressing.GetRanges())
+            .ToHashSet();
         var others = networks.SelectMany(n => n.Addressing.GetRanges());
         return new NodeNetworkList(
             [.. others.Union(ofMachine).Where(r => !ours.Contains(r)).Distinct().Order(StringComparer.Ordinal)],
             [
                 .. from network in networks
-                   where IsOurs(network)
-                   let assigned = _assigned.GetValueOrDefault(network.Name)
-                   where assigned is { Spec.External: false }
-                   orderby network.Name
-                   select NetworkCreateRequestMapper.ToSpec(network, assigned.Spec),
-            ]);
+                where IsOurs(network)
+                let assigned = _assigned.GetValueOrDefault(network.Name)
+                where assigned is { Spec.External: false }
+                orderby network.Name
+                select NetworkCreateRequestMapper.ToSpec(network, assigned.Spec),
+            ]
+        );
     }
 
     /// <param name="mustBePlain">Refuses a network that is external or more than a bridge without options.</param>
-    /// <exception cref="EngineException">It cannot be created, a foreign network has its name, or it is not plain.</exception>
+    /// <exception cref="EngineException">
+    /// It cannot be created, a foreign network has its name, or it is not plain.
+    /// </exception>
     public async Task EnsureAsync(string network, bool mustBePlain, CancellationToken ct)
     {
         // `docker system prune` removes every network without a running container. A list is cheap: an inspection
         // reads all containers on the network.
         var wasReady = IsReady(network);
-        List<NetworkDetails> existing = wasReady || mustBePlain ? [.. (await ListOursAsync(ct)).Where(n => n.Name == network)] : [];
+        List<NetworkDetails> existing =
+            wasReady || mustBePlain ? [.. (await ListOursAsync(ct)).Where(n => n.Name == network)] : [];
         if (mustBePlain)
             RequirePlain(network, existing);
         if (wasReady)
@@ -168,11 +194,18 @@ internal sealed class NodeNetworkProvisioner(
     }
 
     /// <returns>The attachments with an address of their own on networks where others are fixed.</returns>
-    public async Task<IReadOnlyList<NetworkAttachment>> AssignAddressesAsync(IReadOnlyList<NetworkAttachment> attachments, CancellationToken ct)
+    public async Task<IReadOnlyList<NetworkAttachment>> AssignAddressesAsync(
+        IReadOnlyList<NetworkAttachment> attachments,
+        CancellationToken ct
+    )
     {
         var addressed = new List<NetworkAttachment>(attachments.Count);
         foreach (var attachment in attachments)
-            addressed.Add(_assigned.GetValueOrDefault(attachment.Network) is { } network ? await _addresses.ChooseAsync(attachment, network, ct) : attachment);
+            addressed.Add(
+                _assigned.GetValueOrDefault(attachment.Network) is { } network
+                    ? await _addresses.ChooseAsync(attachment, network, ct)
+                    : attachment
+            );
         return addressed;
     }
 
@@ -180,7 +213,9 @@ internal sealed class NodeNetworkProvisioner(
     /// Removes networks that are no longer assigned to this node, once no task uses them. Makes no engine call if there
     /// are none, and tries each only once: failures are left to <see cref="RemoveUnusedAsync"/>.
     /// </summary>
-    /// <param name="inUse">Returns the networks that containers of this node's tasks are on; called only if needed.</param>
+    /// <param name="inUse">
+    /// Returns the networks that containers of this node's tasks are on; called only if needed.
+    /// </param>
     public async Task RemoveDroppedAsync(Func<IReadOnlySet<string>> inUse, CancellationToken ct)
     {
         IReadOnlySet<string> used;
@@ -193,7 +228,9 @@ internal sealed class NodeNetworkProvisioner(
         await RemoveUnusedAsync(used, ct);
     }
 
-    /// <summary>Removes our networks that this node no longer needs. Those still in use are kept until the next call.</summary>
+    /// <summary>
+    /// Removes our networks that this node no longer needs. Those still in use are kept until the next call.
+    /// </summary>
     /// <param name="inUse">Networks that containers of this node's tasks are on.</param>
     public async Task RemoveUnusedAsync(IReadOnlySet<string> inUse, CancellationToken ct)
     {
@@ -216,21 +253,36 @@ internal sealed class NodeNetworkProvisioner(
     }
 
     /// <summary>The engine's networks that this cluster has created.</summary>
-    public Task<IReadOnlyList<NetworkDetails>> ListOursAsync(CancellationToken ct) => engine.Networks.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={clusterId}"), ct);
+    public Task<IReadOnlyList<NetworkDetails>> ListOursAsync(CancellationToken ct) =>
+        engine.Networks.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={clusterId}"), ct);
 
     public void Dispose() => _one.Dispose();
 
     // Checks both the assigned spec and the existing network: either may have changed since the deploy.
     private void RequirePlain(string network, List<NetworkDetails> existing)
     {
-        if (_assigned.GetValueOrDefault(network)?.Spec is { } spec && (spec.External || existing.Select(n => NetworkCreateRequestMapper.ToSpec(n, spec)).Append(spec).Any(HostPrivilegeDetector.HasHostAccess)))
-            throw EngineException.CreateRefused(null, new EngineCallDescription("join the network", network), "it is external or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
+        if (
+            _assigned.GetValueOrDefault(network)?.Spec is { } spec
+            && (
+                spec.External
+                || existing
+                    .Select(n => NetworkCreateRequestMapper.ToSpec(n, spec))
+                    .Append(spec)
+                    .Any(HostPrivilegeDetector.HasHostAccess)
+            )
+        )
+            throw EngineException.CreateRefused(
+                null,
+                new EngineCallDescription("join the network", network),
+                "it is external or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again"
+            );
     }
 
     private bool IsReady(string network)
     {
         lock (_ready)
-            return _ready.TryGetValue(network, out var subnet) && subnet == _assigned.GetValueOrDefault(network)?.Subnet;
+            return _ready.TryGetValue(network, out var subnet)
+                && subnet == _assigned.GetValueOrDefault(network)?.Subnet;
     }
 
     private async Task RemoveAsync(NetworkDetails network, CancellationToken ct)
@@ -255,7 +307,11 @@ internal sealed class NodeNetworkProvisioner(
     private async Task<bool> ProvisionAsync(string network, CancellationToken ct)
     {
         var assigned = _assigned.GetValueOrDefault(network)
-            ?? throw EngineException.CreateRefused(null, new EngineCallDescription("join the network", network), "the manager has not assigned this network to the node");
+            ?? throw EngineException.CreateRefused(
+                null,
+                new EngineCallDescription("join the network", network),
+                "the manager has not assigned this network to the node"
+            );
         var existing = await FindAsync(network, ct);
         if (assigned.Spec.External)
         {
@@ -267,17 +323,22 @@ internal sealed class NodeNetworkProvisioner(
             throw SubnetUnavailableException.CreateNotAllocated(network, assigned.Problem);
         if (existing is not null && IsOurs(existing) && !existing.Addressing.HasRange(assigned.Subnet))
         {
-            // Created with a range that was given up since. Containers that are still on it keep it until they are gone.
+            // Created with a range that was given up since. Containers that are still on it keep it until they are
+            // gone.
             await engine.Networks.RemoveAsync(existing.Id, ct);
             existing = null;
         }
 
-        // One of ours can have a range that was given up: the engine was still creating it for a task that was replaced, and its
-        // interface looked like somebody else's.
+        // One of ours can have a range that was given up: the engine was still creating it for a task that was
+        // replaced, and its interface looked like somebody else's.
         if (existing is null)
             await CreateAsync(assigned, assigned.Subnet, ct);
         else if (!IsOurs(existing))
-            throw EngineException.CreateRefused(null, new EngineCallDescription("create the network", network), "a network with this name already exists, but was not created by Gantry. Remove it, or declare it as external in the compose file");
+            throw EngineException.CreateRefused(
+                null,
+                new EngineCallDescription("create the network", network),
+                "a network with this name already exists, but was not created by Gantry. Remove it, or declare it as external in the compose file"
+            );
         else if (_rejections.IsGivenUp(assigned, assigned.Subnet))
             throw _rejections.Reject(assigned, assigned.Subnet, cause: null);
         return true;
@@ -285,15 +346,25 @@ internal sealed class NodeNetworkProvisioner(
 
     private void Join(string network, NetworkDetails? existing)
     {
-        var problem = existing is null ? "it is an external network that does not exist on this node. Create it first" : ExternalNetworkInspector.FindProblem(existing);
+        var problem = existing is null
+            ? "it is an external network that does not exist on this node. Create it first"
+            : ExternalNetworkInspector.FindProblem(existing);
         if (problem is not null || existing is null || ExternalNetworkInspector.FindRange(existing) is not { } range)
-            throw EngineException.CreateRefused(null, new EngineCallDescription("join the network", network), problem ?? "its subnet is invalid");
+            throw EngineException.CreateRefused(
+                null,
+                new EngineCallDescription("join the network", network),
+                problem ?? "its subnet is invalid"
+            );
         Become(new Dictionary<string, ExternalNetworkSubnet>(_external ?? []) { [network] = range });
     }
 
     private void Become(Dictionary<string, ExternalNetworkSubnet> seen)
     {
-        if (_external is { } known && known.Count == seen.Count && seen.All(s => known.GetValueOrDefault(s.Key) == s.Value))
+        if (
+            _external is { } known
+            && known.Count == seen.Count
+            && seen.All(s => known.GetValueOrDefault(s.Key) == s.Value)
+        )
             return;
         _external = seen;
         onUpdated(seen);
@@ -307,15 +378,21 @@ internal sealed class NodeNetworkProvisioner(
             throw _rejections.Reject(assigned, subnet, cause: null);
         try
         {
-            // The engine finishes the call even if its task is replaced meanwhile, and the next task must find the network.
-            await engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(assigned, clusterId, subnet, await GetTrustedInterfacesAsync(ct)), CancellationToken.None);
+            // The engine finishes the call even if its task is replaced meanwhile, and the next task must find the
+            // network.
+            await engine.Networks.CreateAsync(
+                NetworkCreateRequestMapper.ToRequest(assigned, clusterId, subnet, await GetTrustedInterfacesAsync(ct)),
+                CancellationToken.None
+            );
             _rejections.Accept(assigned);
         }
-        catch (EngineException ex) when (ex.IsConflict && ex.Reason.Contains("network with name", StringComparison.Ordinal))
+        catch (EngineException ex)
+            when (ex.IsConflict && ex.Reason.Contains("network with name", StringComparison.Ordinal))
         {
             throw SubnetUnavailableException.CreateAlreadyExists(assigned.Spec.Name, ex);
         }
-        catch (EngineException ex) when (ex.Reason.Contains("overlap", StringComparison.Ordinal) && assigned.Spec.Subnet is null)
+        catch (EngineException ex)
+            when (ex.Reason.Contains("overlap", StringComparison.Ordinal) && assigned.Spec.Subnet is null)
         {
             throw _rejections.Reject(assigned, subnet, ex);
         }
@@ -331,13 +408,16 @@ internal sealed class NodeNetworkProvisioner(
 
     // Since version 28, the engine drops external packets for a container's own address before our rules run.
     private async Task<IReadOnlyList<string>> GetTrustedInterfacesAsync(CancellationToken ct) =>
-        EngineApiVersion.Parse((await engine.GetVersionAsync(ct)).ApiVersion) >= FirstWithTrustedInterfaces ? Entries() : [];
+        EngineApiVersion.Parse((await engine.GetVersionAsync(ct)).ApiVersion) >= FirstWithTrustedInterfaces
+            ? Entries()
+            : [];
 
     private async Task<NetworkDetails?> FindSubnetOwnerAsync(string subnet, CancellationToken ct)
     {
         var desired = IPNetwork.Parse(subnet);
         return (await ListOursAsync(ct)).FirstOrDefault(n =>
-            n.Addressing.GetRanges().Any(r => IPNetwork.TryParse(r, out var range) && range.Overlaps(desired)));
+            n.Addressing.GetRanges().Any(r => IPNetwork.TryParse(r, out var range) && range.Overlaps(desired))
+        );
     }
 
     private async Task<NetworkDetails?> FindAsync(string network, CancellationToken ct)
@@ -353,5 +433,6 @@ internal sealed class NodeNetworkProvisioner(
         }
     }
 
-    private bool IsOurs(NetworkDetails network) => network.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;
+    private bool IsOurs(NetworkDetails network) =>
+        network.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;
 }

@@ -24,13 +24,17 @@ internal static class NodePropertiesMapper
     }
 
     /// <summary>Named resources count as one each.</summary>
-    public static GenericResourceDictionary ParseResources(EngineInfo info) => GenericResourceDictionary.Create(
-        from resource in info.GenericResources
-        let kind = resource.DiscreteResourceSpec?.Kind ?? resource.NamedResourceSpec?.Kind
-        where kind is not null
-        select (kind, resource.DiscreteResourceSpec?.Value ?? 1));
+    public static GenericResourceDictionary ParseResources(EngineInfo info) =>
+        GenericResourceDictionary.Create(
+            from resource in info.GenericResources
+            let kind = resource.DiscreteResourceSpec?.Kind ?? resource.NamedResourceSpec?.Kind
+            where kind is not null
+            select (kind, resource.DiscreteResourceSpec?.Value ?? 1)
+        );
 
-    /// <returns>Null if the engine can start containers with GPUs but the driver does not list them: WSL and Jetson.</returns>
+    /// <returns>
+    /// Null if the engine can start containers with GPUs but the driver does not list them: WSL and Jetson.
+    /// </returns>
     public static int? CountGpus(EngineInfo info, string driverFolder)
     {
         var listed = Directory.Exists(driverFolder) ? Directory.GetDirectories(driverFolder).Length : 0;

@@ -49,7 +49,9 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
         {
             HeaderLength => true,
             0 => false,
-            _ => throw createError($"the output ended in the middle of a frame header ({count} of {HeaderLength} bytes)"),
+            _ => throw createError(
+                $"the output ended in the middle of a frame header ({count} of {HeaderLength} bytes)"
+            ),
         };
     }
 
@@ -57,7 +59,9 @@ internal sealed class OutputFrameReader(Stream stream, Func<string, EngineExcept
     {
         var length = BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4));
         if (header[0] is < 1 or > EngineErrorStream || length > MaxFrameLength)
-            throw createError($"the output is not in Docker's stream format (it starts with {Convert.ToHexString(header)})");
+            throw createError(
+                $"the output is not in Docker's stream format (it starts with {Convert.ToHexString(header)})"
+            );
 
         var bytes = new byte[length];
         var count = await stream.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);

@@ -20,7 +20,8 @@ internal sealed class PullProgressSummary(string image)
             return null;
 
         _layers[layer] = (bytes.Current ?? 0, bytes.Total ?? 0);
-        var text = $"Pulling {image}: {_layers.Values.Sum(l => l.Current) / Mebibyte} of {_layers.Values.Sum(l => l.Total) / Mebibyte} MiB.";
+        var text =
+            $"Pulling {image}: {_layers.Values.Sum(l => l.Current) / Mebibyte} of {_layers.Values.Sum(l => l.Total) / Mebibyte} MiB.";
         if (text == _last)
             return null;
         _last = text;

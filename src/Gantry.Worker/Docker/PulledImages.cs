@@ -8,8 +8,10 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IRe
     private static readonly TimeSpan Precision = TimeSpan.FromHours(1);
 
     private readonly Lock _lock = new();
-    private readonly SortedDictionary<string, PulledImage> _images =
-        new(stored.ToDictionary(i => i.Id), StringComparer.Ordinal);
+    private readonly SortedDictionary<string, PulledImage> _images = new(
+        stored.ToDictionary(i => i.Id),
+        StringComparer.Ordinal
+    );
 
     public IReadOnlyList<PulledImage> All
     {
@@ -40,13 +42,16 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IRe
     }
 
     /// <summary>Adds an image. A reference belongs to one image only, so it is removed from the previous one.</summary>
-    public void Add(string id, IReadOnlyList<string> references, DateTimeOffset now) => Change(() =>
-    {
-        foreach (var other in _images.Values.Where(i => i.Id != id && i.References.Intersect(references).Any()).ToList())
-            _images[other.Id] = other with { References = [.. other.References.Except(references)] };
-        var known = _images.GetValueOrDefault(id)?.References ?? [];
-        _images[id] = new PulledImage(id, [.. known.Union(references)], now, PulledAt: now);
-    });
+    public void Add(string id, IReadOnlyList<string> references, DateTimeOffset now) =>
+        Change(() =>
+        {
+            foreach (
+                var other in _images.Values.Where(i => i.Id != id && i.References.Intersect(references).Any()).ToList()
+            )
+                _images[other.Id] = other with { References = [.. other.References.Except(references)] };
+            var known = _images.GetValueOrDefault(id)?.References ?? [];
+            _images[id] = new PulledImage(id, [.. known.Union(references)], now, PulledAt: now);
+        });
 
     public void Use(IReadOnlyCollection<string> ids, DateTimeOffset now)
     {
@@ -69,7 +74,14 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IRe
 
 /// <summary>An image that this worker pulled, and that was not on the node before.</summary>
 /// <param name="Id"><c>sha256:…</c>.</param>
-/// <param name="References">The references by which it was pulled. We remove only these, not other tags of the image.</param>
+/// <param name="References">
+/// The references by which it was pulled. We remove only these, not other tags of the image.
+/// </param>
 /// <param name="LastUsed">When it was last seen in use by a container or a kept revision.</param>
 /// <param name="PulledAt">Null when it was pulled by a release that did not record the time.</param>
-internal sealed record PulledImage(string Id, IReadOnlyList<string> References, DateTimeOffset LastUsed, DateTimeOffset? PulledAt = null);
+internal sealed record PulledImage(
+    string Id,
+    IReadOnlyList<string> References,
+    DateTimeOffset LastUsed,
+    DateTimeOffset? PulledAt = null
+);

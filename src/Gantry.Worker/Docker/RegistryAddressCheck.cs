@@ -14,7 +14,9 @@ internal static class RegistryAddressCheck
 {
     private const string HostsFile = "/etc/hosts";
 
-    /// <summary>As long as the resolver gives one server. A node that reaches registries by a proxy may have none that answers.</summary>
+    /// <summary>
+    /// As long as the resolver gives one server. A node that reaches registries by a proxy may have none that answers.
+    /// </summary>
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
 
     /// <exception cref="EngineException">The registry of the image must not be asked.</exception>
@@ -24,18 +26,29 @@ internal static class RegistryAddressCheck
         if (registry == ImageReferenceParser.DefaultHost || ImageReferenceParser.IsOnLoopbackHost(image))
             return;
         var name = registry.Split(':')[0];
-        var addresses = ImageReferenceParser.GetRegistryAddress(image) is { } specified ? [specified] : await ResolveAsync(name, ct);
+        var addresses = ImageReferenceParser.GetRegistryAddress(image) is { } specified
+            ? [specified]
+            : await ResolveAsync(name, ct);
         if (addresses.Exists(a => a.IsIPv6LinkLocal || a.GetAddressBytes() is [169, 254, _, _]))
-            throw EngineException.CreateRefused(null, call, $"{registry} is at a link-local address, and Gantry does not use those as registries");
+            throw EngineException.CreateRefused(
+                null,
+                call,
+                $"{registry} is at a link-local address, and Gantry does not use those as registries"
+            );
         if (addresses.Exists(NetworkSubnetCalculator.IsLoopback) && !await HasOwnHostsEntryAsync(name, ct))
-            throw EngineException.CreateRefused(null, call, $"{name} resolves to this node's loopback address. If the registry is there, name it localhost in the image, or give {name} a line of its own in {HostsFile}");
+            throw EngineException.CreateRefused(
+                null,
+                call,
+                $"{name} resolves to this node's loopback address. If the registry is there, name it localhost in the image, or give {name} a line of its own in {HostsFile}"
+            );
     }
 
     private static async Task<List<IPAddress>> ResolveAsync(string name, CancellationToken ct)
     {
         try
         {
-            // For the machine's own name, .NET adds the addresses of all interfaces; each has one in fe80::/10, which the engine cannot reach by a name.
+            // For the machine's own name, .NET adds the addresses of all interfaces; each has one in fe80::/10, which
+            // the engine cannot reach by a name.
             var addresses = await System.Net.Dns.GetHostAddressesAsync(name, ct).WaitAsync(LookupTimeout, ct);
             return [.. addresses.Where(a => !a.IsIPv6LinkLocal).Select(a => a.IsIPv4MappedToIPv6 ? a.MapToIPv4() : a)];
         }
@@ -46,8 +59,14 @@ internal static class RegistryAddressCheck
         }
     }
 
-    // The node's administrator chose such a name, as Debian does for the machine's own. The aliases of localhost are on every machine.
-    private static async Task<bool> HasOwnHostsEntryAsync(string name, CancellationToken ct) => File.Exists(HostsFile) && (await File.ReadAllLinesAsync(HostsFile, ct))
-        .Select(line => line.Split('#')[0].Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
-        .Any(names => names.Contains(name, StringComparer.OrdinalIgnoreCase) && !names.Any(n => n.Contains("localhost", StringComparison.OrdinalIgnoreCase)));
+    // The node's administrator chose such a name, as Debian does for the machine's own. The aliases of localhost are on
+    // every machine.
+    private static async Task<bool> HasOwnHostsEntryAsync(string name, CancellationToken ct) =>
+        File.Exists(HostsFile)
+        && (await File.ReadAllLinesAsync(HostsFile, ct))
+            .Select(line => line.Split('#')[0].Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+            .Any(names =>
+                names.Contains(name, StringComparer.OrdinalIgnoreCase)
+                && !names.Any(n => n.Contains("localhost", StringComparison.OrdinalIgnoreCase))
+            );
 }

@@ -14,17 +14,20 @@ internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfac
 
     /// <summary>Each one is reported until the manager assigns another range.</summary>
     public IReadOnlyList<SubnetConflict> GetConflicts(IReadOnlyDictionary<string, AssignedNetwork> assigned) =>
-    [
-        .. _rejected.Where(r => assigned.GetValueOrDefault(r.Key)?.Subnet == r.Value)
-            .OrderBy(r => r.Key, StringComparer.Ordinal)
-            .Select(r => new SubnetConflict(r.Key, r.Value)),
-    ];
+        [
+            .. _rejected
+                .Where(r => assigned.GetValueOrDefault(r.Key)?.Subnet == r.Value)
+                .OrderBy(r => r.Key, StringComparer.Ordinal)
+                .Select(r => new SubnetConflict(r.Key, r.Value)),
+        ];
 
-    public bool IsUsable(AssignedNetwork assigned, string subnet) => !IsGivenUp(assigned, subnet) && !IsOnInterface(subnet);
+    public bool IsUsable(AssignedNetwork assigned, string subnet) =>
+        !IsGivenUp(assigned, subnet) && !IsOnInterface(subnet);
 
     /// <summary>
-    /// Once reported to the manager, a range is not used any more, even if it is free by now: the manager is already assigning
-    /// another one, which would then reach a network that has containers. If there is no other range, it is tried again.
+    /// Once reported to the manager, a range is not used any more, even if it is free by now: the manager is already
+    /// assigning another one, which would then reach a network that has containers. If there is no other range, it is
+    /// tried again.
     /// </summary>
     public bool IsGivenUp(AssignedNetwork assigned, string subnet) =>
         assigned.Problem is null && _rejected.GetValueOrDefault(assigned.Spec.Name) == subnet;
@@ -33,7 +36,9 @@ internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfac
     {
         var network = assigned.Spec.Name;
         _rejected[network] = subnet;
-        return assigned.Problem is { } problem ? SubnetUnavailableException.CreateNotAllocated(network, problem) : SubnetUnavailableException.CreateConflict(network, subnet, cause);
+        return assigned.Problem is { } problem
+            ? SubnetUnavailableException.CreateNotAllocated(network, problem)
+            : SubnetUnavailableException.CreateConflict(network, subnet, cause);
     }
 
     public void Accept(AssignedNetwork assigned) => _rejected.TryRemove(assigned.Spec.Name, out _);

@@ -2,7 +2,10 @@ using System.Text.Json;
 
 namespace Gantry.Worker.Docker;
 
-/// <summary>Client of the Docker Engine's secret provider plug-ins. The engine has no call for it: like Swarm, it talks to their sockets.</summary>
+/// <summary>
+/// Client of the Docker Engine's secret provider plug-ins. The engine has no call for it: like Swarm, it talks to their
+/// sockets.
+/// </summary>
 internal sealed class SecretPluginClient(EngineHttpClient engine)
 {
     // source: moby daemon/daemon_linux.go, getPluginExecRoot: the same for every engine, whatever its exec-root
@@ -17,7 +20,9 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
     public async Task<byte[]> GetAsync(string plugin, SecretProviderRequest request, CancellationToken ct)
     {
         var call = new EngineCallDescription($"get the secret '{request.SecretName}' from plug-in", plugin);
-        using var client = new HttpClient(EngineHttpClient.CreateHandler(new EngineAddress(await FindSocketAsync(plugin, call, ct)), connections: 1))
+        using var client = new HttpClient(
+            EngineHttpClient.CreateHandler(new EngineAddress(await FindSocketAsync(plugin, call, ct)), connections: 1)
+        )
         {
             Timeout = engine.Deadlines.Call,
             MaxResponseContentBufferSize = MaxResponseBytes,
@@ -26,11 +31,18 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
         {
             using var body = EngineRequestBody.From(request, DockerJsonContext.Default.SecretProviderRequest).Content;
             using var response = await client.PostAsync(new Uri("http://plugin/SecretProvider.GetSecret"), body, ct);
-            return JsonSerializer.Deserialize(await response.Content.ReadAsByteArrayAsync(ct), DockerJsonContext.Default.SecretProviderResponse) switch
+            return JsonSerializer.Deserialize(
+                await response.Content.ReadAsByteArrayAsync(ct),
+                DockerJsonContext.Default.SecretProviderResponse
+            ) switch
             {
                 { Err: { Length: > 0 } error } => throw EngineException.CreateRefused(null, call, error),
                 { Value: { Length: > 0 } value } when response.IsSuccessStatusCode => value,
-                _ => throw EngineException.CreateRefused(null, call, $"it returned no value (status {(int)response.StatusCode})"),
+                _ => throw EngineException.CreateRefused(
+                    null,
+                    call,
+                    $"it returned no value (status {(int)response.StatusCode})"
+                ),
             };
         }
         catch (JsonException)
@@ -38,10 +50,15 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
             // Without the parser's message, which quotes the response.
             throw EngineException.CreateRefused(null, call, "its response is not that of a secret provider");
         }
-        catch (Exception ex) when (ex is HttpRequestException or OperationCanceledException && !ct.IsCancellationRequested)
+        catch (Exception ex)
+            when (ex is HttpRequestException or OperationCanceledException && !ct.IsCancellationRequested)
         {
             // Refused and not unreachable: the engine itself is well, and the task is retried by its restart policy.
-            throw EngineException.CreateRefused(null, call, $"{ex.Message.TrimEnd('.')}. Check that the plug-in runs, with 'docker plugin ls'");
+            throw EngineException.CreateRefused(
+                null,
+                call,
+                $"{ex.Message.TrimEnd('.')}. Check that the plug-in runs, with 'docker plugin ls'"
+            );
         }
     }
 
@@ -49,10 +66,26 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
     {
         try
         {
-            return await engine.SendAsync(call, HttpMethod.Get, EngineApiPath.FromSegments("plugins", plugin, "json"), body: null, DockerJsonContext.Default.PluginDetails, ct) switch
+            return await engine.SendAsync(
+                call,
+                HttpMethod.Get,
+                EngineApiPath.FromSegments("plugins", plugin, "json"),
+                body: null,
+                DockerJsonContext.Default.PluginDetails,
+                ct
+            ) switch
             {
-                { Config.Interface: var api } when api.Types?.Contains(Capability) is not true => throw EngineException.CreateRefused(null, call, "it is not a secret provider. Correct `driver` of the secret"),
-                { Enabled: false } => throw EngineException.CreateRefused(null, call, $"it is disabled on this node. Run 'docker plugin enable {plugin}' there"),
+                { Config.Interface: var api } when api.Types?.Contains(Capability) is not true =>
+                    throw EngineException.CreateRefused(
+                        null,
+                        call,
+                        "it is not a secret provider. Correct `driver` of the secret"
+                    ),
+                { Enabled: false } => throw EngineException.CreateRefused(
+                    null,
+                    call,
+                    $"it is disabled on this node. Run 'docker plugin enable {plugin}' there"
+                ),
                 var installed => $"{SocketFolder}/{installed.Id}/{installed.Config.Interface.Socket}",
             };
         }
@@ -62,7 +95,11 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
             var socket = $"{SocketFolder}/{plugin}.sock";
             return !plugin.Contains('/', StringComparison.Ordinal) && File.Exists(socket)
                 ? socket
-                : throw EngineException.CreateRefused(null, call, $"it is not installed on this node. Run 'docker plugin install {plugin}' there, or correct `driver` of the secret");
+                : throw EngineException.CreateRefused(
+                    null,
+                    call,
+                    $"it is not installed on this node. Run 'docker plugin install {plugin}' there, or correct `driver` of the secret"
+                );
         }
     }
 }

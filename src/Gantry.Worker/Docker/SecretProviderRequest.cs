@@ -14,4 +14,5 @@ internal sealed record SecretProviderRequest(
     [property: JsonPropertyName("TaskID")] string TaskId,
     string TaskName,
     string TaskImage,
-    [property: JsonPropertyName("NodeID")] string NodeId);
+    [property: JsonPropertyName("NodeID")] string NodeId
+);

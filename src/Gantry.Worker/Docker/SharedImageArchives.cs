@@ -3,8 +3,8 @@ using Gantry.Model.Wire;
 namespace Gantry.Worker.Docker;
 
 /// <summary>
-/// Archives of images as the engine saves them. Nodes that need the same image at the same time read the same archive: the engine takes
-/// as long for each as a node does to load it.
+/// Archives of images as the engine saves them. Nodes that need the same image at the same time read the same archive:
+/// the engine takes as long for each as a node does to load it.
 /// </summary>
 /// <param name="save">Has the engine save an image, given its id.</param>
 internal sealed class SharedImageArchives(Func<string, CancellationToken, Task<Stream>> save, string folder)
@@ -41,15 +41,22 @@ internal sealed class SharedImageArchives(Func<string, CancellationToken, Task<S
         private long _position;
         private Action? _release = release;
 
-        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        public override async ValueTask<int> ReadAsync(
+            Memory<byte> buffer,
+            CancellationToken cancellationToken = default
+        )
         {
             var read = await archive.ReadAsync(buffer, _position, cancellationToken);
             _position += read;
             return read;
         }
 
-        public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-            ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+        public override Task<int> ReadAsync(
+            byte[] buffer,
+            int offset,
+            int count,
+            CancellationToken cancellationToken
+        ) => ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
         protected override void Dispose(bool disposing)
         {

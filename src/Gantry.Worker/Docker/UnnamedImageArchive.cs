@@ -18,12 +18,32 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
     private const int BlockBytes = 512;
     private const int MaxIndexLength = 1 << 20;
 
-    private static readonly string[] KeptMembers = ["Config", "Layers", "schemaVersion", "manifests", "mediaType", "digest", "size", "platform", "annotations"];
-    private static readonly string[] NameAnnotations = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
+    private static readonly string[] KeptMembers =
+    [
+        "Config",
+        "Layers",
+        "schemaVersion",
+        "manifests",
+        "mediaType",
+        "digest",
+        "size",
+        "platform",
+        "annotations",
+    ];
+    private static readonly string[] NameAnnotations =
+    [
+        "io.containerd.image.name",
+        "org.opencontainers.image.ref.name",
+    ];
 
-    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
+    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+        SerializeToStreamAsync(stream, context, CancellationToken.None);
 
-    protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+    protected override async Task SerializeToStreamAsync(
+        Stream stream,
+        TransportContext? context,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -31,9 +51,23 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
             while (await reader.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
                 await CopyAsync(entry, stream, cancellationToken);
         }
-        catch (Exception ex) when (ex is InvalidDataException or EndOfStreamException or FormatException or OverflowException or JsonException or InvalidOperationException or ArgumentException or NotSupportedException)
+        catch (Exception ex)
+            when (ex
+                    is InvalidDataException
+                        or EndOfStreamException
+                        or FormatException
+                        or OverflowException
+                        or JsonException
+                        or InvalidOperationException
+                        or ArgumentException
+                        or NotSupportedException
+            )
         {
-            throw EngineException.CreateRefused(null, call, $"it is not an archive as 'docker save' writes them: {ex.Message}");
+            throw EngineException.CreateRefused(
+                null,
+                call,
+                $"it is not an archive as 'docker save' writes them: {ex.Message}"
+            );
         }
 
         await archive.CopyToAsync(Stream.Null, cancellationToken);
@@ -49,12 +83,24 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
     private static async Task CopyAsync(TarEntry entry, Stream to, CancellationToken ct)
     {
         // Engines before 25 write a layer that an image has twice as a link.
-        if (entry.EntryType is TarEntryType.SymbolicLink && ContentPathRegex().IsMatch(entry.Name) && entry.LinkName.StartsWith("../", StringComparison.Ordinal) && ContentPathRegex().IsMatch(entry.LinkName[3..]))
+        if (
+            entry.EntryType is TarEntryType.SymbolicLink
+            && ContentPathRegex().IsMatch(entry.Name)
+            && entry.LinkName.StartsWith("../", StringComparison.Ordinal)
+            && ContentPathRegex().IsMatch(entry.LinkName[3..])
+        )
             await to.WriteAsync(BuildHeader(entry, 0), ct);
-        if (entry.EntryType is not (TarEntryType.RegularFile or TarEntryType.V7RegularFile) || entry.DataStream is not { } content)
+        if (
+            entry.EntryType is not (TarEntryType.RegularFile or TarEntryType.V7RegularFile)
+            || entry.DataStream is not { } content
+        )
             return;
         if (entry.Name is "manifest.json" or "index.json" && entry.Length <= MaxIndexLength)
-            content = new MemoryStream(Encoding.UTF8.GetBytes(WithoutNames(await JsonNode.ParseAsync(content, cancellationToken: ct)).ToJsonString()));
+            content = new MemoryStream(
+                Encoding.UTF8.GetBytes(
+                    WithoutNames(await JsonNode.ParseAsync(content, cancellationToken: ct)).ToJsonString()
+                )
+            );
         else if (!ContentPathRegex().IsMatch(entry.Name))
             return;
         await to.WriteAsync(BuildHeader(entry, content.Length), ct);
@@ -65,7 +111,10 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
     // manifest.json is a list of images, index.json has one in `manifests`.
     private static JsonNode WithoutNames(JsonNode? index)
     {
-        var images = index as JsonArray ?? index?["manifests"]?.AsArray() ?? throw new InvalidDataException("Its index lists no images.");
+        var images =
+            index as JsonArray
+            ?? index?["manifests"]?.AsArray()
+            ?? throw new InvalidDataException("Its index lists no images.");
         foreach (var members in images.Append(index).OfType<JsonObject>())
         {
             foreach (var other in members.Select(m => m.Key).Except(KeptMembers).ToList())
@@ -77,7 +126,8 @@ internal sealed partial class UnnamedImageArchive(Stream archive, EngineCallDesc
         return images.Root;
     }
 
-    // A ustar header with the size as GNU tar writes large ones. TarWriter cannot pass on a file from one stream to another unless it can seek.
+    // A ustar header with the size as GNU tar writes large ones. TarWriter cannot pass on a file from one stream to
+    // another unless it can seek.
     private static byte[] BuildHeader(TarEntry entry, long size)
     {
         var header = new byte[BlockBytes];

@@ -10,32 +10,35 @@ internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDispo
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly HttpClient _http = new(new SocketsHttpHandler
-    {
-        // Do not reuse connections, so that each request reaches the newest process.
-        PooledConnectionLifetime = TimeSpan.Zero,
-        ConnectCallback = async (_, ct) =>
+    private readonly HttpClient _http = new(
+        new SocketsHttpHandler
         {
-            var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-            try
+            // Do not reuse connections, so that each request reaches the newest process.
+            PooledConnectionLifetime = TimeSpan.Zero,
+            ConnectCallback = async (_, ct) =>
             {
-                await socket.ConnectAsync(new UnixDomainSocketEndPoint(folder.Control), ct);
-                return new NetworkStream(socket, ownsSocket: true);
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
-        },
-    })
+                var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+                try
+                {
+                    await socket.ConnectAsync(new UnixDomainSocketEndPoint(folder.Control), ct);
+                    return new NetworkStream(socket, ownsSocket: true);
+                }
+                catch
+                {
+                    socket.Dispose();
+                    throw;
+                }
+            },
+        }
+    )
     {
         BaseAddress = new Uri("http://ingress/"),
         Timeout = RequestTimeout,
     };
 
     /// <returns>Null if no process answers.</returns>
-    public Task<IngressStatus?> TryStatusAsync(CancellationToken ct) => TrySendAsync(new HttpRequestMessage(HttpMethod.Get, ""), ct);
+    public Task<IngressStatus?> TryStatusAsync(CancellationToken ct) =>
+        TrySendAsync(new HttpRequestMessage(HttpMethod.Get, ""), ct);
 
     /// <returns>Null if no process answers. Otherwise the configuration is in effect.</returns>
     public Task<IngressStatus?> TryApplyAsync(byte[] config, CancellationToken ct) =>
@@ -50,9 +53,14 @@ internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDispo
             try
             {
                 using var response = await _http.SendAsync(request, ct);
-                return response.IsSuccessStatusCode ? JsonWithoutDefaults.Read<IngressStatus>(await response.Content.ReadAsByteArrayAsync(ct)) : null;
+                return response.IsSuccessStatusCode
+                    ? JsonWithoutDefaults.Read<IngressStatus>(await response.Content.ReadAsByteArrayAsync(ct))
+                    : null;
             }
-            catch (Exception ex) when (ex is HttpRequestException or JsonException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
+            catch (Exception ex)
+                when (ex is HttpRequestException or JsonException
+                    || (ex is OperationCanceledException && !ct.IsCancellationRequested)
+                )
             {
                 return null;
             }

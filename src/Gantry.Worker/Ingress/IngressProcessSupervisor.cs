@@ -10,11 +10,18 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Ingress;
 
 /// <summary>
-/// Runs the ingress of this node beside the worker, gives it each new configuration, and ends it when no service needs it.
-/// It outlives the worker, and the next worker finds it again.
+/// Runs the ingress of this node beside the worker, gives it each new configuration, and ends it when no service needs
+/// it. It outlives the worker, and the next worker finds it again.
 /// </summary>
 /// <param name="owner">The node's data folder.</param>
-internal sealed partial class IngressProcessSupervisor(IngressListenerSettings settings, IngressRuntimeFolder folder, string owner, IngressSecretResolver secrets, TimeProvider time, ILogger<IngressProcessSupervisor> log) : BackgroundService
+internal sealed partial class IngressProcessSupervisor(
+    IngressListenerSettings settings,
+    IngressRuntimeFolder folder,
+    string owner,
+    IngressSecretResolver secrets,
+    TimeProvider time,
+    ILogger<IngressProcessSupervisor> log
+) : BackgroundService
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
@@ -23,7 +30,9 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     /// <summary>While it starts.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>An ingress that takes no configuration for so long is broken, and must not hold up every update in the cluster.</summary>
+    /// <summary>
+    /// An ingress that takes no configuration for so long is broken, and must not hold up every update in the cluster.
+    /// </summary>
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
     private static readonly string Program = IngressStatus.GetProgramIdentity(Environment.ProcessPath ?? "");
@@ -58,7 +67,9 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         {
             _desired = config;
             if (settings.IsOn)
-                _pending = _pending is var (earlier, since) ? (Math.Min(earlier, version), since) : (version, time.GetTimestamp());
+                _pending = _pending is var (earlier, since)
+                    ? (Math.Min(earlier, version), since)
+                    : (version, time.GetTimestamp());
         }
 
         _changed.Release();
@@ -68,7 +79,9 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     public long GetAppliedVersion(long version)
     {
         lock (_lock)
-            return _pending is var (first, since) && time.GetElapsedTime(since) < MaxDelay ? Math.Min(version, first - 1) : version;
+            return _pending is var (first, since) && time.GetElapsedTime(since) < MaxDelay
+                ? Math.Min(version, first - 1)
+                : version;
     }
 
     /// <summary>Queries the ingress process for its current backends.</summary>
@@ -142,7 +155,15 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         }
 
         var httpsPort = FindPublisher(settings.Https, desired) is null ? settings.Https?.Port ?? 0 : 0;
-        var (config, missing) = await secrets.CompleteAsync(desired with { HttpsPort = httpsPort, TrustedProxies = settings.TrustedProxies, Limits = settings.Limits }, ct);
+        var (config, missing) = await secrets.CompleteAsync(
+            desired with
+            {
+                HttpsPort = httpsPort,
+                TrustedProxies = settings.TrustedProxies,
+                Limits = settings.Limits,
+            },
+            ct
+        );
         if (missing is not null && missing != _missing)
             LogMissing(missing);
         _missing = missing;
@@ -156,12 +177,18 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     private void Yield(IngressConfig desired)
     {
         Directory.CreateDirectory(folder.Path, OwnerOnly);
-        var ports = string.Join('\n', new[] { settings.Http, settings.Https }.Where(a => FindPublisher(a, desired) is not null).Select(a => a!.Port));
+        var ports = string.Join(
+            '\n',
+            new[] { settings.Http, settings.Https }
+                .Where(a => FindPublisher(a, desired) is not null)
+                .Select(a => a!.Port)
+        );
         if (!File.Exists(folder.Yielded) || File.ReadAllText(folder.Yielded) != ports)
             File.WriteAllText(folder.Yielded, ports);
     }
 
-    private static string? FindPublisher(IPEndPoint? address, IngressConfig desired) => desired.PublishedPorts.FirstOrDefault(p => p.Port == address?.Port)?.Service;
+    private static string? FindPublisher(IPEndPoint? address, IngressConfig desired) =>
+        desired.PublishedPorts.FirstOrDefault(p => p.Port == address?.Port)?.Service;
 
     /// <returns>Whether it runs this program with this configuration.</returns>
     private async Task<bool> IsRunningAsync(byte[] desired, CancellationToken ct)
@@ -225,7 +252,14 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
         _supervisor?.Dispose();
 
         // Do not inherit the worker's streams: their reader would block until the ingress exits too.
-        _supervisor = Process.Start(new ProcessStartInfo(folder.Program, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true });
+        _supervisor = Process.Start(
+            new ProcessStartInfo(folder.Program, arguments)
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
+        );
         LogStarted(_supervisor?.Id ?? 0);
     }
 
@@ -243,13 +277,20 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
 
     private async Task<string?> FindProblemAsync(IngressConfig desired, CancellationToken ct)
     {
-        var unavailable = File.Exists(folder.Unavailable) ? (await File.ReadAllLinesAsync(folder.Unavailable, ct)).Select(IPEndPoint.Parse).ToList() : [];
+        var unavailable = File.Exists(folder.Unavailable)
+            ? (await File.ReadAllLinesAsync(folder.Unavailable, ct)).Select(IPEndPoint.Parse).ToList()
+            : [];
         if (unavailable.Count == 0)
             return null;
         var listening = await ListeningPorts.ReadAsync(ct);
-        var problem = string.Join(' ', unavailable.Select(address => FindPublisher(address, desired) is { } service
-            ? $"Port {address.Port} is published by service {service}, so the ingress does not use it."
-            : $"The ingress cannot listen on {address}: it is in use by {listening.FindHolder(address.Address, address.Port, PortProtocol.Tcp, []) ?? "another process"}."));
+        var problem = string.Join(
+            ' ',
+            unavailable.Select(address =>
+                FindPublisher(address, desired) is { } service
+                    ? $"Port {address.Port} is published by service {service}, so the ingress does not use it."
+                    : $"The ingress cannot listen on {address}: it is in use by {listening.FindHolder(address.Address, address.Port, PortProtocol.Tcp, []) ?? "another process"}."
+            )
+        );
         if (problem != Problem)
             LogUnavailable(problem);
         return problem;
@@ -264,7 +305,10 @@ internal sealed partial class IngressProcessSupervisor(IngressListenerSettings s
     [LoggerMessage(LogLevel.Information, "Started the ingress (process {Id})")]
     private partial void LogStarted(int id);
 
-    [LoggerMessage(LogLevel.Information, "The ingress runs a different version of Gantry; replacing it without closing open connections")]
+    [LoggerMessage(
+        LogLevel.Information,
+        "The ingress runs a different version of Gantry; replacing it without closing open connections"
+    )]
     private partial void LogReplaced();
 
     [LoggerMessage(LogLevel.Warning, "{Reason}")]
@@ -289,5 +333,7 @@ internal sealed record IngressListenerSettings(IPEndPoint? Http, IPEndPoint? Htt
     public override string ToString() => string.Join(' ', Options);
 
     public IEnumerable<(string Option, string Address)> Options =>
-        new[] { ("--http", Http), ("--https", Https) }.Where(o => o.Item2 is not null).Select(o => (o.Item1, $"{o.Item2}"));
+        new[] { ("--http", Http), ("--https", Https) }
+            .Where(o => o.Item2 is not null)
+            .Select(o => (o.Item1, $"{o.Item2}"));
 }

@@ -19,10 +19,25 @@ internal sealed class IngressSecretResolver(Func<SecretKind, string, int, Cancel
         _known = [];
         var certificates = new List<IngressCertificate>();
         foreach (var certificate in config.Certificates)
-            certificates.Add(certificate with { Pem = await ResolveValue(SecretKind.Certificate, certificate.Name, certificate.Version, certificate.Fingerprint) });
+            certificates.Add(
+                certificate with
+                {
+                    Pem = await ResolveValue(
+                        SecretKind.Certificate,
+                        certificate.Name,
+                        certificate.Version,
+                        certificate.Fingerprint
+                    ),
+                }
+            );
         var passwords = new List<IngressBasicAuthSecret>();
         foreach (var secret in config.Passwords)
-            passwords.Add(secret with { Text = await ResolveValue(SecretKind.Secret, secret.Secret, secret.Version, secret.Fingerprint) });
+            passwords.Add(
+                secret with
+                {
+                    Text = await ResolveValue(SecretKind.Secret, secret.Secret, secret.Version, secret.Fingerprint),
+                }
+            );
         return (config with { Certificates = certificates, Passwords = passwords }, missing);
 
         async Task<string?> ResolveValue(SecretKind kind, string name, int version, string? fingerprint)
@@ -31,7 +46,9 @@ internal sealed class IngressSecretResolver(Func<SecretKind, string, int, Cancel
             {
                 try
                 {
-                    text = await fetch(kind, name, version, ct) is { } value ? Encoding.UTF8.GetString(value.Bytes) : null;
+                    text = await fetch(kind, name, version, ct) is { } value
+                        ? Encoding.UTF8.GetString(value.Bytes)
+                        : null;
                 }
                 catch (Exception ex) when (ex is not OperationCanceledException || !ct.IsCancellationRequested)
                 {

@@ -20,13 +20,16 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
     private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite });
+        new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite }
+    );
 
     private volatile T? _newest;
     private byte[] _written = [];
 
     /// <returns>Null if the file is missing or invalid.</returns>
-    /// <param name="checkedForm">Converts the content; throws <see cref="FormatException"/> if it is well-formed but wrong.</param>
+    /// <param name="checkedForm">
+    /// Converts the content; throws <see cref="FormatException"/> if it is well-formed but wrong.
+    /// </param>
     public TKnown? Load<TKnown>(Func<T, TKnown> checkedForm)
         where TKnown : class
     {

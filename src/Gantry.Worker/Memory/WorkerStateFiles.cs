@@ -6,13 +6,22 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Memory;
 
 /// <summary>State that a worker keeps in its data folder across restarts.</summary>
-internal sealed class WorkerStateFiles(string folder, TimeProvider time, ILogger<WorkerStateFiles> log) : BackgroundService
+internal sealed class WorkerStateFiles(string folder, TimeProvider time, ILogger<WorkerStateFiles> log)
+    : BackgroundService
 {
-    private readonly JsonStateFile<StoredServiceDiscoveryState> _routes =
-        new(Path.Combine(folder, "routes.json"), WorkerStateJsonContext.Default.StoredServiceDiscoveryState, time, log);
+    private readonly JsonStateFile<StoredServiceDiscoveryState> _routes = new(
+        Path.Combine(folder, "routes.json"),
+        WorkerStateJsonContext.Default.StoredServiceDiscoveryState,
+        time,
+        log
+    );
 
-    private readonly JsonStateFile<IReadOnlyList<PulledImage>> _images =
-        new(Path.Combine(folder, "images.json"), WorkerStateJsonContext.Default.IReadOnlyListPulledImage, time, log);
+    private readonly JsonStateFile<IReadOnlyList<PulledImage>> _images = new(
+        Path.Combine(folder, "images.json"),
+        WorkerStateJsonContext.Default.IReadOnlyListPulledImage,
+        time,
+        log
+    );
 
     /// <summary>Null if nothing is stored.</summary>
     public ServiceDiscoveryState? LoadRoutes() => _routes.Load(stored => stored.ToKnown());

@@ -3,12 +3,15 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.Worker.Memory;
 
-/// <summary>JSON format of the worker's memory. As with every stored record, only optional members may be added.</summary>
+/// <summary>
+/// JSON format of the worker's memory. As with every stored record, only optional members may be added.
+/// </summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     IgnoreReadOnlyProperties = true,
     RespectNullableAnnotations = true,
-    RespectRequiredConstructorParameters = true)]
+    RespectRequiredConstructorParameters = true
+)]
 [JsonSerializable(typeof(StoredServiceDiscoveryState))]
 [JsonSerializable(typeof(IReadOnlyList<PulledImage>))]
 internal sealed partial class WorkerStateJsonContext : JsonSerializerContext;

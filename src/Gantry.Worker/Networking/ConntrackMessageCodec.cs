@@ -70,7 +70,8 @@ internal static class ConntrackMessageCodec
             ReadEndpoint(original, addressAttribute: isIpv6 ? (ushort)4 : (ushort)2, portAttribute: 3),
             ReadEndpoint(reply, addressAttribute: isIpv6 ? (ushort)3 : (ushort)1, portAttribute: 2),
             mark.Length >= 4 ? BinaryPrimitives.ReadUInt32BigEndian(mark) : 0,
-            reply.ToArray())
+            reply.ToArray()
+        )
         {
             HasEnded = state is [TimeWait or Close, ..],
             IsUnanswered = state is [SynSent, ..],
@@ -78,17 +79,21 @@ internal static class ConntrackMessageCodec
     }
 
     // CTA_TUPLE_PROTO is 2, CTA_PROTO_NUM in it 1.
-    private static PortProtocol? ReadProtocol(ReadOnlySpan<byte> tuple) => Find(Find(tuple, 2), 1) switch
-    {
-        [Tcp, ..] => PortProtocol.Tcp,
-        [Udp, ..] => PortProtocol.Udp,
-        _ => null,
-    };
+    private static PortProtocol? ReadProtocol(ReadOnlySpan<byte> tuple) =>
+        Find(Find(tuple, 2), 1) switch
+        {
+            [Tcp, ..] => PortProtocol.Tcp,
+            [Udp, ..] => PortProtocol.Udp,
+            _ => null,
+        };
 
-    // CTA_TUPLE_IP is 1, with source 1 and destination 2, in IPv6 3 and 4; CTA_TUPLE_PROTO is 2, with source port 2, destination port 3.
-    private static IPEndPoint ReadEndpoint(ReadOnlySpan<byte> tuple, ushort addressAttribute, ushort portAttribute) => new(
-        new IPAddress(Find(Find(tuple, 1), addressAttribute)),
-        BinaryPrimitives.ReadUInt16BigEndian(Find(Find(tuple, 2), portAttribute)));
+    // CTA_TUPLE_IP is 1, with source 1 and destination 2, in IPv6 3 and 4; CTA_TUPLE_PROTO is 2, with source port 2,
+    // destination port 3.
+    private static IPEndPoint ReadEndpoint(ReadOnlySpan<byte> tuple, ushort addressAttribute, ushort portAttribute) =>
+        new(
+            new IPAddress(Find(Find(tuple, 1), addressAttribute)),
+            BinaryPrimitives.ReadUInt16BigEndian(Find(Find(tuple, 2), portAttribute))
+        );
 
     /// <returns>The attribute's value; empty if it is missing.</returns>
     private static ReadOnlySpan<byte> Find(ReadOnlySpan<byte> attributes, ushort type)

@@ -5,7 +5,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Worker.Networking;
 
-/// <summary>Lists and deletes the flows that the kernel tracks, over netlink: the tool <c>conntrack</c> is rarely installed.</summary>
+/// <summary>
+/// Lists and deletes the flows that the kernel tracks, over netlink: the tool <c>conntrack</c> is rarely installed.
+/// </summary>
 internal static class ConntrackTable
 {
     private const int NetlinkFamily = 16;
@@ -38,19 +40,22 @@ internal static class ConntrackTable
         catch (SocketException ex)
         {
             throw new NetworkingException(
-                $"Cannot read the connection tracking table of the kernel: {ex.Message}. Clients may still send traffic to replicas that have stopped.", ex);
+                $"Cannot read the connection tracking table of the kernel: {ex.Message}. Clients may still send traffic to replicas that have stopped.",
+                ex
+            );
         }
     }
 
     /// <summary>
-    /// Forgets the TCP connections to a container that have ended, before the engine does it. The kernel keeps each for two
-    /// minutes. The engine deletes them by the client's address and port once the container has stopped, and so cuts the new
-    /// connection of a client that was given the same port again: one in some ten thousand while a busy service is updated.
+    /// Forgets the TCP connections to a container that have ended, before the engine does it. The kernel keeps each for
+    /// two minutes. The engine deletes them by the client's address and port once the container has stopped, and so
+    /// cuts the new connection of a client that was given the same port again: one in some ten thousand while a busy
+    /// service is updated.
     /// </summary>
     /// <param name="container">A container that must no longer receive new connections.</param>
     /// <returns>
-    /// Whether a client is still connecting: on a busy machine its first packet can be on its way to the container for longer than
-    /// new rules take.
+    /// Whether a client is still connecting: on a busy machine its first packet can be on its way to the container for
+    /// longer than new rules take.
     /// </returns>
     public static bool ForgetEnded(IEnumerable<TaskAddress> container)
     {
@@ -83,7 +88,9 @@ internal static class ConntrackTable
         try
         {
             using var socket = Open();
-            return List(socket, flow => flow is { IsRouted: true, IsUnanswered: true } && containers.Contains(flow.Answering.Address)).Count > 0;
+            return List(socket, flow =>
+                    flow is { IsRouted: true, IsUnanswered: true } && containers.Contains(flow.Answering.Address)
+                ).Count > 0;
         }
         catch (Exception ex) when (ex is SocketException or NetworkingException)
         {
@@ -103,7 +110,11 @@ internal static class ConntrackTable
             {
                 var length = (int)MemoryMarshal.Read<uint>(part);
                 var type = MemoryMarshal.Read<ushort>(part[4..]);
-                if (type is ConntrackMessageCodec.Done or ConntrackMessageCodec.Error || length > part.Length || length == 0)
+                if (
+                    type is ConntrackMessageCodec.Done or ConntrackMessageCodec.Error
+                    || length > part.Length
+                    || length == 0
+                )
                     return flows;
                 if (ConntrackMessageCodec.ReadFlow(part[..length]) is { } flow && isWanted(flow))
                     flows.Add(flow);

@@ -2,14 +2,16 @@ using System.Globalization;
 
 namespace Gantry.Worker.Networking;
 
-/// <summary>The kernel's timeouts for tracked connections. A connection loses its address translation when its entry expires.</summary>
+/// <summary>
+/// The kernel's timeouts for tracked connections. A connection loses its address translation when its entry expires.
+/// </summary>
 internal static class ConntrackTimeouts
 {
     private const string Prefix = "/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_";
 
     /// <summary>
-    /// Keeps a connection that one side has closed as long as an open one, instead of 60 s: the other side may still answer.
-    /// kube-proxy raises the same setting. When the table is full, the kernel drops these entries early.
+    /// Keeps a connection that one side has closed as long as an open one, instead of 60 s: the other side may still
+    /// answer. kube-proxy raises the same setting. When the table is full, the kernel drops these entries early.
     /// </summary>
     /// <returns>Why it cannot be set; null if it is.</returns>
     public static string? TryKeepHalfClosed()
@@ -27,5 +29,6 @@ internal static class ConntrackTimeouts
         }
     }
 
-    private static long Read(string state) => long.Parse(File.ReadAllText(Prefix + state), CultureInfo.InvariantCulture);
+    private static long Read(string state) =>
+        long.Parse(File.ReadAllText(Prefix + state), CultureInfo.InvariantCulture);
 }

@@ -19,34 +19,56 @@ internal sealed record DesiredIpv6Networks(IReadOnlyList<Ipv6Network> All, Appli
 
     private const string NeighbourDiscovery = "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept";
 
-    public static DesiredIpv6Networks Build(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
+    public static DesiredIpv6Networks Build(
+        IReadOnlyList<AssignedNetwork> networks,
+        IReadOnlyList<DnsClientContainer> clients,
+        AppliedMeshConfig? mesh
+    )
     {
-        var open = networks.Where(n => n is { Ipv6Subnet: not null, Spec.Internal: false }).Select(n => n.Spec.Name).ToList();
+        var open = networks
+            .Where(n => n is { Ipv6Subnet: not null, Spec.Internal: false })
+            .Select(n => n.Spec.Name)
+            .ToList();
         List<Ipv6Network> all =
         [
             .. from network in networks
-               let reachable = ReachableReplicaAddresses.CreateForIpv6(network, clients, mesh)
-               where reachable is not null && network.Subnet is not null
-               select new Ipv6Network(reachable.Subnet, IPNetwork.Parse(network.Subnet ?? ""), [.. reachable.GetVirtualAddresses(network)])
-               {
-                   Remote =
-                   [
-                       .. from node in mesh?.Plan.Others ?? []
-                          from block in node.Ipv6Blocks.Select(b => IPNetwork.Parse(b))
-                          where reachable.Subnet.Contains(block.BaseAddress)
-                          select (block, node),
-                   ],
-                   Exits = network.Spec.Internal ? [.. clients.Where(c => c.Networks.Any(open.Contains)).SelectMany(c => c.Addresses).Where(reachable.Subnet.Contains)] : null,
-                   IsRouted = BridgeSubnet.IsOpen(network.Spec, "ipv6"),
-               },
+            let reachable = ReachableReplicaAddresses.CreateForIpv6(network, clients, mesh)
+            where reachable is not null && network.Subnet is not null
+            select new Ipv6Network(
+                reachable.Subnet,
+                IPNetwork.Parse(network.Subnet ?? ""),
+                [.. reachable.GetVirtualAddresses(network)]
+            )
+            {
+                Remote =
+                [
+                    .. from node in mesh?.Plan.Others ?? []
+                    from block in node.Ipv6Blocks.Select(b => IPNetwork.Parse(b))
+                    where reachable.Subnet.Contains(block.BaseAddress)
+                    select (block, node),
+                ],
+                Exits = network.Spec.Internal
+                    ?
+                    [
+                        .. clients
+                            .Where(c => c.Networks.Any(open.Contains))
+                            .SelectMany(c => c.Addresses)
+                            .Where(reachable.Subnet.Contains),
+                    ]
+                    : null,
+                IsRouted = BridgeSubnet.IsOpen(network.Spec, "ipv6"),
+            },
         ];
         return new DesiredIpv6Networks(all, all.Count == 0 ? null : mesh);
     }
 
-    /// <summary>Without WireGuard, an IPv6 route needs an IPv6 address of the other node, which its local network may not have.</summary>
+    /// <summary>
+    /// Without WireGuard, an IPv6 route needs an IPv6 address of the other node, which its local network may not have.
+    /// </summary>
     /// <param name="range">The node's part of the address pool.</param>
     /// <returns>A link-local address.</returns>
-    public static IPAddress GetNextHop(IPNetwork range) => new([.. NextHops.BaseAddress.GetAddressBytes()[..12], .. range.BaseAddress.GetAddressBytes()]);
+    public static IPAddress GetNextHop(IPNetwork range) =>
+        new([.. NextHops.BaseAddress.GetAddressBytes()[..12], .. range.BaseAddress.GetAddressBytes()]);
 
     /// <summary>The routes to other nodes, as <c>ip route</c> prints and reads them.</summary>
     public IEnumerable<string> GetRoutes() =>
@@ -55,47 +77,62 @@ internal sealed record DesiredIpv6Networks(IReadOnlyList<Ipv6Network> All, Appli
         let via = Mesh is { Plan.IsEncrypted: false } ? $" via {GetNextHop(IPNetwork.Parse(remote.Node.Range))}" : ""
         select $"{(remote.Block.GetHostBits() == 0 ? $"{remote.Block.BaseAddress}" : $"{remote.Block}")}{via} dev {Mesh?.Interface}";
 
-    /// <summary>Whether a flow to a virtual address goes to a container of these networks that a new flow would not go to.</summary>
+    /// <summary>
+    /// Whether a flow to a virtual address goes to a container of these networks that a new flow would not go to.
+    /// </summary>
     public bool IsStale(IPAddress destination, IPAddress answering) =>
-        All.Any(n => n.Subnet.Contains(destination) && !n.Virtual.Any(v => v.Address.Equals(destination) && v.Backends.Contains(answering)));
+        All.Any(n =>
+            n.Subnet.Contains(destination)
+            && !n.Virtual.Any(v => v.Address.Equals(destination) && v.Backends.Contains(answering))
+        );
 
-    /// <summary>The nftables script that replaces the table, in one transaction. The priorities are those of <see cref="NftablesScriptBuilder"/>.</summary>
-    public string BuildScript(string table) => $$"""
-        add table ip6 {{table}}
-        delete table ip6 {{table}}
-        table ip6 {{table}} {
-          chain spoof {
-            type filter hook prerouting priority -150; policy accept;
-            {{JoinLines(All.Select(n => $"ip6 saddr {n.Subnet} ct direction original fib saddr . iif oif missing drop"))}}
-          }
-          chain prerouting {
-            type nat hook prerouting priority -110; policy accept;
-            {{JoinLines(All.SelectMany(n => n.BuildTranslationRules()))}}
-          }
-          chain closed {
-            {{JoinLines(All.SelectMany(n => n.BuildIsolationRules()))}}
-          }
-          chain input {
-            type filter hook input priority -15; policy accept;
-            {{NeighbourDiscovery}}
-            jump closed
-          }
-          chain forward {
-            type filter hook forward priority -10; policy accept;
-            {{NeighbourDiscovery}}
-            {{(Mesh is null ? "" : $"oifname \"{Mesh.Interface}\" tcp flags & (syn|rst) == syn tcp option maxseg size set rt mtu")}}
-            ct state related accept
-            ct direction reply accept
-            jump closed
-            {{JoinLines(All.SelectMany(n => n.BuildAdmissionRules()))}}
-          }
-          chain postrouting {
-            type nat hook postrouting priority 90; policy accept;
-            {{JoinLines(All.SelectMany(n => n.BuildSourceNatRules()))}}
-          }
-        }
+    /// <summary>
+    /// The nftables script that replaces the table, in one transaction. The priorities are those of
+    /// <see cref="NftablesScriptBuilder"/>.
+    /// </summary>
+    public string BuildScript(string table) =>
+        $$"""
+            add table ip6 {{table}}
+            delete table ip6 {{table}}
+            table ip6 {{table}} {
+              chain spoof {
+                type filter hook prerouting priority -150; policy accept;
+                {{JoinLines(
+                All.Select(n => $"ip6 saddr {n.Subnet} ct direction original fib saddr . iif oif missing drop")
+            )}}
+              }
+              chain prerouting {
+                type nat hook prerouting priority -110; policy accept;
+                {{JoinLines(All.SelectMany(n => n.BuildTranslationRules()))}}
+              }
+              chain closed {
+                {{JoinLines(All.SelectMany(n => n.BuildIsolationRules()))}}
+              }
+              chain input {
+                type filter hook input priority -15; policy accept;
+                {{NeighbourDiscovery}}
+                jump closed
+              }
+              chain forward {
+                type filter hook forward priority -10; policy accept;
+                {{NeighbourDiscovery}}
+                {{(
+                Mesh is null
+                    ? ""
+                    : $"oifname \"{Mesh.Interface}\" tcp flags & (syn|rst) == syn tcp option maxseg size set rt mtu"
+            )}}
+                ct state related accept
+                ct direction reply accept
+                jump closed
+                {{JoinLines(All.SelectMany(n => n.BuildAdmissionRules()))}}
+              }
+              chain postrouting {
+                type nat hook postrouting priority 90; policy accept;
+                {{JoinLines(All.SelectMany(n => n.BuildSourceNatRules()))}}
+              }
+            }
 
-        """;
+            """;
 
     private static string JoinLines(IEnumerable<string> rules) => string.Join("\n    ", rules);
 }

@@ -23,7 +23,10 @@ internal static class HostInterfaces
             catch (Exception ex) when (ex is ArgumentException or NetworkInformationException or IOException)
             {
                 if (attempt == MaxAttempts)
-                    throw new NetworkingException($"Cannot read the network interfaces of this machine: {ex.Message}", ex);
+                    throw new NetworkingException(
+                        $"Cannot read the network interfaces of this machine: {ex.Message}",
+                        ex
+                    );
             }
         }
     }

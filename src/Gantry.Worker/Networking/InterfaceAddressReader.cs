@@ -10,15 +10,39 @@ internal static class InterfaceAddressReader
 
     /// <summary>Sorted by interface, without link-local addresses.</summary>
     /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
-    public static IReadOnlyList<string> Read() => [.. HostInterfaces.Select(i => (i.Name, Addresses: GetAddresses(i))).OrderBy(i => i.Name, StringComparer.Ordinal).SelectMany(i => i.Addresses)];
+    public static IReadOnlyList<string> Read() =>
+        [
+            .. HostInterfaces
+                .Select(i => (i.Name, Addresses: GetAddresses(i)))
+                .OrderBy(i => i.Name, StringComparer.Ordinal)
+                .SelectMany(i => i.Addresses),
+        ];
 
     /// <summary>The names of this machine's external interfaces.</summary>
     /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
-    public static IReadOnlyList<string> ListInterfaces() => [.. HostInterfaces.Select(i => (i.Name, IsOut: GetAddresses(i).Count > 0)).Where(i => i.IsOut).Select(i => i.Name).Order(StringComparer.Ordinal)];
+    public static IReadOnlyList<string> ListInterfaces() =>
+        [
+            .. HostInterfaces
+                .Select(i => (i.Name, IsOut: GetAddresses(i).Count > 0))
+                .Where(i => i.IsOut)
+                .Select(i => i.Name)
+                .Order(StringComparer.Ordinal),
+        ];
 
     private static IReadOnlyList<string> GetAddresses(NetworkInterface network) =>
-        network is { OperationalStatus: OperationalStatus.Up or OperationalStatus.Unknown, NetworkInterfaceType: not NetworkInterfaceType.Loopback }
+        network
+            is {
+                OperationalStatus: OperationalStatus.Up or OperationalStatus.Unknown,
+                NetworkInterfaceType: not NetworkInterfaceType.Loopback
+            }
         && !VirtualInterfacePrefixes.Any(prefix => network.Name.StartsWith(prefix, StringComparison.Ordinal))
-            ? [.. network.GetIPProperties().UnicastAddresses.Where(a => !a.Address.IsIPv6LinkLocal).Select(a => $"{a.Address}").Order(StringComparer.Ordinal)]
+            ?
+            [
+                .. network
+                    .GetIPProperties()
+                    .UnicastAddresses.Where(a => !a.Address.IsIPv6LinkLocal)
+                    .Select(a => $"{a.Address}")
+                    .Order(StringComparer.Ordinal),
+            ]
             : [];
 }

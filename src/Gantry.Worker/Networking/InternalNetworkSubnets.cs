@@ -20,10 +20,21 @@ internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<strin
     /// <summary>Whether one of its services is on another network too.</summary>
     public bool MayHaveExits { get; init; }
 
-    public static IReadOnlyList<InternalNetworkSubnets> Build(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients) =>
-        [.. networks.Where(n => n is { Spec: { Internal: true, SpansNodes: true }, Subnet: not null }).Select(n => Build(n, networks, clients))];
+    public static IReadOnlyList<InternalNetworkSubnets> Build(
+        IReadOnlyList<AssignedNetwork> networks,
+        IReadOnlyList<DnsClientContainer> clients
+    ) =>
+        [
+            .. networks
+                .Where(n => n is { Spec: { Internal: true, SpansNodes: true }, Subnet: not null })
+                .Select(n => Build(n, networks, clients)),
+        ];
 
-    private static InternalNetworkSubnets Build(AssignedNetwork network, IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients)
+    private static InternalNetworkSubnets Build(
+        AssignedNetwork network,
+        IReadOnlyList<AssignedNetwork> networks,
+        IReadOnlyList<DnsClientContainer> clients
+    )
     {
         var own = IPNetwork.Parse(network.Subnet ?? "");
         var others = networks.Where(n => n.Spec.Name != network.Spec.Name && n.Subnet is not null).ToList();
@@ -32,14 +43,20 @@ internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<strin
             Exits =
             [
                 .. from client in clients
-                   from address in client.Addresses.Where(own.Contains)
-                   let additional = others.Where(n => client.Networks.Contains(n.Spec.Name)).ToList()
-                   from range in additional.Exists(n => !n.Spec.Internal) ? [Anywhere] : additional.Where(n => n.Spec.SpansNodes).SelectMany(GetSubnets)
-                   select (address, range),
+                from address in client.Addresses.Where(own.Contains)
+                let additional = others.Where(n => client.Networks.Contains(n.Spec.Name)).ToList()
+                from range in additional.Exists(n => !n.Spec.Internal)
+                    ? [Anywhere]
+                    : additional.Where(n => n.Spec.SpansNodes).SelectMany(GetSubnets)
+                select (address, range),
             ],
-            MayHaveExits = others.SelectMany(n => n.Services ?? []).IntersectBy((network.Services ?? []).Select(s => (s.Stack, s.Service)), s => (s.Stack, s.Service)).Any(),
+            MayHaveExits = others
+                .SelectMany(n => n.Services ?? [])
+                .IntersectBy((network.Services ?? []).Select(s => (s.Stack, s.Service)), s => (s.Stack, s.Service))
+                .Any(),
         };
     }
 
-    private static IReadOnlyList<string> GetSubnets(AssignedNetwork network) => network.Parts.Count > 0 ? network.Parts : [network.Subnet ?? ""];
+    private static IReadOnlyList<string> GetSubnets(AssignedNetwork network) =>
+        network.Parts.Count > 0 ? network.Parts : [network.Subnet ?? ""];
 }

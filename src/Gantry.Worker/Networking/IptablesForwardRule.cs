@@ -16,8 +16,16 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
 
     private readonly string[] _rule =
     [
-        "-m", "connmark", "--mark", $"0x{NftablesScriptBuilder.Mark:x}/0x{NftablesScriptBuilder.Mark:x}",
-        "-m", "comment", "--comment", comment, "-j", "ACCEPT",
+        "-m",
+        "connmark",
+        "--mark",
+        $"0x{NftablesScriptBuilder.Mark:x}/0x{NftablesScriptBuilder.Mark:x}",
+        "-m",
+        "comment",
+        "--comment",
+        comment,
+        "-j",
+        "ACCEPT",
     ];
 
     /// <summary>Adds the rule if it is missing. Idempotent.</summary>
@@ -36,7 +44,8 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
             return isAdded;
         }
 
-        // A firewall that was reloaded has removed the call, until the engine restarts. At the end, its own rules come first.
+        // A firewall that was reloaded has removed the call, until the engine restarts. At the end, its own rules come
+        // first.
         if (forwardRules.Any(IsOurs))
             return isAdded;
         await RunAsync(["-A", forward, .. _rule], ct);
@@ -70,7 +79,8 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
     }
 
     /// <summary>Whether packets get from FORWARD to the engine's chain for others. Pure.</summary>
-    public static bool CallsEngineChain(IReadOnlyList<string> forwardRules) => forwardRules.Any(rule => rule.EndsWith($" -j {EngineChain}", StringComparison.Ordinal));
+    public static bool CallsEngineChain(IReadOnlyList<string> forwardRules) =>
+        forwardRules.Any(rule => rule.EndsWith($" -j {EngineChain}", StringComparison.Ordinal));
 
     private async Task<bool> EnsureInAsync(string chain, IReadOnlyList<string> rules, CancellationToken ct)
     {
@@ -111,8 +121,7 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
     [GeneratedRegex("\"[^\"]*\"|[^ ]+")]
     private static partial Regex WordRegex();
 
-    private async Task<(string Chain, IReadOnlyList<string> Rules)?> TryListAsync(
-        string chain, CancellationToken ct)
+    private async Task<(string Chain, IReadOnlyList<string> Rules)?> TryListAsync(string chain, CancellationToken ct)
     {
         var result = await SystemCommandResult.TryRunAsync(tool, ["-w", "5", "-S", chain], "", ct);
         if (result is not { IsOk: true })
@@ -128,7 +137,8 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
         {
             throw new NetworkingException(
                 $"'{tool} {string.Join(' ', arguments)}' failed: {result?.Errors.Trim() ?? "it is not installed"}. "
-                + "Published ports do not work until this is fixed.");
+                    + "Published ports do not work until this is fixed."
+            );
         }
     }
 }

@@ -20,11 +20,21 @@ internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IRead
     /// <summary>The file asks the engine to let others call its containers by their addresses.</summary>
     public bool IsRouted { get; init; }
 
-    /// <summary>The addresses that containers look for on their bridge, and that only the node can answer for.</summary>
-    public IEnumerable<IPAddress> GetProxiedAddresses() => Remote.SelectMany(r => r.Block.Split(hostBits: 0)).Select(one => one.BaseAddress).Concat(Virtual.Select(v => v.Address));
+    /// <summary>
+    /// The addresses that containers look for on their bridge, and that only the node can answer for.
+    /// </summary>
+    public IEnumerable<IPAddress> GetProxiedAddresses() =>
+        Remote
+            .SelectMany(r => r.Block.Split(hostBits: 0))
+            .Select(one => one.BaseAddress)
+            .Concat(Virtual.Select(v => v.Address));
 
     public IEnumerable<string> BuildTranslationRules() =>
-        Virtual.SelectMany(v => v.Translations, (v, translation) => $"ip6 daddr {v.Address} ip6 saddr {Subnet} {NftablesScriptBuilder.SetVirtualMark} {translation}");
+        Virtual.SelectMany(
+            v => v.Translations,
+            (v, translation) =>
+                $"ip6 daddr {v.Address} ip6 saddr {Subnet} {NftablesScriptBuilder.SetVirtualMark} {translation}"
+        );
 
     // Dropped, not rejected: a container's address is known only once it runs, and its first packet is sent again.
     public IEnumerable<string> BuildIsolationRules()

@@ -5,9 +5,9 @@ using Gantry.Worker.Networking.Mesh;
 namespace Gantry.Worker.Networking;
 
 /// <summary>
-/// Reconciles the kernel with <see cref="DesiredIpv6Networks"/>: a table <c>ip6 gantry_…</c>, a rule in DOCKER-USER, routes to other
-/// nodes, and neighbour proxy entries on the bridges. All of it outlives the process; a node without IPv6 networks has none of it.
-/// Not for concurrent use.
+/// Reconciles the kernel with <see cref="DesiredIpv6Networks"/>: a table <c>ip6 gantry_…</c>, a rule in DOCKER-USER,
+/// routes to other nodes, and neighbour proxy entries on the bridges. All of it outlives the process; a node without
+/// IPv6 networks has none of it. Not for concurrent use.
 /// </summary>
 internal sealed class Ipv6NetworkReconciler(string table)
 {
@@ -82,7 +82,11 @@ internal sealed class Ipv6NetworkReconciler(string table)
     {
         var backends = desired.All.SelectMany(n => n.Virtual).SelectMany(v => v.Backends).ToHashSet();
         if (_backends?.IsSubsetOf(backends) != true)
-            ConntrackTable.Forget(flow => flow.Protocol == PortProtocol.Udp && (flow.Mark & ServiceVirtualAddresses.Mark) != 0 && desired.IsStale(flow.Destination.Address, flow.Answering.Address));
+            ConntrackTable.Forget(flow =>
+                flow.Protocol == PortProtocol.Udp
+                && (flow.Mark & ServiceVirtualAddresses.Mark) != 0
+                && desired.IsStale(flow.Destination.Address, flow.Answering.Address)
+            );
         _backends = backends;
     }
 
@@ -92,13 +96,22 @@ internal sealed class Ipv6NetworkReconciler(string table)
         foreach (var bridge in desired.Bridges)
             await LocalBridges.EnableProxyNdpAsync(bridge, ct);
 
-        // "fd00::20/123 via fe80::1 dev eth0 pref medium", "fd00::21 dev br-0a proxy", "2: eth0 inet6 fe80::1/128 metric 2001 scope link"
-        var routes = (await ReadAsync(["route", "show", "metric", _metric], ct)).Select(words => string.Join(' ', words[..(Array.IndexOf(words, "dev") + 2)]));
-        var proxies = (await ReadAsync(["neighbour", "show", "proxy"], ct)).Where(words => desired.Bridges.Contains(words[2])).Select(words => string.Join(' ', words[..3]));
-        var addresses = (await ReadAsync(["address", "show", "to", $"{DesiredIpv6Networks.NextHops}"], ct)).Where(words => words.Contains(_metric)).Select(words => $"{words[3]} dev {words[1]}");
+        // "fd00::20/123 via fe80::1 dev eth0 pref medium", "fd00::21 dev br-0a proxy", "2: eth0 inet6 fe80::1/128
+        // metric 2001 scope link"
+        var routes = (await ReadAsync(["route", "show", "metric", _metric], ct)).Select(words =>
+            string.Join(' ', words[..(Array.IndexOf(words, "dev") + 2)])
+        );
+        var proxies = (await ReadAsync(["neighbour", "show", "proxy"], ct))
+            .Where(words => desired.Bridges.Contains(words[2]))
+            .Select(words => string.Join(' ', words[..3]));
+        var addresses = (await ReadAsync(["address", "show", "to", $"{DesiredIpv6Networks.NextHops}"], ct))
+            .Where(words => words.Contains(_metric))
+            .Select(words => $"{words[3]} dev {words[1]}");
         List<string> commands =
         [
-            .. BuildDiffCommands(addresses, desired.Addresses, (verb, a) => $"address {verb} {a} metric {_metric} nodad noprefixroute"),
+            .. BuildDiffCommands(addresses, desired.Addresses, (verb, a) =>
+                $"address {verb} {a} metric {_metric} nodad noprefixroute"
+            ),
             .. BuildDiffCommands(routes, desired.Routes, (verb, r) => $"route {verb} {r} metric {_metric}"),
             .. BuildDiffCommands(proxies, desired.Proxies, (verb, p) => $"neighbour {verb} proxy {p}"),
         ];
@@ -107,30 +120,60 @@ internal sealed class Ipv6NetworkReconciler(string table)
         return commands.Count > 0;
     }
 
-    private static IEnumerable<string> BuildDiffCommands(IEnumerable<string> found, HashSet<string> desired, Func<string, string, string> command)
+    private static IEnumerable<string> BuildDiffCommands(
+        IEnumerable<string> found,
+        HashSet<string> desired,
+        Func<string, string, string> command
+    )
     {
         var have = found.ToHashSet();
-        return [.. have.Except(desired).Select(one => command("delete", one)), .. desired.Except(have).Select(one => command("replace", one))];
+        return
+        [
+            .. have.Except(desired).Select(one => command("delete", one)),
+            .. desired.Except(have).Select(one => command("replace", one)),
+        ];
     }
 
     private static async Task<IEnumerable<string[]>> ReadAsync(IReadOnlyList<string> arguments, CancellationToken ct) =>
-        (await MeshInterface.RunAsync(["-6", "-o", .. arguments], ct)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        (await MeshInterface.RunAsync(["-6", "-o", .. arguments], ct))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
     private Task<string?> ListAsync(CancellationToken ct) => NftablesCommandResult.ListAsync($"ip6 {table}", ct);
 
     /// <summary>How packets find their next hop, each entry in the syntax of the command <c>ip</c>.</summary>
-    private sealed record Neighbourhood(HashSet<string> Bridges, HashSet<string> Addresses, HashSet<string> Routes, HashSet<string> Proxies)
+    private sealed record Neighbourhood(
+        HashSet<string> Bridges,
+        HashSet<string> Addresses,
+        HashSet<string> Routes,
+        HashSet<string> Proxies
+    )
     {
         public static Neighbourhood FromNetworks(DesiredIpv6Networks desired)
         {
-            var bridges = LocalSubnet.ReadAll().Join(desired.All, c => c.Range, n => n.Ipv4Subnet, (c, n) => (Name: c.Interface, Network: n)).Where(b => b.Name != desired.Mesh?.Interface).ToList();
+            var bridges = LocalSubnet
+                .ReadAll()
+                .Join(desired.All, c => c.Range, n => n.Ipv4Subnet, (c, n) => (Name: c.Interface, Network: n))
+                .Where(b => b.Name != desired.Mesh?.Interface)
+                .ToList();
             return new Neighbourhood(
                 [.. bridges.Select(b => b.Name)],
-                desired.Mesh is { Plan.IsEncrypted: false } mesh ? [$"{new IPNetwork(DesiredIpv6Networks.GetNextHop(mesh.Plan.Own), 128)} dev {mesh.Interface}"] : [],
+                desired.Mesh is { Plan.IsEncrypted: false } mesh
+                    ? [$"{new IPNetwork(DesiredIpv6Networks.GetNextHop(mesh.Plan.Own), 128)} dev {mesh.Interface}"]
+                    : [],
                 [.. desired.GetRoutes()],
-                [.. bridges.SelectMany(b => b.Network.GetProxiedAddresses().Select(address => $"{address} dev {b.Name}"))]);
+                [
+                    .. bridges.SelectMany(b =>
+                        b.Network.GetProxiedAddresses().Select(address => $"{address} dev {b.Name}")
+                    ),
+                ]
+            );
         }
 
-        public bool IsSameAs(Neighbourhood other) => Bridges.SetEquals(other.Bridges) && Addresses.SetEquals(other.Addresses) && Routes.SetEquals(other.Routes) && Proxies.SetEquals(other.Proxies);
+        public bool IsSameAs(Neighbourhood other) =>
+            Bridges.SetEquals(other.Bridges)
+            && Addresses.SetEquals(other.Addresses)
+            && Routes.SetEquals(other.Routes)
+            && Proxies.SetEquals(other.Proxies);
     }
 }

@@ -6,8 +6,9 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Networking;
 
 /// <summary>
-/// Answers published TCP ports on the node's IPv6 addresses. Packet rules cannot translate IPv6 to a container's IPv4 address, so
-/// each connection is passed on to the same port over IPv4, where the rules choose a replica. The container sees the node as its client.
+/// Answers published TCP ports on the node's IPv6 addresses. Packet rules cannot translate IPv6 to a container's IPv4
+/// address, so each connection is passed on to the same port over IPv4, where the rules choose a replica. The container
+/// sees the node as its client.
 /// </summary>
 internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
 {
@@ -22,8 +23,8 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
     public IEnumerable<IPEndPoint> Bound => _listeners.Keys.Select(port => new IPEndPoint(IPAddress.IPv6Any, port));
 
     /// <summary>
-    /// Listens on exactly these ports. Open connections stay when a port is withdrawn. A port that another process has is tried again
-    /// at the next call.
+    /// Listens on exactly these ports. Open connections stay when a port is withdrawn. A port that another process has
+    /// is tried again at the next call.
     /// </summary>
     public void Listen(IReadOnlySet<int> ports)
     {
@@ -90,7 +91,10 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
 
     private async Task ForwardAsync(Socket client, int port)
     {
-        using var service = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        using var service = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+        {
+            NoDelay = true,
+        };
         try
         {
             client.NoDelay = true;
@@ -113,7 +117,9 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
         }
     }
 
-    /// <summary>Copies one direction to its end, and passes the end on: a client may close its half and wait for the answer.</summary>
+    /// <summary>
+    /// Copies one direction to its end, and passes the end on: a client may close its half and wait for the answer.
+    /// </summary>
     private async Task CopyAsync(NetworkStream from, NetworkStream to)
     {
         try

@@ -12,7 +12,9 @@ internal sealed class LeavingBackends(TimeProvider time)
 {
     public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>TCP repeats a first packet after 1, 3 and 7 s at the latest. A container that was killed never answers.</summary>
+    /// <summary>
+    /// TCP repeats a first packet after 1, 3 and 7 s at the latest. A container that was killed never answers.
+    /// </summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(8);
 
     private readonly HashSet<IPAddress> _left = [];

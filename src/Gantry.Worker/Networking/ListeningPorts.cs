@@ -30,8 +30,15 @@ internal sealed class ListeningPorts
     public static async Task<ListeningPorts> ReadAsync(string proc, CancellationToken ct)
     {
         var listeners = new List<ListeningSocket>();
-        foreach (var (file, protocol) in (IEnumerable<(string, PortProtocol)>)
-            [("tcp", PortProtocol.Tcp), ("tcp6", PortProtocol.Tcp), ("udp", PortProtocol.Udp), ("udp6", PortProtocol.Udp)])
+        foreach (
+            var (file, protocol) in (IEnumerable<(string, PortProtocol)>)
+                [
+                    ("tcp", PortProtocol.Tcp),
+                    ("tcp6", PortProtocol.Tcp),
+                    ("udp", PortProtocol.Udp),
+                    ("udp6", PortProtocol.Udp),
+                ]
+        )
         {
             var path = Path.Combine(proc, "net", file);
 
@@ -45,12 +52,22 @@ internal sealed class ListeningPorts
 
     /// <param name="hostIp">Null for every address; then any listener on the port conflicts, as for bind(2).</param>
     /// <param name="except">Listeners to ignore, such as <c>DnsServer.Bound</c>.</param>
-    /// <returns>The process that uses the port, as part of a sentence (<c>process nginx (pid 812) on 0.0.0.0:80</c>), or null.</returns>
+    /// <returns>
+    /// The process that uses the port, as part of a sentence (<c>process nginx (pid 812) on 0.0.0.0:80</c>), or null.
+    /// </returns>
     public string? FindHolder(
-        IPAddress? hostIp, int port, PortProtocol protocol, IReadOnlyCollection<IPEndPoint> except)
+        IPAddress? hostIp,
+        int port,
+        PortProtocol protocol,
+        IReadOnlyCollection<IPEndPoint> except
+    )
     {
-        var holder = _listeners.FirstOrDefault(l => l.Protocol == protocol && l.EndPoint.Port == port
-            && Overlaps(hostIp, l.EndPoint.Address) && !except.Contains(l.EndPoint));
+        var holder = _listeners.FirstOrDefault(l =>
+            l.Protocol == protocol
+            && l.EndPoint.Port == port
+            && Overlaps(hostIp, l.EndPoint.Address)
+            && !except.Contains(l.EndPoint)
+        );
         return holder is null ? null : $"{FindOwner(holder.Inode)} on {holder.EndPoint}";
     }
 
@@ -74,7 +91,9 @@ internal sealed class ListeningPorts
         }
     }
 
-    /// <summary>Parses "0100007F:1F90": four-byte words in the machine's byte order, here little-endian, then the port.</summary>
+    /// <summary>
+    /// Parses "0100007F:1F90": four-byte words in the machine's byte order, here little-endian, then the port.
+    /// </summary>
     private static IPEndPoint? TryParse(string text)
     {
         if (text.Split(':') is not [var address, var port] || address.Length is not (8 or 32))
@@ -92,11 +111,17 @@ internal sealed class ListeningPorts
     private string FindOwner(string inode)
     {
         var requested = $"socket:[{inode}]";
-        foreach (var process in Directory.EnumerateDirectories(_proc).Where(d => int.TryParse(Path.GetFileName(d), out _)))
+        foreach (
+            var process in Directory.EnumerateDirectories(_proc).Where(d => int.TryParse(Path.GetFileName(d), out _))
+        )
         {
             try
             {
-                if (Directory.EnumerateFiles(Path.Combine(process, "fd")).Any(fd => new FileInfo(fd).LinkTarget == requested))
+                if (
+                    Directory
+                        .EnumerateFiles(Path.Combine(process, "fd"))
+                        .Any(fd => new FileInfo(fd).LinkTarget == requested)
+                )
                 {
                     var name = File.ReadAllText(Path.Combine(process, "comm")).Trim();
                     return $"process {name} (pid {Path.GetFileName(process)})";

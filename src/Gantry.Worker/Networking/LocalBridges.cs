@@ -3,7 +3,9 @@ using System.Net.NetworkInformation;
 
 namespace Gantry.Worker.Networking;
 
-/// <summary>Finds the host's interfaces with container subnets, and applies the kernel settings that we need on them.</summary>
+/// <summary>
+/// Finds the host's interfaces with container subnets, and applies the kernel settings that we need on them.
+/// </summary>
 internal static class LocalBridges
 {
     private const string Settings = "/proc/sys/net/ipv4/conf";
@@ -19,7 +21,8 @@ internal static class LocalBridges
         HostInterfaces.Select(GetAddresses).SelectMany(addresses => addresses).FirstOrDefault(range.Contains);
 
     /// <summary>Whether an address belongs to this host.</summary>
-    public static bool IsLocal(IPAddress address) => IPAddress.IsLoopback(address)
+    public static bool IsLocal(IPAddress address) =>
+        IPAddress.IsLoopback(address)
         || HostInterfaces.Select(GetAddresses).Any(addresses => addresses.Contains(address));
 
     /// <summary>
@@ -39,7 +42,8 @@ internal static class LocalBridges
     /// </summary>
     public static async Task EnableProxyArpAsync(string bridge, CancellationToken ct)
     {
-        const string Consequence = "Without this setting, containers cannot reach containers of the same network on other nodes.";
+        const string Consequence =
+            "Without this setting, containers cannot reach containers of the same network on other nodes.";
         await SetAsync(Path.Combine(Neighbours, bridge, "proxy_delay"), on: false, Consequence, ct);
         await SetAsync(Path.Combine(Settings, bridge, "proxy_arp"), on: true, Consequence, ct);
     }
@@ -51,11 +55,14 @@ internal static class LocalBridges
         await SetAsync($"/proc/sys/net/ipv6/neigh/{bridge}/proxy_delay", on: false, Consequence, ct);
         await SetAsync($"/proc/sys/net/ipv6/conf/{bridge}/proxy_ndp", on: true, Consequence, ct);
 
-        // Containers check an address that they know with a packet to the address itself. Older kernels look only here for those.
+        // Containers check an address that they know with a packet to the address itself. Older kernels look only here
+        // for those.
         await SetAsync("/proc/sys/net/ipv6/conf/all/proxy_ndp", on: true, Consequence, ct);
     }
 
-    /// <returns>Folders of the bridge's ports, one for each container on it; none if the bridge no longer exists.</returns>
+    /// <returns>
+    /// Folders of the bridge's ports, one for each container on it; none if the bridge no longer exists.
+    /// </returns>
     public static IReadOnlyList<string> ListPorts(string bridge)
     {
         var ports = Path.Combine(Interfaces, bridge, "brif");
@@ -76,9 +83,15 @@ internal static class LocalBridges
     /// </summary>
     /// <param name="port">One of <see cref="ListPorts"/>.</param>
     public static Task SetHairpinAsync(string port, bool on, CancellationToken ct) =>
-        SetAsync(Path.Combine(port, "hairpin_mode"), on, "Without this setting, a container cannot reach itself through a published port.", ct);
+        SetAsync(
+            Path.Combine(port, "hairpin_mode"),
+            on,
+            "Without this setting, a container cannot reach itself through a published port.",
+            ct
+        );
 
-    private static List<IPAddress> GetAddresses(NetworkInterface nic) => [.. nic.GetIPProperties().UnicastAddresses.Select(a => a.Address)];
+    private static List<IPAddress> GetAddresses(NetworkInterface nic) =>
+        [.. nic.GetIPProperties().UnicastAddresses.Select(a => a.Address)];
 
     private static async Task<bool> SetAsync(string file, bool on, string consequence, CancellationToken ct)
     {
@@ -100,7 +113,9 @@ internal static class LocalBridges
     }
 }
 
-/// <summary>An external network's range on this node, which somebody else assigned, and the address of its bridge.</summary>
+/// <summary>
+/// An external network's range on this node, which somebody else assigned, and the address of its bridge.
+/// </summary>
 /// <param name="Subnet">CIDR, IPv4.</param>
 /// <param name="Gateway">The address on which our DNS server listens.</param>
 /// <param name="IsInternal">Whether the network denies its containers external access.</param>

@@ -36,10 +36,19 @@ internal sealed record LocalSubnet(string Interface, IPNetwork Range)
         var ranges = new List<LocalSubnet>();
         foreach (var line in routes.Split('\n').Skip(1))
         {
-            if (line.Split('\t', StringSplitOptions.TrimEntries) is [var name, var destination, var gateway, _, _, _, _, var mask, ..]
-                && ParseHex(gateway) == 0 && ParseHex(destination) != 0)
+            if (
+                line.Split('\t', StringSplitOptions.TrimEntries)
+                    is [var name, var destination, var gateway, _, _, _, _, var mask, ..]
+                && ParseHex(gateway) == 0
+                && ParseHex(destination) != 0
+            )
             {
-                ranges.Add(new LocalSubnet(name, new IPNetwork(new IPAddress(ParseHex(destination)), BitOperations.PopCount(ParseHex(mask)))));
+                ranges.Add(
+                    new LocalSubnet(
+                        name,
+                        new IPNetwork(new IPAddress(ParseHex(destination)), BitOperations.PopCount(ParseHex(mask)))
+                    )
+                );
             }
         }
 

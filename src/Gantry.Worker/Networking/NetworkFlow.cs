@@ -5,12 +5,20 @@ namespace Gantry.Worker.Networking;
 
 /// <summary>A TCP connection or UDP flow in the kernel's connection tracking.</summary>
 /// <param name="Destination">The address to which the client sends.</param>
-/// <param name="Answering">The address that replies: the backend if the flow was translated, else the destination itself.</param>
-/// <param name="Reply">
-/// The kernel's raw bytes for the direction of the answers; they identify the flow when it is deleted. Those of the client's
-/// direction would not: a client may have opened a new flow from the same port to another backend meanwhile.
+/// <param name="Answering">
+/// The address that replies: the backend if the flow was translated, else the destination itself.
 /// </param>
-internal sealed record NetworkFlow(PortProtocol Protocol, IPEndPoint Destination, IPEndPoint Answering, uint Mark, byte[] Reply)
+/// <param name="Reply">
+/// The kernel's raw bytes for the direction of the answers; they identify the flow when it is deleted. Those of the
+/// client's direction would not: a client may have opened a new flow from the same port to another backend meanwhile.
+/// </param>
+internal sealed record NetworkFlow(
+    PortProtocol Protocol,
+    IPEndPoint Destination,
+    IPEndPoint Answering,
+    uint Mark,
+    byte[] Reply
+)
 {
     /// <summary>Whether both sides have closed a TCP connection.</summary>
     public bool HasEnded { get; init; }
@@ -22,20 +30,23 @@ internal sealed record NetworkFlow(PortProtocol Protocol, IPEndPoint Destination
     public bool IsRouted => (Mark & NftablesScriptBuilder.Mark) != 0;
 
     /// <summary>
-    /// Whether the UDP flow over IPv4 goes to a different place than a new flow would. Rules apply only to a flow's first packet, and
-    /// a UDP flow ends only by silence, so a client that keeps sending would stay with a dead replica, or with no
-    /// backend if it started before the port was published. Pure.
+    /// Whether the UDP flow over IPv4 goes to a different place than a new flow would. Rules apply only to a flow's
+    /// first packet, and a UDP flow ends only by silence, so a client that keeps sending would stay with a dead
+    /// replica, or with no backend if it started before the port was published. Pure.
     /// </summary>
     /// <param name="isLocal">Whether an address belongs to this host.</param>
     public bool IsStale(DesiredNftablesRuleset ruleset, Func<IPAddress, bool> isLocal)
     {
-        var route = ruleset.Routes.Where(r => r.Protocol == PortProtocol.Udp && r.Port == Destination.Port)
+        var route = ruleset
+            .Routes.Where(r => r.Protocol == PortProtocol.Udp && r.Port == Destination.Port)
             .OrderBy(r => r.HostIp is null)
             .FirstOrDefault(r => r.HostIp is null || r.HostIp.Equals(Destination.Address));
 
         // A service that is removed and deployed again may get the same address.
         if ((Mark & ServiceVirtualAddresses.Mark) != 0)
-            return ruleset.Virtual.All.FirstOrDefault(v => v.Address.Equals(Destination.Address)) is { } service ? !service.Backends.Contains(Answering.Address) : IsInCluster(ruleset);
+            return ruleset.Virtual.All.FirstOrDefault(v => v.Address.Equals(Destination.Address)) is { } service
+                ? !service.Backends.Contains(Answering.Address)
+                : IsInCluster(ruleset);
 
         // Between nodes, containers call each other directly.
         if (IsRouted && Answering.Equals(Destination))
@@ -49,5 +60,7 @@ internal sealed record NetworkFlow(PortProtocol Protocol, IPEndPoint Destination
     // Other Gantry servers on this machine use the same mark.
     private bool IsInCluster(DesiredNftablesRuleset ruleset) =>
         ruleset.ContainerSubnets.Any(s => s.Contains(Answering.Address))
-        || ruleset.Mesh?.Plan.Others.SelectMany(MeshConfig.GetRanges).Any(range => IPNetwork.Parse(range).Contains(Answering.Address)) == true;
+        || ruleset
+            .Mesh?.Plan.Others.SelectMany(MeshConfig.GetRanges)
+            .Any(range => IPNetwork.Parse(range).Contains(Answering.Address)) == true;
 }

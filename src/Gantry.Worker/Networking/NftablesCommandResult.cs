@@ -22,11 +22,14 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     private static readonly BlockingCollection<Task<NftablesCommandResult>> Calls = Begin();
 
     /// <summary>
-    /// Where the container image sees the files of its host, if that has the command <c>nft</c>. It is used instead of the image's
-    /// library, which may be older: that of Debian 12 crashed on a host with Debian 13.
+    /// Where the container image sees the files of its host, if that has the command <c>nft</c>. It is used instead of
+    /// the image's library, which may be older: that of Debian 12 crashed on a host with Debian 13.
     /// </summary>
     private static readonly string? HostRoot =
-        Environment.GetEnvironmentVariable("GANTRY_HOST_ROOT") is { Length: > 0 } root && File.Exists($"{root}{HostCommand}") ? root : null;
+        Environment.GetEnvironmentVariable("GANTRY_HOST_ROOT") is { Length: > 0 } root
+        && File.Exists($"{root}{HostCommand}")
+            ? root
+            : null;
 
     public static bool IsInstalled => NativeLibrary.TryLoad(Library, out _);
 
@@ -38,9 +41,21 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     /// <exception cref="NetworkingException">The library is not installed.</exception>
     private static async Task<NftablesCommandResult> RunAsync(string commands, string[] arguments, CancellationToken ct)
     {
-        if (HostRoot is not null && await SystemCommandResult.TryRunAsync("chroot", [HostRoot, HostCommand, .. arguments], arguments is [.., "-"] ? commands : "", ct) is { } result)
+        if (
+            HostRoot is not null
+            && await SystemCommandResult.TryRunAsync(
+                "chroot",
+                [HostRoot, HostCommand, .. arguments],
+                arguments is [.., "-"] ? commands : "",
+                ct
+            )
+                is { } result
+        )
             return new NftablesCommandResult(result.IsOk, result.Output, result.Errors);
-        var call = new Task<NftablesCommandResult>(() => Run(commands), TaskCreationOptions.RunContinuationsAsynchronously);
+        var call = new Task<NftablesCommandResult>(
+            () => Run(commands),
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
         Calls.Add(call, ct);
         return await call;
     }
@@ -48,7 +63,10 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     /// <param name="table">Family and name, for example <c>ip filter</c>.</param>
     /// <returns>The table as JSON; null if it does not exist.</returns>
     public static async Task<string?> ListAsync(string table, CancellationToken ct) =>
-        await RunAsync($"list table {table}", ["--json", "--stateless", $"list table {table}"], ct) is { IsOk: true } result ? result.Output : null;
+        await RunAsync($"list table {table}", ["--json", "--stateless", $"list table {table}"], ct)
+            is { IsOk: true } result
+            ? result.Output
+            : null;
 
     /// <exception cref="NetworkingException">The kernel rejected the commands.</exception>
     public static async Task ChangeAsync(string commands, CancellationToken ct)
@@ -65,7 +83,10 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
             foreach (var call in calls.GetConsumingEnumerable())
                 call.RunSynchronously();
         })
-        { IsBackground = true, Name = "nftables" }.Start();
+        {
+            IsBackground = true,
+            Name = "nftables",
+        }.Start();
         return calls;
     }
 
@@ -76,7 +97,11 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
         {
             SetOutputFlags(context, StatelessJson);
             var isOk = BufferOutput(context) == 0 && BufferErrors(context) == 0 && RunCommands(context, commands) == 0;
-            return new NftablesCommandResult(isOk, ReadString(GetOutputBuffer(context)), ReadString(GetErrorBuffer(context)));
+            return new NftablesCommandResult(
+                isOk,
+                ReadString(GetOutputBuffer(context)),
+                ReadString(GetErrorBuffer(context))
+            );
         }
         finally
         {
@@ -92,7 +117,10 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
         }
         catch (DllNotFoundException ex)
         {
-            throw new NetworkingException($"Library '{Library}' not found, so ports cannot be published. Install the nftables package.", ex);
+            throw new NetworkingException(
+                $"Library '{Library}' not found, so ports cannot be published. Install the nftables package.",
+                ex
+            );
         }
     }
 

@@ -26,12 +26,18 @@ internal static class NftablesListingParser
         IEnumerable<PublishedPortKey> ports = [];
         foreach (var part in rule.GetProperty("expr").EnumerateArray())
         {
-            if (!part.TryGetProperty("match", out var match) || !match.GetProperty("left").TryGetProperty("payload", out var field))
+            if (
+                !part.TryGetProperty("match", out var match)
+                || !match.GetProperty("left").TryGetProperty("payload", out var field)
+            )
                 continue;
             var value = match.GetProperty("right");
             if (field.GetProperty("field").ValueEquals("daddr") && IPAddress.TryParse($"{value}", out var address))
                 hostIp = address;
-            else if (field.GetProperty("field").ValueEquals("dport") && ParseProtocol(field.GetProperty("protocol").GetString()) is { } protocol)
+            else if (
+                field.GetProperty("field").ValueEquals("dport")
+                && ParseProtocol(field.GetProperty("protocol").GetString()) is { } protocol
+            )
                 ports = ParsePorts(value).Select(port => new PublishedPortKey(null, port, protocol));
         }
 
@@ -46,11 +52,12 @@ internal static class NftablesListingParser
         return Enumerable.Range(ends[0].GetInt32(), ends[1].GetInt32() - ends[0].GetInt32() + 1);
     }
 
-    private static PortProtocol? ParseProtocol(string? name) => name switch
-    {
-        "tcp" => PortProtocol.Tcp,
-        "udp" => PortProtocol.Udp,
-        "sctp" => PortProtocol.Sctp,
-        _ => null,
-    };
+    private static PortProtocol? ParseProtocol(string? name) =>
+        name switch
+        {
+            "tcp" => PortProtocol.Tcp,
+            "udp" => PortProtocol.Udp,
+            "sctp" => PortProtocol.Sctp,
+            _ => null,
+        };
 }

@@ -27,7 +27,8 @@ internal static class NftablesScriptBuilder
     private const int MinRangeLength = 16;
 
     public static readonly string SetMark = $"ct mark set ct mark or {FormatHex(Mark)}";
-    public static readonly string SetVirtualMark = $"ct mark set ct mark or {FormatHex(Mark | ServiceVirtualAddresses.Mark)}";
+    public static readonly string SetVirtualMark =
+        $"ct mark set ct mark or {FormatHex(Mark | ServiceVirtualAddresses.Mark)}";
 
     /// <param name="bridges">Names of the interfaces with the container subnets.</param>
     /// <exception cref="ArgumentException">A route is impossible for any kernel; the message says which.</exception>
@@ -40,7 +41,12 @@ internal static class NftablesScriptBuilder
         AppendLine(script, $"add table ip {table}");
         AppendLine(script, $"delete table ip {table}");
         AppendLine(script, $"table ip {table} {{");
-        WriteSet(script, "container_subnets", "ipv4_addr; flags interval; auto-merge", SortSubnets(desired.ContainerSubnets));
+        WriteSet(
+            script,
+            "container_subnets",
+            "ipv4_addr; flags interval; auto-merge",
+            SortSubnets(desired.ContainerSubnets)
+        );
         WriteSet(script, "bridges", "ifname", bridges.Order(StringComparer.Ordinal).Select(name => $"\"{name}\""));
         WriteGuard(script);
         WritePorts(script, routes);
@@ -56,12 +62,14 @@ internal static class NftablesScriptBuilder
     }
 
     /// <summary>An expression that gives each new connection the next of the values.</summary>
-    public static string FormatRoundRobin(IReadOnlyList<string> values) => $"numgen inc mod {values.Count} map {{ {string.Join(", ", values.Select((value, i) => $"{i} : {value}"))} }}";
+    public static string FormatRoundRobin(IReadOnlyList<string> values) =>
+        $"numgen inc mod {values.Count} map {{ {string.Join(", ", values.Select((value, i) => $"{i} : {value}"))} }}";
 
     // A route for a single address must come before the route of the same port for all addresses.
     private static List<PortRoute> SortRoutes(IReadOnlyList<PortRoute> routes)
     {
-        var ordered = routes.OrderBy(r => r.HostIp is null)
+        var ordered = routes
+            .OrderBy(r => r.HostIp is null)
             .ThenBy(r => r.HostIp?.ToString(), StringComparer.Ordinal)
             .ThenBy(r => r.Protocol)
             .ThenBy(r => r.Port)
@@ -69,15 +77,18 @@ internal static class NftablesScriptBuilder
         foreach (var route in ordered)
             Check(route);
         if (ordered.GroupBy(r => (r.HostIp, r.Port, r.Protocol)).FirstOrDefault(g => g.Count() > 1) is { } duplicate)
-            throw new ArgumentException($"{Describe(duplicate.First())} has two routes. Merge the backends into one route.");
+            throw new ArgumentException(
+                $"{Describe(duplicate.First())} has two routes. Merge the backends into one route."
+            );
         return ordered;
     }
 
-    // The kernel takes 25 s to load a rule for each of 10,000 ports, at every change, and answers no other tool meanwhile.
+    // The kernel takes 25 s to load a rule for each of 10,000 ports, at every change, and answers no other tool
+    // meanwhile.
     private static List<(PortRoute First, int Last)> GroupIntoRanges(List<PortRoute> routes)
     {
         List<(PortRoute First, int Last)> ranges = [];
-        for (var start = 0; start < routes.Count;)
+        for (var start = 0; start < routes.Count; )
         {
             var end = start + 1;
             while (end < routes.Count && IsConsecutive(routes[end - 1], routes[end]))
@@ -105,7 +116,9 @@ internal static class NftablesScriptBuilder
         if (route.HostIp is not null)
             addresses = addresses.Prepend(route.HostIp);
         if (addresses.FirstOrDefault(a => a.AddressFamily != AddressFamily.InterNetwork) is { } invalid)
-            throw new ArgumentException($"{Describe(route)}: {invalid} is not an IPv4 address. Published ports only support IPv4.");
+            throw new ArgumentException(
+                $"{Describe(route)}: {invalid} is not an IPv4 address. Published ports only support IPv4."
+            );
         if (route.Backends.Select(backend => backend.Port).Append(route.Port).Any(port => port is < 1 or > 65535))
             throw new ArgumentException($"{Describe(route)}: ports must be from 1 to 65535.");
     }
@@ -142,7 +155,12 @@ internal static class NftablesScriptBuilder
     {
         if (networks.Count == 0)
             return;
-        WriteSet(script, "closed_exits", "ipv4_addr . ipv4_addr; flags interval", networks.SelectMany(n => n.Exits).Select(e => $"{e.From} . {e.To}").Distinct().Order(StringComparer.Ordinal));
+        WriteSet(
+            script,
+            "closed_exits",
+            "ipv4_addr . ipv4_addr; flags interval",
+            networks.SelectMany(n => n.Exits).Select(e => $"{e.From} . {e.To}").Distinct().Order(StringComparer.Ordinal)
+        );
         foreach (var hook in (string[])["forward", "input"])
         {
             AppendLine(script, $"  chain closed_{hook} {{");
@@ -150,9 +168,13 @@ internal static class NftablesScriptBuilder
             AppendLine(script, "    ip saddr . ip daddr @closed_exits accept");
             foreach (var network in networks)
             {
-                // A container's address is known only once it runs. A first packet that is dropped is sent again; a rejected one fails.
+                // A container's address is known only once it runs. A first packet that is dropped is sent again; a
+                // rejected one fails.
                 var verdict = network.MayHaveExits ? "drop" : "reject with icmp type admin-prohibited";
-                AppendLine(script, $"    ip saddr {network.Own} ip daddr != {{ {string.Join(", ", network.Parts)} }} ct direction original {verdict}");
+                AppendLine(
+                    script,
+                    $"    ip saddr {network.Own} ip daddr != {{ {string.Join(", ", network.Parts)} }} ct direction original {verdict}"
+                );
             }
 
             AppendLine(script, "  }");
@@ -176,12 +198,18 @@ internal static class NftablesScriptBuilder
 
     private static IEnumerable<string> BuildActions(PortRoute route, bool isRange)
     {
-        var backends = route.Backends.Distinct().OrderBy(b => b.Address.ToString(), StringComparer.Ordinal).ThenBy(b => b.Port).ToList();
+        var backends = route
+            .Backends.Distinct()
+            .OrderBy(b => b.Address.ToString(), StringComparer.Ordinal)
+            .ThenBy(b => b.Port)
+            .ToList();
         if (backends.Count > 1)
             yield return $"{SetMark} dnat ip to {FormatRoundRobin([.. backends.Select(b => isRange ? $"{b.Address}" : $"{b.Address} . {b.Port}")])}";
 
         // Without backends it must not fall through: a route of the same port for all addresses would match.
-        yield return backends is [var first, ..] ? $"{SetMark} dnat ip to {(isRange ? $"{first.Address}" : $"{first}")}" : "return";
+        yield return backends is [var first, ..]
+            ? $"{SetMark} dnat ip to {(isRange ? $"{first.Address}" : $"{first}")}"
+            : "return";
     }
 
     // Ten before the engine's own chains (-100 and 100): a port is either ours or the engine's, and ours is checked
@@ -205,14 +233,17 @@ internal static class NftablesScriptBuilder
         var isOurs = $"ct mark and {FormatHex(Mark)} == {FormatHex(Mark)} ct status dnat";
         AppendLine(script, "  chain postrouting {");
         AppendLine(script, "    type nat hook postrouting priority 90; policy accept;");
-        desired.Mesh?.WriteSources(script, $"ct mark and {FormatHex(Mark | ServiceVirtualAddresses.Mark)} == {FormatHex(Mark)} ct status dnat");
+        desired.Mesh?.WriteSources(
+            script,
+            $"ct mark and {FormatHex(Mark | ServiceVirtualAddresses.Mark)} == {FormatHex(Mark)} ct status dnat"
+        );
         AppendLine(script, $"    {isOurs} ip saddr 127.0.0.0/8 masquerade");
         AppendLine(script, $"    {isOurs} ip saddr @container_subnets masquerade");
         AppendLine(script, "  }");
     }
 
-    // The engine has such rules too. A firewall that is reloaded removes them until the engine restarts: its containers would be open
-    // to each other, and offline. The mesh has an isolation of its own.
+    // The engine has such rules too. A firewall that is reloaded removes them until the engine restarts: its containers
+    // would be open to each other, and offline. The mesh has an isolation of its own.
     private static void WriteEngineRules(StringBuilder script, DesiredNftablesRuleset desired)
     {
         if (desired.Bridges.Count == 0)
@@ -221,10 +252,19 @@ internal static class NftablesScriptBuilder
         AppendLine(script, "    type filter hook forward priority -5; policy accept;");
         AppendLine(script, "    ct state != new accept");
         AppendLine(script, "    ct status dnat accept");
-        foreach (var subnet in SortSubnets([.. desired.Bridges.Where(b => b.IsIsolated && desired.Mesh is null).Select(b => b.Subnet)]))
+        foreach (
+            var subnet in SortSubnets([
+                .. desired.Bridges.Where(b => b.IsIsolated && desired.Mesh is null).Select(b => b.Subnet),
+            ])
+        )
             AppendLine(script, $"    ip daddr {subnet} ip saddr != {subnet} drop");
         AppendLine(script, "  }");
-        WriteSet(script, "masqueraded", "ipv4_addr; flags interval; auto-merge", SortSubnets([.. desired.Bridges.Where(b => b.IsMasqueraded).Select(b => b.Subnet)]));
+        WriteSet(
+            script,
+            "masqueraded",
+            "ipv4_addr; flags interval; auto-merge",
+            SortSubnets([.. desired.Bridges.Where(b => b.IsMasqueraded).Select(b => b.Subnet)])
+        );
         AppendLine(script, "  chain outbound {");
         AppendLine(script, "    type nat hook postrouting priority 110; policy accept;");
         AppendLine(script, "    ip saddr @masqueraded ip daddr != @container_subnets ip daddr < 224.0.0.0 masquerade");
@@ -251,13 +291,14 @@ internal static class NftablesScriptBuilder
         return route.HostIp is null ? port : $"ip daddr {route.HostIp} {port}";
     }
 
-    private static string FormatProtocol(PortProtocol protocol) => protocol switch
-    {
-        PortProtocol.Tcp => "tcp",
-        PortProtocol.Udp => "udp",
-        PortProtocol.Sctp => "sctp",
-        _ => throw new ArgumentOutOfRangeException(nameof(protocol), protocol, null),
-    };
+    private static string FormatProtocol(PortProtocol protocol) =>
+        protocol switch
+        {
+            PortProtocol.Tcp => "tcp",
+            PortProtocol.Udp => "udp",
+            PortProtocol.Sctp => "sctp",
+            _ => throw new ArgumentOutOfRangeException(nameof(protocol), protocol, null),
+        };
 
     private static string FormatHex(uint value) => $"0x{value.ToString("x8", CultureInfo.InvariantCulture)}";
 

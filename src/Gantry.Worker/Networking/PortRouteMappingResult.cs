@@ -11,11 +11,18 @@ namespace Gantry.Worker.Networking;
 /// </summary>
 /// <param name="Problems">One sentence for each skipped route.</param>
 /// <param name="Held">The skipped routes whose port a local process uses.</param>
-internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IReadOnlyList<string> Problems, IReadOnlyList<ConflictingPort> Held)
+internal sealed record PortRouteMappingResult(
+    DesiredNftablesRuleset Routes,
+    IReadOnlyList<string> Problems,
+    IReadOnlyList<ConflictingPort> Held
+)
 {
     /// <param name="findHolder">Returns the process that uses a port; null if it is free or ours.</param>
     public static PortRouteMappingResult Create(
-        IReadOnlyList<AssignedPortRoute> routes, IReadOnlyList<AssignedNetwork> networks, Func<PortRoute, string?> findHolder)
+        IReadOnlyList<AssignedPortRoute> routes,
+        IReadOnlyList<AssignedNetwork> networks,
+        Func<PortRoute, string?> findHolder
+    )
     {
         var read = new List<PortRoute>();
         var owners = new Dictionary<PublishedPortKey, AssignedPortRoute>();
@@ -25,11 +32,18 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
         {
             if (Validate(route) is { } problem)
             {
-                problems.Add($"Port {route.Published}/{route.Protocol} of {route.Stack}_{route.Service} is not published: {problem}");
+                problems.Add(
+                    $"Port {route.Published}/{route.Protocol} of {route.Stack}_{route.Service} is not published: {problem}"
+                );
                 continue;
             }
 
-            var next = new PortRoute(ParseHostIp(route), route.Published, ParseProtocol(route.Protocol) ?? default, ParseBackends(route));
+            var next = new PortRoute(
+                ParseHostIp(route),
+                route.Published,
+                ParseProtocol(route.Protocol) ?? default,
+                ParseBackends(route)
+            );
             if (!owners.TryAdd(next.Key, route))
                 Merge(next, route);
             else if (findHolder(next) is { } holder)
@@ -41,7 +55,10 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
         List<IPNetwork> subnets = [];
         foreach (var network in networks)
         {
-            if (IPNetwork.TryParse(network.Subnet, out var subnet) && subnet.BaseAddress.AddressFamily == AddressFamily.InterNetwork)
+            if (
+                IPNetwork.TryParse(network.Subnet, out var subnet)
+                && subnet.BaseAddress.AddressFamily == AddressFamily.InterNetwork
+            )
                 subnets.Add(subnet);
         }
 
@@ -51,8 +68,10 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
         void RecordConflict(AssignedPortRoute route, string holder)
         {
             conflicts.Add(new ConflictingPort(route.Stack, route.Service, route.Published, route.Protocol, holder));
-            problems.Add($"Port {route.Published}/{route.Protocol} of {route.Stack}_{route.Service} is not published: it is in use by {holder}. "
-                + "It will be published as soon as the port is free. You can also choose another port.");
+            problems.Add(
+                $"Port {route.Published}/{route.Protocol} of {route.Stack}_{route.Service} is not published: it is in use by {holder}. "
+                    + "It will be published as soon as the port is free. You can also choose another port."
+            );
         }
 
         // Two entries of a service may mean the same port ("80:80" and "0.0.0.0:80:80"): the same containers answer.
@@ -61,8 +80,10 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
             var owner = owners[next.Key];
             if ((owner.Stack, owner.Service) != (route.Stack, route.Service))
             {
-                problems.Add($"Port {route.Published}/{route.Protocol} of {route.Stack}_{route.Service} is not published: "
-                    + $"it is already used by {owner.Stack}_{owner.Service}. Choose another port.");
+                problems.Add(
+                    $"Port {route.Published}/{route.Protocol} of {route.Stack}_{route.Service} is not published: "
+                        + $"it is already used by {owner.Stack}_{owner.Service}. Choose another port."
+                );
                 return;
             }
 
@@ -90,22 +111,27 @@ internal sealed record PortRouteMappingResult(DesiredNftablesRuleset Routes, IRe
     private static IPAddress? ParseHostIp(AssignedPortRoute route) =>
         IPAddress.TryParse(route.HostIp, out var address) && !IsEvery(address) ? address : null;
 
-    private static bool IsEvery(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+    private static bool IsEvery(IPAddress address) =>
+        address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
     // Skips only the invalid address; the service's other backends still answer.
     private static List<IPEndPoint> ParseBackends(AssignedPortRoute route) =>
-    [
-        .. from backend in route.Backends
-           let address = IPAddress.TryParse(backend.Address, out var parsed) && parsed.AddressFamily == AddressFamily.InterNetwork ? parsed : null
-           where address is not null && backend.Port is >= 1 and <= 65535
-           select new IPEndPoint(address, backend.Port),
-    ];
+        [
+            .. from backend in route.Backends
+            let address = IPAddress.TryParse(backend.Address, out var parsed)
+            && parsed.AddressFamily == AddressFamily.InterNetwork
+                ? parsed
+                : null
+            where address is not null && backend.Port is >= 1 and <= 65535
+            select new IPEndPoint(address, backend.Port),
+        ];
 
-    private static PortProtocol? ParseProtocol(string protocol) => protocol switch
-    {
-        "tcp" => PortProtocol.Tcp,
-        "udp" => PortProtocol.Udp,
-        "sctp" => PortProtocol.Sctp,
-        _ => null,
-    };
+    private static PortProtocol? ParseProtocol(string protocol) =>
+        protocol switch
+        {
+            "tcp" => PortProtocol.Tcp,
+            "udp" => PortProtocol.Udp,
+            "sctp" => PortProtocol.Sctp,
+            _ => null,
+        };
 }

@@ -24,7 +24,8 @@ internal sealed partial class PortRouteReconciler
     private string? _listing;
     private IReadOnlyList<string> _bridges = [];
 
-    // Containers that reach themselves already, and the bridge ports in hairpin mode: each container that starts needs one more.
+    // Containers that reach themselves already, and the bridge ports in hairpin mode: each container that starts needs
+    // one more.
     private HashSet<IPAddress> _reflected = [];
     private HashSet<string> _hairpins = [];
 
@@ -40,20 +41,27 @@ internal sealed partial class PortRouteReconciler
     public PortRouteReconciler(string suffix, ILogger<PortRouteReconciler> log)
     {
         if (!SuffixRegex().IsMatch(suffix))
-            throw new ArgumentException($"Invalid nftables table suffix '{suffix}': use 1 to 20 characters of a-z, 0-9 and _.", nameof(suffix));
+            throw new ArgumentException(
+                $"Invalid nftables table suffix '{suffix}': use 1 to 20 characters of a-z, 0-9 and _.",
+                nameof(suffix)
+            );
         _table = $"gantry_{suffix}";
         _forward = new IptablesForwardRule(_table);
         _ipv6 = new Ipv6NetworkReconciler(_table);
         _log = log;
     }
 
-    /// <summary>Why the rules for IPv6 could not be applied last time; null if they were. Those for IPv4 do not depend on them.</summary>
+    /// <summary>
+    /// Why the rules for IPv6 could not be applied last time; null if they were. Those for IPv4 do not depend on them.
+    /// </summary>
     public string? Ipv6Problem { get; private set; }
 
     /// <summary>Compares all routes with the kernel's rules, and repairs external changes.</summary>
     /// <exception cref="NetworkingException">A tool is missing or the kernel rejected the rules; the message says which
     /// and what to do.</exception>
-    /// <exception cref="ArgumentException">An invalid route: not IPv4, or a duplicate port. Nothing was changed.</exception>
+    /// <exception cref="ArgumentException">
+    /// An invalid route: not IPv4, or a duplicate port. Nothing was changed.
+    /// </exception>
     public async Task<PortRouteApplyResult> ApplyAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
         var (desired, bridges) = FilterExistingNetworks(assigned);
@@ -73,7 +81,9 @@ internal sealed partial class PortRouteReconciler
     public async Task FollowAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
         var (desired, bridges) = FilterExistingNetworks(assigned);
-        await (desired.IsEmpty || _script is null ? CompareAsync(desired, bridges, ct) : ChangeAsync(desired, bridges, ct));
+        await (
+            desired.IsEmpty || _script is null ? CompareAsync(desired, bridges, ct) : ChangeAsync(desired, bridges, ct)
+        );
         await ApplyIpv6Async(desired.Ipv6, isCompared: false, ct);
     }
 
@@ -107,12 +117,18 @@ internal sealed partial class PortRouteReconciler
         await SetHairpinsAsync(desired, ct);
     }
 
-    /// <summary>Reads the ports that the kernel routes for this suffix, including those set by a previous process.</summary>
+    /// <summary>
+    /// Reads the ports that the kernel routes for this suffix, including those set by a previous process.
+    /// </summary>
     /// <exception cref="NetworkingException">nftables is not installed.</exception>
     public async Task<IReadOnlySet<PublishedPortKey>> ReadRoutedPortsAsync(CancellationToken ct) =>
-        await ListAsync(ct) is { } listing ? NftablesListingParser.ParsePublishedPorts(listing) : new HashSet<PublishedPortKey>();
+        await ListAsync(ct) is { } listing
+            ? NftablesListingParser.ParsePublishedPorts(listing)
+            : new HashSet<PublishedPortKey>();
 
-    /// <summary>Removes everything with this suffix, and nothing else. Does not depend on what this process applied.</summary>
+    /// <summary>
+    /// Removes everything with this suffix, and nothing else. Does not depend on what this process applied.
+    /// </summary>
     public async Task RemoveAllAsync(CancellationToken ct)
     {
         if (await ListAsync(ct) is { } listing)
@@ -136,18 +152,34 @@ internal sealed partial class PortRouteReconciler
 
     // A network that is still to be created has no bridge and no containers. Leave our rules unchanged while the engine
     // creates it, because that changes rules too, and both would wait for the kernel.
-    private static (DesiredNftablesRuleset Wanted, IReadOnlyList<string> Bridges) FilterExistingNetworks(DesiredNftablesRuleset assigned)
+    private static (DesiredNftablesRuleset Wanted, IReadOnlyList<string> Bridges) FilterExistingNetworks(
+        DesiredNftablesRuleset assigned
+    )
     {
         var connected = LocalBridges.FindInSubnets(assigned.ContainerSubnets);
-        List<IPNetwork> created = [.. assigned.ContainerSubnets.Where(s => connected.Any(c => s.Contains(c.Range.BaseAddress)))];
-        var desired = assigned with { ContainerSubnets = created, Bridges = [.. assigned.Bridges.Where(b => created.Contains(b.Subnet))] };
+        List<IPNetwork> created =
+        [
+            .. assigned.ContainerSubnets.Where(s => connected.Any(c => s.Contains(c.Range.BaseAddress))),
+        ];
+        var desired = assigned with
+        {
+            ContainerSubnets = created,
+            Bridges = [.. assigned.Bridges.Where(b => created.Contains(b.Subnet))],
+        };
 
         // Published ports answer on loopback, also where a container of another node answers.
         var meshed = assigned.Mesh is { } mesh ? [mesh.Interface] : Array.Empty<string>();
-        return (desired, [.. connected.Select(c => c.Interface).Concat(meshed).Distinct().Order(StringComparer.Ordinal)]);
+        return (
+            desired,
+            [.. connected.Select(c => c.Interface).Concat(meshed).Distinct().Order(StringComparer.Ordinal)]
+        );
     }
 
-    private async Task<PortRouteApplyResult> CompareAsync(DesiredNftablesRuleset desired, IReadOnlyList<string> bridges, CancellationToken ct)
+    private async Task<PortRouteApplyResult> CompareAsync(
+        DesiredNftablesRuleset desired,
+        IReadOnlyList<string> bridges,
+        CancellationToken ct
+    )
     {
         if (desired.IsEmpty)
             return await ApplyNothingAsync(desired, ct);
@@ -195,7 +227,12 @@ internal sealed partial class PortRouteReconciler
     }
 
     // Until this succeeds, the kernel's state is unknown.
-    private async Task ReplaceAsync(string script, IReadOnlyList<string> bridges, IReadOnlyList<string> guarded, CancellationToken ct)
+    private async Task ReplaceAsync(
+        string script,
+        IReadOnlyList<string> bridges,
+        IReadOnlyList<string> guarded,
+        CancellationToken ct
+    )
     {
         (_script, _listing) = (null, null);
 
@@ -214,7 +251,11 @@ internal sealed partial class PortRouteReconciler
         var added = reflected.Except(_reflected).ToList();
         if (added.Count > 0)
         {
-            var bridges = LocalSubnet.ReadAll().Where(c => added.Exists(c.Range.Contains)).Select(c => c.Interface).Distinct();
+            var bridges = LocalSubnet
+                .ReadAll()
+                .Where(c => added.Exists(c.Range.Contains))
+                .Select(c => c.Interface)
+                .Distinct();
             foreach (var port in bridges.SelectMany(LocalBridges.ListPorts).Where(_hairpins.Add))
                 await LocalBridges.SetHairpinAsync(port, on: true, ct);
         }
@@ -227,11 +268,15 @@ internal sealed partial class PortRouteReconciler
         var hasUdp = desired.Routes.Any(route => route.Protocol == PortProtocol.Udp);
         var backends = desired.Virtual.All.SelectMany(v => v.Backends).ToHashSet();
 
-        // This walks over all connections of the host, so skip it where none can be stale: without a published UDP port, only
-        // a replica that left a service has some.
+        // This walks over all connections of the host, so skip it where none can be stale: without a published UDP
+        // port, only a replica that left a service has some.
         if (hasUdp || _mayHaveUdpFlows || !_virtualBackends.IsSubsetOf(backends))
         {
-            var forgotten = ConntrackTable.Forget(flow => flow.Protocol == PortProtocol.Udp && !flow.Destination.Address.IsIpv6() && flow.IsStale(desired, LocalBridges.IsLocal));
+            var forgotten = ConntrackTable.Forget(flow =>
+                flow.Protocol == PortProtocol.Udp
+                && !flow.Destination.Address.IsIpv6()
+                && flow.IsStale(desired, LocalBridges.IsLocal)
+            );
             if (forgotten > 0)
                 LogForgotten(forgotten);
         }
@@ -265,13 +310,19 @@ internal sealed partial class PortRouteReconciler
     [GeneratedRegex("^[a-z0-9_]{1,20}$")]
     private static partial Regex SuffixRegex();
 
-    [LoggerMessage(LogLevel.Warning, "Half-closed connections to services end after 60 s, because the kernel's timeout cannot be raised: {Reason}")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Half-closed connections to services end after 60 s, because the kernel's timeout cannot be raised: {Reason}"
+    )]
     partial void LogTimeoutKept(string reason);
 
     [LoggerMessage(LogLevel.Debug, "Updated {Count} UDP flows for the new routes")]
     partial void LogForgotten(int count);
 
-    [LoggerMessage(LogLevel.Warning, "Restored the firewall rules of published ports in table {Table}, which another program had changed")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Restored the firewall rules of published ports in table {Table}, which another program had changed"
+    )]
     partial void LogRepaired(string table);
 }
 

@@ -14,7 +14,9 @@ internal sealed class PublishedBackendAddresses
     /// <summary>Completes at the next change.</summary>
     public Task Change => _changed.Next;
 
-    /// <returns>Null until rules were applied for the first time: those of the previous process are still in place.</returns>
+    /// <returns>
+    /// Null until rules were applied for the first time: those of the previous process are still in place.
+    /// </returns>
     public bool? Contains(IReadOnlyList<TaskAddress> container) =>
         _addresses is { } known ? container.Any(a => known.Contains(a.Address)) : null;
 

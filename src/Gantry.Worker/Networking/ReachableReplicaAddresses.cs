@@ -7,19 +7,41 @@ using Gantry.Worker.Networking.Mesh;
 namespace Gantry.Worker.Networking;
 
 /// <summary>The replicas' addresses on a network, in one IP version, to which a packet of this node gets.</summary>
-internal sealed record ReachableReplicaAddresses(IPNetwork Subnet, bool IsBridge, IReadOnlySet<IPAddress>? Local, AppliedMeshConfig? Mesh)
+internal sealed record ReachableReplicaAddresses(
+    IPNetwork Subnet,
+    bool IsBridge,
+    IReadOnlySet<IPAddress>? Local,
+    AppliedMeshConfig? Mesh
+)
 {
-    public static ReachableReplicaAddresses Create(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
+    public static ReachableReplicaAddresses Create(
+        AssignedNetwork network,
+        IReadOnlyList<DnsClientContainer> clients,
+        AppliedMeshConfig? mesh
+    )
     {
-        // If the file names its subnet, it is the same on every node, and an address in it alone does not tell where it is.
+        // If the file names its subnet, it is the same on every node, and an address in it alone does not tell where it
+        // is.
         var isBridge = network.Spec is { External: false, IsBridge: true };
-        var local = isBridge && network.Spec.Subnet is not null ? clients.SelectMany(c => c.Addresses).ToHashSet() : null;
+        var local =
+            isBridge && network.Spec.Subnet is not null ? clients.SelectMany(c => c.Addresses).ToHashSet() : null;
         return new ReachableReplicaAddresses(IPNetwork.Parse(network.Subnet ?? ""), isBridge, local, mesh);
     }
 
     /// <returns>Null if the network has no IPv6 subnet.</returns>
-    public static ReachableReplicaAddresses? CreateForIpv6(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh) =>
-        network.Ipv6Subnet is { } subnet ? new ReachableReplicaAddresses(IPNetwork.Parse(subnet), IsBridge: true, clients.SelectMany(c => c.Addresses).ToHashSet(), mesh) : null;
+    public static ReachableReplicaAddresses? CreateForIpv6(
+        AssignedNetwork network,
+        IReadOnlyList<DnsClientContainer> clients,
+        AppliedMeshConfig? mesh
+    ) =>
+        network.Ipv6Subnet is { } subnet
+            ? new ReachableReplicaAddresses(
+                IPNetwork.Parse(subnet),
+                IsBridge: true,
+                clients.SelectMany(c => c.Addresses).ToHashSet(),
+                mesh
+            )
+            : null;
 
     public DnsServiceEntry ToDnsEntry(ServiceNetworkEndpoints service) =>
         new(service.Stack, service.Service, service.Aliases, [.. GetReplicas(service)])
@@ -36,12 +58,18 @@ internal sealed record ReachableReplicaAddresses(IPNetwork Subnet, bool IsBridge
         select new ServiceVirtualAddress(address, [.. GetReplicas(service).Select(r => r.Address)]);
 
     private IPAddress? GetVirtualAddress(ServiceNetworkEndpoints service) =>
-        !IPAddress.TryParse(service.VirtualAddress, out var ipv4) ? null : Subnet.BaseAddress.IsIpv6() ? NetworkSubnetCalculator.GetVirtualAddress(Subnet, ipv4) : ipv4;
+        !IPAddress.TryParse(service.VirtualAddress, out var ipv4) ? null
+        : Subnet.BaseAddress.IsIpv6() ? NetworkSubnetCalculator.GetVirtualAddress(Subnet, ipv4)
+        : ipv4;
 
-    private IEnumerable<DnsReplicaAddress> GetReplicas(ServiceNetworkEndpoints service) => FilterReachable(Subnet.BaseAddress.IsIpv6() ? service.Ipv6Replicas : service.Replicas);
+    private IEnumerable<DnsReplicaAddress> GetReplicas(ServiceNetworkEndpoints service) =>
+        FilterReachable(Subnet.BaseAddress.IsIpv6() ? service.Ipv6Replicas : service.Replicas);
 
     private IEnumerable<DnsReplicaAddress> FilterReachable(IReadOnlyList<ReplicaAddress>? replicas) =>
-        (replicas ?? []).Select(r => new DnsReplicaAddress(r.Slot, IPAddress.Parse(r.Address))).Where(r => Contains(r.Address));
+        (replicas ?? [])
+            .Select(r => new DnsReplicaAddress(r.Slot, IPAddress.Parse(r.Address)))
+            .Where(r => Contains(r.Address));
 
-    private bool Contains(IPAddress address) => !IsBridge || (Local?.Contains(address) ?? Subnet.Contains(address)) || Mesh?.CanReach(address) == true;
+    private bool Contains(IPAddress address) =>
+        !IsBridge || (Local?.Contains(address) ?? Subnet.Contains(address)) || Mesh?.CanReach(address) == true;
 }

@@ -15,16 +15,25 @@ namespace Gantry.Worker.Networking;
 /// <param name="published">Updated once the kernel has the rules.</param>
 /// <param name="onUpdated">Called with the full state after every change, to store it in the worker's memory.</param>
 internal sealed partial class ServiceDiscoveryReconciler(
-    DnsServer dns, PortRouteReconciler ports, PublishedBackendAddresses published, Action<ServiceDiscoveryState> onUpdated, TimeProvider time, ILogger<ServiceDiscoveryReconciler> log) : BackgroundService
+    DnsServer dns,
+    PortRouteReconciler ports,
+    PublishedBackendAddresses published,
+    Action<ServiceDiscoveryState> onUpdated,
+    TimeProvider time,
+    ILogger<ServiceDiscoveryReconciler> log
+) : BackgroundService
 {
-    /// <summary>Interval for repairing rules: a restarting engine flushes the rules of others, and people do too.</summary>
+    /// <summary>
+    /// Interval for repairing rules: a restarting engine flushes the rules of others, and people do too.
+    /// </summary>
     private static readonly TimeSpan RepairInterval = TimeSpan.FromSeconds(3);
 
     /// <summary>A port that a process occupied is published at most this long after the process ends.</summary>
     private static readonly TimeSpan PortRetryInterval = TimeSpan.FromSeconds(2);
 
     private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite });
+        new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite }
+    );
 
     // The session and the tasks update the routes from their own loops.
     private readonly Lock _lock = new();
@@ -62,7 +71,9 @@ internal sealed partial class ServiceDiscoveryReconciler(
     /// <summary>Completes at the next change of <see cref="Held"/>.</summary>
     public Task HeldChange => _heldChanged.Next;
 
-    /// <summary>Loads the routes that the previous process stored, so that DNS works before the manager is reached.</summary>
+    /// <summary>
+    /// Loads the routes that the previous process stored, so that DNS works before the manager is reached.
+    /// </summary>
     public void Restore(ServiceDiscoveryState state) => Become(state, isNews: false);
 
     /// <summary>The newest version of the manager's assignments whose names and routes are in effect.</summary>
@@ -89,8 +100,16 @@ internal sealed partial class ServiceDiscoveryReconciler(
             _isSetByManager = true;
             var state = _state ?? ServiceDiscoveryState.None;
             Become(
-                new ServiceDiscoveryState(networks is null ? state.Networks : WithExternalSubnets(MergeNetworkUpdates(networks, state)), routes ?? state.Routes, _clients ?? state.Clients) { Mesh = assignments.Mesh ?? state.Mesh },
-                isNews: true);
+                new ServiceDiscoveryState(
+                    networks is null ? state.Networks : WithExternalSubnets(MergeNetworkUpdates(networks, state)),
+                    routes ?? state.Routes,
+                    _clients ?? state.Clients
+                )
+                {
+                    Mesh = assignments.Mesh ?? state.Mesh,
+                },
+                isNews: true
+            );
         }
     }
 
@@ -137,7 +156,12 @@ internal sealed partial class ServiceDiscoveryReconciler(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await using var ipv6 = new Ipv6PortForwarder(log);
-        await using var recheck = time.CreateTimer(_ => _changed.Writer.TryWrite(true), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        await using var recheck = time.CreateTimer(
+            _ => _changed.Writer.TryWrite(true),
+            null,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
 
         // Rules outlive the process: until the manager sends an update, those of the previous process are right.
         await _changed.Reader.WaitToReadAsync(stoppingToken);
@@ -197,9 +221,22 @@ internal sealed partial class ServiceDiscoveryReconciler(
                 RepairedAt = time.GetUtcNow();
             _leaving.Follow(result.Routes, _mesh);
             _ours = result.Routes.Routes.Select(r => r.Key).ToHashSet();
-            ipv6.Listen(_ours.Where(port => port is { HostIp: null, Protocol: PortProtocol.Tcp }).Select(port => port.Port).ToHashSet());
-            published.Set(result.Routes.Backends.Select(b => $"{b}").Except(GetPublishedAddresses(result.Held, state.Routes)).ToHashSet());
-            problem = string.Join(' ', result.Problems.Append(ports.Ipv6Problem).OfType<string>()) is { Length: > 0 } all ? all : null;
+            ipv6.Listen(
+                _ours
+                    .Where(port => port is { HostIp: null, Protocol: PortProtocol.Tcp })
+                    .Select(port => port.Port)
+                    .ToHashSet()
+            );
+            published.Set(
+                result
+                    .Routes.Backends.Select(b => $"{b}")
+                    .Except(GetPublishedAddresses(result.Held, state.Routes))
+                    .ToHashSet()
+            );
+            problem = string.Join(' ', result.Problems.Append(ports.Ipv6Problem).OfType<string>())
+                is { Length: > 0 } all
+                ? all
+                : null;
         }
         catch (Exception ex) when (ex is NetworkingException or ArgumentException)
         {
@@ -211,7 +248,11 @@ internal sealed partial class ServiceDiscoveryReconciler(
         _problem = problem;
     }
 
-    private async Task<PortRouteMappingResult> ReadAsync(ServiceDiscoveryState state, Ipv6PortForwarder ipv6, CancellationToken ct)
+    private async Task<PortRouteMappingResult> ReadAsync(
+        ServiceDiscoveryState state,
+        Ipv6PortForwarder ipv6,
+        CancellationToken ct
+    )
     {
         var ours = _ours ?? await ports.ReadRoutedPortsAsync(ct);
         var mesh = _mesh;
@@ -220,10 +261,11 @@ internal sealed partial class ServiceDiscoveryReconciler(
         if (!result.Routes.Routes.All(r => ours.Contains(r.Key)))
         {
             var listening = await ListeningPorts.ReadAsync(ct);
-            result = PortRouteMappingResult.Create(
-                routes,
-                state.Networks,
-                route => ours.Contains(route.Key) ? null : listening.FindHolder(route.HostIp, route.Port, route.Protocol, [.. dns.Bound, .. ipv6.Bound]));
+            result = PortRouteMappingResult.Create(routes, state.Networks, route =>
+                ours.Contains(route.Key)
+                    ? null
+                    : listening.FindHolder(route.HostIp, route.Port, route.Protocol, [.. dns.Bound, .. ipv6.Bound])
+            );
         }
 
         return result with
@@ -240,7 +282,10 @@ internal sealed partial class ServiceDiscoveryReconciler(
     }
 
     // A container counts as published once all ports of its service route to it.
-    private static IEnumerable<string> GetPublishedAddresses(IReadOnlyList<ConflictingPort> conflicts, IReadOnlyList<AssignedPortRoute> routes) =>
+    private static IEnumerable<string> GetPublishedAddresses(
+        IReadOnlyList<ConflictingPort> conflicts,
+        IReadOnlyList<AssignedPortRoute> routes
+    ) =>
         from port in conflicts
         from route in routes
         where route.Stack == port.Stack && route.Service == port.Service
@@ -258,7 +303,8 @@ internal sealed partial class ServiceDiscoveryReconciler(
     /// <returns>True if it is time to compare with the kernel; false if there is an update.</returns>
     private async Task<bool> WaitAsync(CancellationToken ct)
     {
-        var remaining = (_conflicts is { Count: > 0 } ? PortRetryInterval : RepairInterval) - time.GetElapsedTime(_dueSince);
+        var remaining =
+            (_conflicts is { Count: > 0 } ? PortRetryInterval : RepairInterval) - time.GetElapsedTime(_dueSince);
         if (remaining > TimeSpan.Zero)
         {
             using var timeoutCts = new CancellationTokenSource(remaining, time);
@@ -289,23 +335,30 @@ internal sealed partial class ServiceDiscoveryReconciler(
             onUpdated(state);
     }
 
-    private static List<AssignedNetwork> MergeNetworkUpdates(IReadOnlyList<AssignedNetwork> networks, ServiceDiscoveryState state) =>
-        [.. networks.Select(n => n.ApplyTo(state.Networks.FirstOrDefault(k => k.Spec.Name == n.Spec.Name)))];
+    private static List<AssignedNetwork> MergeNetworkUpdates(
+        IReadOnlyList<AssignedNetwork> networks,
+        ServiceDiscoveryState state
+    ) => [.. networks.Select(n => n.ApplyTo(state.Networks.FirstOrDefault(k => k.Spec.Name == n.Spec.Name)))];
 
     // Until the engine was queried, the ranges known to the previous process still apply.
     private List<AssignedNetwork> WithExternalSubnets(IReadOnlyList<AssignedNetwork> networks)
     {
-        var external = _external ?? (_state?.Networks ?? []).Where(n => n is { Spec.External: true, Subnet: not null, Gateway: not null })
-            .ToDictionary(n => n.Spec.Name, n => new ExternalNetworkSubnet(n.Subnet ?? "", n.Gateway ?? "", n.Spec.Internal));
-        return
-        [
-            .. networks.Select(n => n.Spec.External
-                ? WithSubnet(n, external.GetValueOrDefault(n.Spec.Name))
-                : n),
-        ];
+        var external = _external
+            ?? (_state?.Networks ?? [])
+                .Where(n => n is { Spec.External: true, Subnet: not null, Gateway: not null })
+                .ToDictionary(
+                    n => n.Spec.Name,
+                    n => new ExternalNetworkSubnet(n.Subnet ?? "", n.Gateway ?? "", n.Spec.Internal)
+                );
+        return [.. networks.Select(n => n.Spec.External ? WithSubnet(n, external.GetValueOrDefault(n.Spec.Name)) : n)];
 
         static AssignedNetwork WithSubnet(AssignedNetwork network, ExternalNetworkSubnet? found) =>
-            network with { Subnet = found?.Subnet, Gateway = found?.Gateway, Spec = network.Spec with { Internal = found?.IsInternal ?? false } };
+            network with
+            {
+                Subnet = found?.Subnet,
+                Gateway = found?.Gateway,
+                Spec = network.Spec with { Internal = found?.IsInternal ?? false },
+            };
     }
 
     [LoggerMessage(LogLevel.Error, "Could not update the published ports: {Reason}")]

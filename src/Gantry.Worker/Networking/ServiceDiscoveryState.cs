@@ -8,7 +8,10 @@ namespace Gantry.Worker.Networking;
 
 /// <summary>All DNS names and published ports that a node knows.</summary>
 internal sealed record ServiceDiscoveryState(
-    IReadOnlyList<AssignedNetwork> Networks, IReadOnlyList<AssignedPortRoute> Routes, IReadOnlyList<DnsClientContainer> Clients)
+    IReadOnlyList<AssignedNetwork> Networks,
+    IReadOnlyList<AssignedPortRoute> Routes,
+    IReadOnlyList<DnsClientContainer> Clients
+)
 {
     private const int DnsPort = 53;
 
@@ -19,33 +22,63 @@ internal sealed record ServiceDiscoveryState(
 
     public bool HasClients(IReadOnlyList<DnsClientContainer> clients) =>
         Clients.Count == clients.Count
-        && Clients.Zip(clients).All(p => p.First.Addresses.SequenceEqual(p.Second.Addresses)
-            && p.First.Stack == p.Second.Stack
-            && p.First.Service == p.Second.Service
-            && p.First.Networks.SequenceEqual(p.Second.Networks)
-            && p.First.Servers.SequenceEqual(p.Second.Servers));
+        && Clients
+            .Zip(clients)
+            .All(p =>
+                p.First.Addresses.SequenceEqual(p.Second.Addresses)
+                && p.First.Stack == p.Second.Stack
+                && p.First.Service == p.Second.Service
+                && p.First.Networks.SequenceEqual(p.Second.Networks)
+                && p.First.Servers.SequenceEqual(p.Second.Servers)
+            );
 
     /// <summary>The DNS server addresses for containers: the node's own address on each network.</summary>
     public IReadOnlySet<IPEndPoint> Resolvers =>
-        Ranged.Select(n => new IPEndPoint(NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(n.Subnet ?? ""), n.Gateway), DnsPort)).ToHashSet();
+        Ranged
+            .Select(n => new IPEndPoint(
+                NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(n.Subnet ?? ""), n.Gateway),
+                DnsPort
+            ))
+            .ToHashSet();
 
     private IEnumerable<AssignedNetwork> Ranged => Networks.Where(n => n.Subnet is not null);
 
     /// <summary>The names that resolve to containers here or on nodes that can be reached.</summary>
-    public NameTable BuildNameTable(AppliedMeshConfig? mesh) => new([.. Ranged.Select(n => ToDnsNetwork(n, Clients, mesh))], Clients);
+    public NameTable BuildNameTable(AppliedMeshConfig? mesh) =>
+        new([.. Ranged.Select(n => ToDnsNetwork(n, Clients, mesh))], Clients);
 
     /// <summary>The published ports, without the containers on nodes that cannot be reached.</summary>
     public IReadOnlyList<AssignedPortRoute> GetReachableRoutes(AppliedMeshConfig? mesh) =>
-        [.. Routes.Select(r => r with { Backends = [.. r.Backends.Where(b => !b.IsRemote || mesh?.CanReach(IPAddress.Parse(b.Address)) == true)] })];
+        [
+            .. Routes.Select(r =>
+                r with
+                {
+                    Backends =
+                    [
+                        .. r.Backends.Where(b => !b.IsRemote || mesh?.CanReach(IPAddress.Parse(b.Address)) == true),
+                    ],
+                }
+            ),
+        ];
 
-    private static DnsNetwork ToDnsNetwork(AssignedNetwork network, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
+    private static DnsNetwork ToDnsNetwork(
+        AssignedNetwork network,
+        IReadOnlyList<DnsClientContainer> clients,
+        AppliedMeshConfig? mesh
+    )
     {
         var reachable = ReachableReplicaAddresses.Create(network, clients, mesh);
-        return new DnsNetwork(network.Spec.Name, reachable.Subnet, [.. (network.Services ?? []).Select(reachable.ToDnsEntry)])
+        return new DnsNetwork(
+            network.Spec.Name,
+            reachable.Subnet,
+            [.. (network.Services ?? []).Select(reachable.ToDnsEntry)]
+        )
         {
             Stack = network.Spec.External ? null : network.Stack,
             IsInternal = network.Spec is { Internal: true, External: false },
-            Ipv6 = ReachableReplicaAddresses.CreateForIpv6(network, clients, mesh) is { } ipv6 ? new DnsNetwork(network.Spec.Name, ipv6.Subnet, [.. (network.Services ?? []).Select(ipv6.ToDnsEntry)]) : null,
+            Ipv6 = ReachableReplicaAddresses.CreateForIpv6(network, clients, mesh) is { } ipv6
+                ? new DnsNetwork(network.Spec.Name, ipv6.Subnet, [.. (network.Services ?? []).Select(ipv6.ToDnsEntry)])
+                : null,
         };
     }
 }

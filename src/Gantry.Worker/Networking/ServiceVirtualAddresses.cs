@@ -11,12 +11,22 @@ namespace Gantry.Worker.Networking;
 /// The virtual addresses of the services on this node's networks, each with the replicas that it balances across. Pure.
 /// </summary>
 /// <param name="Callers">A network's clients on this node, with the virtual address that they may use.</param>
-internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddress> All, IReadOnlyList<(string From, IPAddress To)> Callers)
+internal sealed record ServiceVirtualAddresses(
+    IReadOnlyList<ServiceVirtualAddress> All,
+    IReadOnlyList<(string From, IPAddress To)> Callers
+)
 {
-    /// <summary>Set beside <see cref="NftablesScriptBuilder.Mark"/>: these connections are not open to everybody, as those to published ports are.</summary>
+    /// <summary>
+    /// Set beside <see cref="NftablesScriptBuilder.Mark"/>: these connections are not open to everybody, as those to
+    /// published ports are.
+    /// </summary>
     public const uint Mark = 0x20000000;
 
-    public static ServiceVirtualAddresses Build(IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients, AppliedMeshConfig? mesh)
+    public static ServiceVirtualAddresses Build(
+        IReadOnlyList<AssignedNetwork> networks,
+        IReadOnlyList<DnsClientContainer> clients,
+        AppliedMeshConfig? mesh
+    )
     {
         List<ServiceVirtualAddress> all = [];
         List<(string From, IPAddress To)> callers = [];
@@ -25,11 +35,20 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
             var reachable = ReachableReplicaAddresses.Create(network, clients, mesh);
 
             // A container on several networks sends from its address on the first of them.
-            var unknownAddresses = clients.Where(c => c.Networks.Contains(network.Spec.Name)).SelectMany(c => c.Addresses).Where(a => !a.IsIpv6() && !reachable.Subnet.Contains(a)).ToList();
+            var unknownAddresses = clients
+                .Where(c => c.Networks.Contains(network.Spec.Name))
+                .SelectMany(c => c.Addresses)
+                .Where(a => !a.IsIpv6() && !reachable.Subnet.Contains(a))
+                .ToList();
             foreach (var service in reachable.GetVirtualAddresses(network))
             {
                 all.Add(service);
-                callers.AddRange(unknownAddresses.Select(a => $"{a}").Prepend($"{reachable.Subnet}").Select(from => (from, service.Address)));
+                callers.AddRange(
+                    unknownAddresses
+                        .Select(a => $"{a}")
+                        .Prepend($"{reachable.Subnet}")
+                        .Select(from => (from, service.Address))
+                );
             }
         }
 
@@ -46,14 +65,18 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
             script.Append("  }\n");
         }
 
-        script.Append($$"""
+        script.Append(
+            $$"""
               map virtual_services {
                 type ipv4_addr : verdict
                 elements = { {{string.Join(", ", All.Select(s => $"{s.Address} : jump {GetChainName(s)}"))}} }
               }
               chain virtual {
                 ip daddr vmap @virtual_services
-                {{string.Join("\n    ", All.Where(s => s.Backends.Count > 0).Select(s => $"ip daddr {s.Address} {mark} {s.Translations.Last()}"))}}
+                {{string.Join(
+                "\n    ",
+                All.Where(s => s.Backends.Count > 0).Select(s => $"ip daddr {s.Address} {mark} {s.Translations.Last()}")
+            )}}
               }
               set virtual_addresses {
                 type ipv4_addr
@@ -69,15 +92,18 @@ internal sealed record ServiceVirtualAddresses(IReadOnlyList<ServiceVirtualAddre
                 ip daddr @virtual_addresses reject
               }
 
-            """);
+            """
+        );
     }
 
     private const string ChainPrefix = "to_";
 
-    private static string GetChainName(ServiceVirtualAddress service) => ChainPrefix + $"{service.Address}".Replace('.', '_');
+    private static string GetChainName(ServiceVirtualAddress service) =>
+        ChainPrefix + $"{service.Address}".Replace('.', '_');
 
     /// <returns>The virtual address of a chain; null for other chains.</returns>
-    public static string? ParseChainAddress(string chain) => chain.StartsWith(ChainPrefix, StringComparison.Ordinal) ? chain[ChainPrefix.Length..].Replace('_', '.') : null;
+    public static string? ParseChainAddress(string chain) =>
+        chain.StartsWith(ChainPrefix, StringComparison.Ordinal) ? chain[ChainPrefix.Length..].Replace('_', '.') : null;
 }
 
 /// <summary>A service's virtual IP address and its backends.</summary>
@@ -90,8 +116,10 @@ internal sealed record ServiceVirtualAddress(IPAddress Address, IReadOnlyList<IP
     /// <see cref="NftablesScriptBuilder"/>).
     /// </summary>
     public IEnumerable<string> Translations =>
-    [
-        .. Backends.Count > 1 ? [$"dnat to {NftablesScriptBuilder.FormatRoundRobin([.. Backends.Select(b => $"{b}")])}"] : Array.Empty<string>(),
-        .. Backends.Take(1).Select(first => $"dnat to {first}"),
-    ];
+        [
+            .. Backends.Count > 1
+                ? [$"dnat to {NftablesScriptBuilder.FormatRoundRobin([.. Backends.Select(b => $"{b}")])}"]
+                : Array.Empty<string>(),
+            .. Backends.Take(1).Select(first => $"dnat to {first}"),
+        ];
 }

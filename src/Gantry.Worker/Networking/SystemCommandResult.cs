@@ -15,7 +15,11 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
     /// <returns>Null if the tool is not installed.</returns>
     /// <exception cref="NetworkingException">The tool did not finish in time and was killed.</exception>
     public static async Task<SystemCommandResult?> TryRunAsync(
-        string tool, IReadOnlyList<string> arguments, string input, CancellationToken ct)
+        string tool,
+        IReadOnlyList<string> arguments,
+        string input,
+        CancellationToken ct
+    )
     {
         using var process = new Process();
         process.StartInfo = new ProcessStartInfo(tool, arguments)
@@ -49,11 +53,15 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
             process.Kill(entireProcessTree: true);
             ct.ThrowIfCancellationRequested();
             throw new NetworkingException(
-                $"'{tool} {string.Join(' ', arguments)}' timed out after {CommandTimeout.TotalSeconds:0} s and was killed.");
+                $"'{tool} {string.Join(' ', arguments)}' timed out after {CommandTimeout.TotalSeconds:0} s and was killed."
+            );
         }
         catch (IOException ex)
         {
-            throw new NetworkingException($"'{tool} {string.Join(' ', arguments)}' exited before it read its input.", ex);
+            throw new NetworkingException(
+                $"'{tool} {string.Join(' ', arguments)}' exited before it read its input.",
+                ex
+            );
         }
     }
 }

@@ -20,7 +20,9 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
             await using var session = await engine.Execs.StartAsync(exec, tty: false, ct);
             var output = await ReadAsync(session, ct);
             var details = await engine.Execs.InspectAsync(exec, ct);
-            return details.ExitCode == 0 ? ProbeResult.Passed : ProbeResult.CreateFailed($"Exit code {details.ExitCode}\n{output}".Trim());
+            return details.ExitCode == 0
+                ? ProbeResult.Passed
+                : ProbeResult.CreateFailed($"Exit code {details.ExitCode}\n{output}".Trim());
         }
         catch (OperationCanceledException)
         {
@@ -50,7 +52,8 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
         {
             var details = await engine.Execs.InspectAsync(exec, timeoutCts.Token);
 
-            // On a busy machine the timeout can pass before the engine has started the process, which would then run forever.
+            // On a busy machine the timeout can pass before the engine has started the process, which would then run
+            // forever.
             while (details is { Pid: 0, ExitCode: null })
             {
                 await Task.Delay(StartInterval, time, timeoutCts.Token);
@@ -63,7 +66,14 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
                 process.Kill();
             }
         }
-        catch (Exception ex) when (ex is EngineException or OperationCanceledException or ArgumentException or InvalidOperationException or System.ComponentModel.Win32Exception)
+        catch (Exception ex)
+            when (ex
+                    is EngineException
+                        or OperationCanceledException
+                        or ArgumentException
+                        or InvalidOperationException
+                        or System.ComponentModel.Win32Exception
+            )
         {
             // It ended by itself, the engine is down, or the process runs on another machine's kernel.
         }

@@ -31,7 +31,14 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
             return this with { LastFailure = result.Output };
 
         var failures = FailuresInARow + 1;
-        return new ProbeHistory(failures >= Math.Max(1, probe.Retries) ? TaskHealth.Unhealthy : Health, failures, result.Output) { CountedAt = age };
+        return new ProbeHistory(
+            failures >= Math.Max(1, probe.Retries) ? TaskHealth.Unhealthy : Health,
+            failures,
+            result.Output
+        )
+        {
+            CountedAt = age,
+        };
     }
 
     /// <summary>How long to wait before the next probe.</summary>
@@ -41,7 +48,10 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
         if (Health != TaskHealth.Starting)
             return interval;
 
-        var soon = Math.Min(interval.Ticks, Math.Clamp(age.Ticks / 4, MinStartingInterval.Ticks, MaxStartingInterval.Ticks));
+        var soon = Math.Min(
+            interval.Ticks,
+            Math.Clamp(age.Ticks / 4, MinStartingInterval.Ticks, MaxStartingInterval.Ticks)
+        );
 
         // Probe again when the next failure counts, so that early probes do not delay the verdict.
         var remaining = GetNextCountedAge(probe) - age;
@@ -50,7 +60,8 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
 
     // Once the container was healthy, every failure counts, as with the engine's own health checks. Before that, one
     // for each interval does.
-    private bool IsForgiven(HealthProbe probe, TimeSpan age) => Health == TaskHealth.Starting && age < GetNextCountedAge(probe);
+    private bool IsForgiven(HealthProbe probe, TimeSpan age) =>
+        Health == TaskHealth.Starting && age < GetNextCountedAge(probe);
 
     private TimeSpan GetNextCountedAge(HealthProbe probe) => CountedAt + GetInterval(probe) ?? GetGracePeriod(probe);
 
@@ -61,5 +72,6 @@ internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, strin
         return probe.StartPeriod > interval ? probe.StartPeriod : interval;
     }
 
-    private static TimeSpan GetInterval(HealthProbe probe) => probe.Interval is { Ticks: > 0 } interval ? interval : DefaultInterval;
+    private static TimeSpan GetInterval(HealthProbe probe) =>
+        probe.Interval is { Ticks: > 0 } interval ? interval : DefaultInterval;
 }

@@ -8,22 +8,26 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Probes;
 
-/// <summary>Runs a single probe against a container: HTTP, TCP, or a command inside it. Failures are results, not exceptions.</summary>
+/// <summary>
+/// Runs a single probe against a container: HTTP, TCP, or a command inside it. Failures are results, not exceptions.
+/// </summary>
 internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
     // A new connection each time: an open one does not prove that the server still accepts connections. No proxy, and
     // redirects are not followed, because they may lead to something other than this container.
-    private readonly HttpClient _http = new(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        UseProxy = false,
-        UseCookies = false,
-        PooledConnectionLifetime = TimeSpan.Zero,
-        MaxResponseHeadersLength = 16,
-        ActivityHeadersPropagator = null,
-    })
+    private readonly HttpClient _http = new(
+        new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            UseProxy = false,
+            UseCookies = false,
+            PooledConnectionLifetime = TimeSpan.Zero,
+            MaxResponseHeadersLength = 16,
+            ActivityHeadersPropagator = null,
+        }
+    )
     {
         Timeout = Timeout.InfiniteTimeSpan,
     };
@@ -31,7 +35,12 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
     private readonly CommandProbe _commands = new(engine, time);
 
     /// <param name="address">The container's address in its service's network; null while it has none.</param>
-    public async Task<ProbeResult> RunAsync(HealthProbe probe, ObservedTaskContainer container, string? address, CancellationToken ct)
+    public async Task<ProbeResult> RunAsync(
+        HealthProbe probe,
+        ObservedTaskContainer container,
+        string? address,
+        CancellationToken ct
+    )
     {
         var timeout = probe.Timeout is { Ticks: > 0 } specified ? specified : DefaultTimeout;
         using var timeoutCts = new CancellationTokenSource(timeout, time);
@@ -40,9 +49,17 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
         {
             return probe.Kind switch
             {
-                HealthProbeType.Command => await _commands.ExecuteAsync(new CreateExecRequest(probe.Command ?? []), container.Id, linkedCts.Token),
-                HealthProbeType.Unrecognized => ProbeResult.CreateFailed("The worker on this node does not support this type of probe. Upgrade Gantry on the node."),
-                HealthProbeType.Http or HealthProbeType.Tcp when address is null => ProbeResult.CreateFailed("The container has no IP address on its network yet."),
+                HealthProbeType.Command => await _commands.ExecuteAsync(
+                    new CreateExecRequest(probe.Command ?? []),
+                    container.Id,
+                    linkedCts.Token
+                ),
+                HealthProbeType.Unrecognized => ProbeResult.CreateFailed(
+                    "The worker on this node does not support this type of probe. Upgrade Gantry on the node."
+                ),
+                HealthProbeType.Http or HealthProbeType.Tcp when address is null => ProbeResult.CreateFailed(
+                    "The container has no IP address on its network yet."
+                ),
                 HealthProbeType.Http => await ProbeHttpAsync(probe, address ?? "", linkedCts.Token),
                 HealthProbeType.Tcp => await ProbeTcpAsync(probe, address ?? "", linkedCts.Token),
                 _ => throw new ArgumentOutOfRangeException(nameof(probe), probe.Kind, "Unexpected type of probe."),
@@ -52,7 +69,8 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
         {
             return ProbeResult.CreateFailed($"No response within {timeout.TotalSeconds:0.###} s.");
         }
-        catch (EngineException ex) when (ex.Failure is EngineFailureReason.Unreachable or EngineFailureReason.DeadlinePassed)
+        catch (EngineException ex)
+            when (ex.Failure is EngineFailureReason.Unreachable or EngineFailureReason.DeadlinePassed)
         {
             return ProbeResult.CreateUnknown(ex.Message);
         }
@@ -61,7 +79,8 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
             // The container is paused or has ended, and the event has not arrived yet.
             return ProbeResult.CreateUnknown(ex.Message);
         }
-        catch (Exception ex) when (ex is HttpRequestException or SocketException or IOException or EngineException or UriFormatException)
+        catch (Exception ex)
+            when (ex is HttpRequestException or SocketException or IOException or EngineException or UriFormatException)
         {
             return ProbeResult.CreateFailed(ex.Message);
         }
@@ -71,13 +90,18 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
 
     private async Task<ProbeResult> ProbeHttpAsync(HealthProbe probe, string address, CancellationToken ct)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{address}:{probe.Port}{probe.Path}"));
+        using var request = new HttpRequestMessage(
+            HttpMethod.Get,
+            new Uri($"http://{address}:{probe.Port}{probe.Path}")
+        );
         request.Headers.ConnectionClose = true;
         request.Headers.UserAgent.ParseAdd("gantry-probe");
         using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
         if ((int)response.StatusCode is >= 200 and < 400)
             return ProbeResult.Passed;
-        return ProbeResult.CreateFailed($"HTTP {(int)response.StatusCode} {response.ReasonPhrase}\n{await ReadBodyPrefixAsync(response, ct)}".Trim());
+        return ProbeResult.CreateFailed(
+            $"HTTP {(int)response.StatusCode} {response.ReasonPhrase}\n{await ReadBodyPrefixAsync(response, ct)}".Trim()
+        );
     }
 
     private static async Task<string> ReadBodyPrefixAsync(HttpResponseMessage response, CancellationToken ct)
@@ -98,7 +122,9 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
 }
 
 /// <summary>The result of a single probe.</summary>
-/// <param name="HasPassed">Null when the probe could not run (the engine is down), which says nothing about the container.</param>
+/// <param name="HasPassed">
+/// Null when the probe could not run (the engine is down), which says nothing about the container.
+/// </param>
 /// <param name="Output">User-facing text; at most <see cref="OutputLimitBytes"/>.</param>
 internal sealed record ProbeResult(bool? HasPassed, string Output)
 {
@@ -111,7 +137,8 @@ internal sealed record ProbeResult(bool? HasPassed, string Output)
     public static ProbeResult CreateUnknown(string reason) => new(HasPassed: null, Truncate(reason));
 
     // Cutting within a character leaves a replacement character at the end.
-    private static string Truncate(string text) => Encoding.UTF8.GetByteCount(text) <= OutputLimitBytes
-        ? text
-        : Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text), 0, OutputLimitBytes - 3).TrimEnd('\uFFFD');
+    private static string Truncate(string text) =>
+        Encoding.UTF8.GetByteCount(text) <= OutputLimitBytes
+            ? text
+            : Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text), 0, OutputLimitBytes - 3).TrimEnd('\uFFFD');
 }

@@ -28,11 +28,23 @@ internal sealed class TaskProbeMonitor(ProbeRunner probeRunner, TimeProvider tim
     /// <summary>Null if there is no result yet; the previous process's last result still applies then.</summary>
     public ProbeSummary? Result => _result;
 
-    /// <summary>Starts probing when the container runs, and stops when it ends or is about to be stopped. Idempotent.</summary>
+    /// <summary>
+    /// Starts probing when the container runs, and stops when it ends or is about to be stopped. Idempotent.
+    /// </summary>
     /// <param name="onChanged">Called when <see cref="Result"/> changes.</param>
-    public async Task FollowAsync(IReadOnlyList<HealthProbe> probes, AssignedTask task, ObservedTaskContainer? container, Action onChanged, CancellationToken ct)
+    public async Task FollowAsync(
+        IReadOnlyList<HealthProbe> probes,
+        AssignedTask task,
+        ObservedTaskContainer? container,
+        Action onChanged,
+        CancellationToken ct
+    )
     {
-        if (container is not { Phase: ContainerPhase.Running } || task.Desired > DesiredTaskState.Running || probes.Count == 0)
+        if (
+            container is not { Phase: ContainerPhase.Running }
+            || task.Desired > DesiredTaskState.Running
+            || probes.Count == 0
+        )
         {
             await StopAsync();
             return;
@@ -57,22 +69,33 @@ internal sealed class TaskProbeMonitor(ProbeRunner probeRunner, TimeProvider tim
     }
 
     private async Task WatchAsync(
-        IReadOnlyList<HealthProbe> probes, ObservedTaskContainer container, Action onChanged, Task stopped, CancellationToken ct)
+        IReadOnlyList<HealthProbe> probes,
+        ObservedTaskContainer container,
+        Action onChanged,
+        Task stopped,
+        CancellationToken ct
+    )
     {
-        var histories = probes.Select(_ => ProbeHistory.Initial with { Health = _result?.Health ?? TaskHealth.Starting }).ToArray();
+        var histories = probes
+            .Select(_ => ProbeHistory.Initial with { Health = _result?.Health ?? TaskHealth.Starting })
+            .ToArray();
         var age = CreateUptimeClock(container);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var loops = Task.WhenAll(probes.Select((probe, index) => RunProbeLoopAsync(probe, index, stop.Token)).ToList());
         await Task.WhenAny(loops, stopped);
         await stop.CancelAsync();
-        await loops.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await loops.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
 
         async Task RunProbeLoopAsync(HealthProbe probe, int index, CancellationToken token)
         {
             while (!token.IsCancellationRequested)
             {
                 var pauses = Volatile.Read(ref _pauses);
-                var result = _isPaused ? null : await probeRunner.RunAsync(probe, container, Volatile.Read(ref _address), token);
+                var result = _isPaused
+                    ? null
+                    : await probeRunner.RunAsync(probe, container, Volatile.Read(ref _address), token);
 
                 // A paused container is not unhealthy: keep its previous health, even if the pause has since ended.
                 if (result is not null && !_isPaused && pauses == Volatile.Read(ref _pauses) && Record(index, result))
@@ -109,16 +132,22 @@ internal sealed class TaskProbeMonitor(ProbeRunner probeRunner, TimeProvider tim
     private Func<TimeSpan> CreateUptimeClock(ObservedTaskContainer container)
     {
         var startedAt = time.GetTimestamp();
-        var before = _isAdopted && container.StartedAt is { } started && time.GetUtcNow() > started ? time.GetUtcNow() - started : TimeSpan.Zero;
+        var before =
+            _isAdopted && container.StartedAt is { } started && time.GetUtcNow() > started
+                ? time.GetUtcNow() - started
+                : TimeSpan.Zero;
         return () => before + time.GetElapsedTime(startedAt);
     }
 
-    private static string? FindAddress(AssignedTask task, ObservedTaskContainer container) => task.Container switch
-    {
-        { Networks: [var first, ..] } => container.Addresses.FirstOrDefault(a => a.Network == first.Network)?.Address,
-        { Namespaces.Network: "host" } => OnHost,
-        _ => container.Addresses.Select(a => a.Address).FirstOrDefault(),
-    };
+    private static string? FindAddress(AssignedTask task, ObservedTaskContainer container) =>
+        task.Container switch
+        {
+            { Networks: [var first, ..] } => container
+                .Addresses.FirstOrDefault(a => a.Network == first.Network)
+                ?.Address,
+            { Namespaces.Network: "host" } => OnHost,
+            _ => container.Addresses.Select(a => a.Address).FirstOrDefault(),
+        };
 }
 
 /// <summary>Combined result of all probes of a container.</summary>
@@ -127,12 +156,17 @@ internal sealed record ProbeSummary(TaskHealth Health, string? Output)
 {
     public static readonly ProbeSummary Starting = new(TaskHealth.Starting, Output: null);
 
-    /// <summary>Combines the probes' results. The worst counts: a container is healthy only if all its probes pass. Pure.</summary>
+    /// <summary>
+    /// Combines the probes' results. The worst counts: a container is healthy only if all its probes pass. Pure.
+    /// </summary>
     public static ProbeSummary Combine(IReadOnlyList<ProbeHistory> histories)
     {
         var worst = histories.FirstOrDefault(t => t.Health == TaskHealth.Unhealthy)
             ?? histories.FirstOrDefault(t => t.Health == TaskHealth.Starting)
             ?? histories[0];
-        return new ProbeSummary(worst.Health, worst.LastFailure ?? histories.Select(t => t.LastFailure).FirstOrDefault(f => f is not null));
+        return new ProbeSummary(
+            worst.Health,
+            worst.LastFailure ?? histories.Select(t => t.LastFailure).FirstOrDefault(f => f is not null)
+        );
     }
 }

@@ -18,15 +18,23 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
     private const int CannotInvoke = 126;
     private const int NoSuchCommand = 127;
 
-    // The engine prints this instead of the command's output. Until 28.0 the exit code was always 126, whatever the reason.
+    // The engine prints this instead of the command's output. Until 28.0 the exit code was always 126, whatever the
+    // reason.
     private static ReadOnlySpan<byte> RefusalStart => "OCI runtime exec failed"u8;
 
     public async Task RunAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
     {
         var first = await ExecFrame.ReadFromAsync(stream, ct);
-        if (first is not { Channel: ExecChannel.Control } || ParseControlMessage(first.Value).Start is not { } execRequest)
+        if (
+            first is not { Channel: ExecChannel.Control }
+            || ParseControlMessage(first.Value).Start is not { } execRequest
+        )
         {
-            await SendControlMessageAsync(stream, new ExecControlMessage(Error: "The first message of an exec stream must contain the start request."), ct);
+            await SendControlMessageAsync(
+                stream,
+                new ExecControlMessage(Error: "The first message of an exec stream must contain the start request."),
+                ct
+            );
             return;
         }
 
@@ -39,16 +47,33 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
             // An exit code exists only for a command that could not be run, not for a missing container or an engine
             // that is down.
             var isCommand = ex is { Failure: EngineFailureReason.Refused, IsConflict: false, IsNotFound: false };
-            await SendControlMessageAsync(stream, isCommand ? ToErrorMessage(ex.Message) : new ExecControlMessage(Error: ex.Message), ct);
+            await SendControlMessageAsync(
+                stream,
+                isCommand ? ToErrorMessage(ex.Message) : new ExecControlMessage(Error: ex.Message),
+                ct
+            );
         }
     }
 
-    private async Task RunAsync(WorkerStreamRequest request, ExecRequest execRequest, Stream stream, CancellationToken ct)
+    private async Task RunAsync(
+        WorkerStreamRequest request,
+        ExecRequest execRequest,
+        Stream stream,
+        CancellationToken ct
+    )
     {
         if (request.TaskId is not { } id || tasks.Find(id) is not { Container.Id: { } container } runner)
-            await SendControlMessageAsync(stream, new ExecControlMessage(Error: "The task no longer has a container on this node."), ct);
+            await SendControlMessageAsync(
+                stream,
+                new ExecControlMessage(Error: "The task no longer has a container on this node."),
+                ct
+            );
         else
-            await (execRequest.Attach ? AttachAsync(runner, container, stream, ct) : ExecAsync(container, execRequest, stream, ct));
+            await (
+                execRequest.Attach
+                    ? AttachAsync(runner, container, stream, ct)
+                    : ExecAsync(container, execRequest, stream, ct)
+            );
     }
 
     // The engine's log is unsuitable: it replaces bytes that are not UTF-8, and drops output that exceeds its file
@@ -58,7 +83,13 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         await using var session = await context.Engine.Execs.AttachAsync(container, runner.Wanted.Container.Tty, ct);
         if (!runner.TryRelease())
         {
-            await SendControlMessageAsync(stream, new ExecControlMessage(Error: "The container started before this client attached to it. Read its output with 'gantry logs'."), ct);
+            await SendControlMessageAsync(
+                stream,
+                new ExecControlMessage(
+                    Error: "The container started before this client attached to it. Read its output with 'gantry logs'."
+                ),
+                ct
+            );
             return;
         }
 
@@ -67,7 +98,8 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         await SendControlMessageAsync(stream, new ExecControlMessage(ExitCode: 0), ct);
     }
 
-    private static ExecFrame ToFrame(OutputStreamType source, ReadOnlyMemory<byte> bytes) => new(source == OutputStreamType.StandardError ? ExecChannel.Stderr : ExecChannel.Stdout, bytes);
+    private static ExecFrame ToFrame(OutputStreamType source, ReadOnlyMemory<byte> bytes) =>
+        new(source == OutputStreamType.StandardError ? ExecChannel.Stderr : ExecChannel.Stdout, bytes);
 
     private async Task ExecAsync(string container, ExecRequest request, Stream stream, CancellationToken ct)
     {
@@ -100,7 +132,13 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
             }
 
             var details = await context.Engine.Execs.InspectAsync(exec, ct);
-            await SendControlMessageAsync(stream, rejection.Length > 0 ? ToErrorMessage(rejection) : new ExecControlMessage(ExitCode: details.ExitCode ?? CannotInvoke), ct);
+            await SendControlMessageAsync(
+                stream,
+                rejection.Length > 0
+                    ? ToErrorMessage(rejection)
+                    : new ExecControlMessage(ExitCode: details.ExitCode ?? CannotInvoke),
+                ct
+            );
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
@@ -108,11 +146,20 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         }
 
         await endedCts.CancelAsync();
-        await input.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await input.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
     }
 
     // The end of this stream means that the client disconnected; the end of its input is sent as a message.
-    private async Task PumpInputAsync(string exec, ExecRequest request, ExecProcessConnection session, Stream stream, Func<Task> leave, CancellationToken ct)
+    private async Task PumpInputAsync(
+        string exec,
+        ExecRequest request,
+        ExecProcessConnection session,
+        Stream stream,
+        Func<Task> leave,
+        CancellationToken ct
+    )
     {
         try
         {
@@ -124,7 +171,13 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         }
     }
 
-    private async Task PumpInputAsync(string exec, ExecRequest request, ExecProcessConnection session, Stream stream, CancellationToken ct)
+    private async Task PumpInputAsync(
+        string exec,
+        ExecRequest request,
+        ExecProcessConnection session,
+        Stream stream,
+        CancellationToken ct
+    )
     {
         while (await ExecFrame.ReadFromAsync(stream, ct) is { } frame)
         {
@@ -144,7 +197,9 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
 
     private static ExecControlMessage ToErrorMessage(string message)
     {
-        var isMissing = message.Contains("executable file not found", StringComparison.Ordinal) || message.Contains("no such file or directory", StringComparison.Ordinal);
+        var isMissing =
+            message.Contains("executable file not found", StringComparison.Ordinal)
+            || message.Contains("no such file or directory", StringComparison.Ordinal);
         return new ExecControlMessage(Error: message, ExitCode: isMissing ? NoSuchCommand : CannotInvoke);
     }
 
@@ -160,7 +215,11 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         }
     }
 
-    private static async Task WriteAsync(ExecProcessConnection session, ReadOnlyMemory<byte> bytes, CancellationToken ct)
+    private static async Task WriteAsync(
+        ExecProcessConnection session,
+        ReadOnlyMemory<byte> bytes,
+        CancellationToken ct
+    )
     {
         try
         {
@@ -172,20 +231,25 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         }
     }
 
-    private static CreateExecRequest ToEngineRequest(ExecRequest request) => new(request.Command)
-    {
-        Tty = request.Tty,
-        AttachStdin = request.Stdin && !request.Detach,
-        AttachStdout = !request.Detach,
-        AttachStderr = !request.Detach,
-        User = request.User,
-        WorkingDir = request.WorkingDir,
-        Env = request.Environment,
-    };
+    private static CreateExecRequest ToEngineRequest(ExecRequest request) =>
+        new(request.Command)
+        {
+            Tty = request.Tty,
+            AttachStdin = request.Stdin && !request.Detach,
+            AttachStdout = !request.Detach,
+            AttachStderr = !request.Detach,
+            User = request.User,
+            WorkingDir = request.WorkingDir,
+            Env = request.Environment,
+        };
 
     private static ExecControlMessage ParseControlMessage(ExecFrame frame) =>
-        JsonSerializer.Deserialize(frame.Payload.Span, ApiJsonContext.Default.ExecControlMessage) ?? new ExecControlMessage();
+        JsonSerializer.Deserialize(frame.Payload.Span, ApiJsonContext.Default.ExecControlMessage)
+        ?? new ExecControlMessage();
 
     private static ValueTask SendControlMessageAsync(Stream stream, ExecControlMessage control, CancellationToken ct) =>
-        new ExecFrame(ExecChannel.Control, JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage)).WriteToAsync(stream, ct);
+        new ExecFrame(
+            ExecChannel.Control,
+            JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage)
+        ).WriteToAsync(stream, ct);
 }

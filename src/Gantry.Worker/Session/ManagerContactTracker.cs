@@ -19,7 +19,9 @@ internal sealed class ManagerContactTracker(TimeProvider time)
 
     public TimeSpan Silence => time.GetElapsedTime(Volatile.Read(ref _lastContactAt));
 
-    /// <summary>Whether two heartbeats went unanswered. The manager does not notice a missing node any sooner.</summary>
+    /// <summary>
+    /// Whether two heartbeats went unanswered. The manager does not notice a missing node any sooner.
+    /// </summary>
     public bool IsCutOff => Silence > 2 * HeartbeatEvery;
 
     public void RecordContact() => Volatile.Write(ref _lastContactAt, time.GetTimestamp());

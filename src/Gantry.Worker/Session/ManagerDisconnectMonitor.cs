@@ -6,7 +6,11 @@ namespace Gantry.Worker.Session;
 /// <summary>
 /// Notifies the node's tasks how long the manager has been unreachable: some must stop after a timeout.
 /// </summary>
-internal sealed class ManagerDisconnectMonitor(ManagerContactTracker contact, NodeTaskReconciler tasks, TimeProvider time) : BackgroundService
+internal sealed class ManagerDisconnectMonitor(
+    ManagerContactTracker contact,
+    NodeTaskReconciler tasks,
+    TimeProvider time
+) : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 

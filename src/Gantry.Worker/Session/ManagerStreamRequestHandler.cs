@@ -8,7 +8,16 @@ namespace Gantry.Worker.Session;
 
 /// <summary>Opens the streams that the manager requests, and owns each until it ends.</summary>
 internal sealed partial class ManagerStreamRequestHandler(
-    IManagerClient managerClient, WorkerIdentity identity, TaskRunnerContext context, NodeTaskReconciler tasks, NodeNetworkStatusReader network, TaskUsageSampler usage, ImageGarbageCollector images, TimeProvider time, ILogger<ManagerStreamRequestHandler> log)
+    IManagerClient managerClient,
+    WorkerIdentity identity,
+    TaskRunnerContext context,
+    NodeTaskReconciler tasks,
+    NodeNetworkStatusReader network,
+    TaskUsageSampler usage,
+    ImageGarbageCollector images,
+    TimeProvider time,
+    ILogger<ManagerStreamRequestHandler> log
+)
 {
     private const int MaxReasonLength = 500;
 
@@ -67,7 +76,8 @@ internal sealed partial class ManagerStreamRequestHandler(
 
     private async Task<byte[]> ReadAsync(WorkerStreamRequest request, CancellationToken ct) =>
         request.Kind == WorkerStreamType.NetworkStatus ? JsonWithoutDefaults.WriteBytes(await network.ReadAsync(ct))
-        : request.Kind == WorkerStreamType.PruneImages ? JsonWithoutDefaults.WriteBytes(await images.PruneAsync(request.IsDryRun, ct))
+        : request.Kind == WorkerStreamType.PruneImages
+            ? JsonWithoutDefaults.WriteBytes(await images.PruneAsync(request.IsDryRun, ct))
         : JsonWithoutDefaults.WriteBytes(await ResolveAsync(request, ct));
 
     private async Task TryLoginAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
@@ -90,14 +100,21 @@ internal sealed partial class ManagerStreamRequestHandler(
     {
         try
         {
-            var found = await context.Engine.Images.InspectInRegistryAsync(request.Image ?? "", GetRegistryAuth(request), ct);
+            var found = await context.Engine.Images.InspectInRegistryAsync(
+                request.Image ?? "",
+                GetRegistryAuth(request),
+                ct
+            );
             return new ResolvedImage(found.Descriptor.Digest);
         }
         catch (EngineException ex)
         {
             // A proxy in front of a registry may respond with a whole page.
             var reason = ex.Message;
-            return new ResolvedImage(Digest: null, reason.Length <= MaxReasonLength ? reason : reason[..MaxReasonLength] + "…");
+            return new ResolvedImage(
+                Digest: null,
+                reason.Length <= MaxReasonLength ? reason : reason[..MaxReasonLength] + "…"
+            );
         }
     }
 

@@ -14,7 +14,14 @@ using Gantry.Worker.Tasks;
 namespace Gantry.Worker.Session;
 
 /// <summary>Reads the actual state of this node's DNS names, virtual addresses, ingress and mesh connections.</summary>
-internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler discovery, PortRouteReconciler ports, MeshReconciler mesh, DnsServer dns, IngressProcessSupervisor ingress, NodeTaskReconciler tasks)
+internal sealed partial class NodeNetworkStatusReader(
+    ServiceDiscoveryReconciler discovery,
+    PortRouteReconciler ports,
+    MeshReconciler mesh,
+    DnsServer dns,
+    IngressProcessSupervisor ingress,
+    NodeTaskReconciler tasks
+)
 {
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(2);
 
@@ -26,28 +33,40 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
             await ReadPeersAsync(ct),
             [
                 .. from network in discovery.Networks
-                   where network.Subnet is not null
-                   let view = dns.Names.FindView(NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(network.Subnet ?? ""), network.Gateway))
-                   from service in network.Services ?? []
-                   let replicas = view?.Find($"tasks.{service.FullName}") ?? []
-                   select new ServiceEndpointStatus(
-                       network.Spec.Name,
-                       service.FullName,
-                       [.. replicas.Select(t => $"{t.Address}").Order(StringComparer.Ordinal)],
-                       service.VirtualAddress,
-                       service.VirtualAddress is { } address ? targets.GetValueOrDefault(address) ?? [] : [])
-                   {
-                       DnsName = $"{service.Service}.{service.Stack}.{NetworkNameIndex.Domain}",
-                       Ports = service.Ports,
-                       Replicas = [.. replicas.Select(t => new DnsAddressRecord(t.HostName, $"{t.Address}"))],
-                   },
+                where network.Subnet is not null
+                let view = dns.Names.FindView(
+                    NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(network.Subnet ?? ""), network.Gateway)
+                )
+                from service in network.Services ?? []
+                let replicas = view?.Find($"tasks.{service.FullName}") ?? []
+                select new ServiceEndpointStatus(
+                    network.Spec.Name,
+                    service.FullName,
+                    [.. replicas.Select(t => $"{t.Address}").Order(StringComparer.Ordinal)],
+                    service.VirtualAddress,
+                    service.VirtualAddress is { } address ? targets.GetValueOrDefault(address) ?? [] : []
+                )
+                {
+                    DnsName = $"{service.Service}.{service.Stack}.{NetworkNameIndex.Domain}",
+                    Ports = service.Ports,
+                    Replicas = [.. replicas.Select(t => new DnsAddressRecord(t.HostName, $"{t.Address}"))],
+                },
             ],
             [
                 .. from runner in tasks.Current
-                   let desired = runner.Wanted
-                   from address in runner.Container is { Phase: ContainerPhase.Running } container ? container.Addresses : []
-                   select new ContainerAddress(desired.Slot > 0 ? $"{desired.Stack}_{desired.Service}.{desired.Slot}" : $"{desired.Stack}_{desired.Service}", address.Network, address.Address),
-            ])
+                let desired = runner.Wanted
+                from address in runner.Container is { Phase: ContainerPhase.Running } container
+                    ? container.Addresses
+                    : []
+                select new ContainerAddress(
+                    desired.Slot > 0
+                        ? $"{desired.Stack}_{desired.Service}.{desired.Slot}"
+                        : $"{desired.Stack}_{desired.Service}",
+                    address.Network,
+                    address.Address
+                ),
+            ]
+        )
         {
             Problem = mesh.Problem ?? discovery.Problem,
             Ingress = [.. routed.Services.Select(s => new IngressBackendStatus(s.FullName, s.Backends))],
@@ -66,8 +85,17 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
         foreach (var item in document.RootElement.GetProperty("nftables").EnumerateArray())
         {
             // Releases of nft nest the map differently; the addresses in the rule are all that it has.
-            if (item.TryGetProperty("rule", out var rule) && ServiceVirtualAddresses.ParseChainAddress(rule.GetProperty("chain").GetString() ?? "") is { } address)
-                targets[address] = [.. AddressRegex().Matches(rule.GetProperty("expr").GetRawText()).Select(m => m.Value).Order(StringComparer.Ordinal)];
+            if (
+                item.TryGetProperty("rule", out var rule)
+                && ServiceVirtualAddresses.ParseChainAddress(rule.GetProperty("chain").GetString() ?? "") is { } address
+            )
+                targets[address] =
+                [
+                    .. AddressRegex()
+                        .Matches(rule.GetProperty("expr").GetRawText())
+                        .Select(m => m.Value)
+                        .Order(StringComparer.Ordinal),
+                ];
         }
 
         return targets;
@@ -77,16 +105,42 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
     {
         if (mesh.Link is not { } appliedMesh)
             return [];
-        var dump = appliedMesh.Plan.IsEncrypted ? await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["show", appliedMesh.Interface, "dump"], "", ct) : null;
-        var known = (dump?.Output ?? "").Split('\n').Select(line => line.Split('\t')).Where(fields => fields.Length > 6).ToDictionary(fields => fields[0]);
+        var dump = appliedMesh.Plan.IsEncrypted
+            ? await SystemCommandResult.TryRunAsync(
+                WireGuardKey.Executable,
+                ["show", appliedMesh.Interface, "dump"],
+                "",
+                ct
+            )
+            : null;
+        var known = (dump?.Output ?? "")
+            .Split('\n')
+            .Select(line => line.Split('\t'))
+            .Where(fields => fields.Length > 6)
+            .ToDictionary(fields => fields[0]);
         var mtu = await MeshInterface.ReadMtuAsync(appliedMesh.Interface, ct);
-        return await Task.WhenAll(appliedMesh.Plan.Others.Select(async node =>
-        {
-            var roundTrip = await MeasureRoundTripAsync(NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range)), ct);
-            return known.GetValueOrDefault(node.PublicKey ?? "") is [_, _, var endpoint, _, var handshake, var received, var sent, ..]
-                ? new MeshPeer(node.Name, endpoint, ParseTime(handshake), ParseNumber(received), ParseNumber(sent), roundTrip, mtu)
-                : new MeshPeer(node.Name, null, null, 0, 0, roundTrip, mtu);
-        }));
+        return await Task.WhenAll(
+            appliedMesh.Plan.Others.Select(async node =>
+            {
+                var roundTrip = await MeasureRoundTripAsync(
+                    NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range)),
+                    ct
+                );
+                return
+                    known.GetValueOrDefault(node.PublicKey ?? "")
+                        is [_, _, var endpoint, _, var handshake, var received, var sent, ..]
+                    ? new MeshPeer(
+                        node.Name,
+                        endpoint,
+                        ParseTime(handshake),
+                        ParseNumber(received),
+                        ParseNumber(sent),
+                        roundTrip,
+                        mtu
+                    )
+                    : new MeshPeer(node.Name, null, null, 0, 0, roundTrip, mtu);
+            })
+        );
     }
 
     private static async Task<double?> MeasureRoundTripAsync(IPAddress address, CancellationToken ct)
@@ -104,7 +158,8 @@ internal sealed partial class NodeNetworkStatusReader(ServiceDiscoveryReconciler
         }
     }
 
-    private static DateTimeOffset? ParseTime(string seconds) => ParseNumber(seconds) is > 0 and var at ? DateTimeOffset.FromUnixTimeSeconds(at) : null;
+    private static DateTimeOffset? ParseTime(string seconds) =>
+        ParseNumber(seconds) is > 0 and var at ? DateTimeOffset.FromUnixTimeSeconds(at) : null;
 
     private static long ParseNumber(string text) => long.Parse(text, CultureInfo.InvariantCulture);
 

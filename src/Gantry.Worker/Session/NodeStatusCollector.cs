@@ -8,8 +8,16 @@ using Gantry.Worker.Tasks;
 
 namespace Gantry.Worker.Session;
 
-/// <summary>Collects the node's status for the manager: its hardware, its load, and whether its engine answers.</summary>
-internal sealed class NodeStatusCollector(TaskRunnerContext context, EngineWatcher engine, NodeImageWatcher images, Func<NodeResourceUsage> usage, Func<IReadOnlyList<TaskCgroupUsage>> tasks)
+/// <summary>
+/// Collects the node's status for the manager: its hardware, its load, and whether its engine answers.
+/// </summary>
+internal sealed class NodeStatusCollector(
+    TaskRunnerContext context,
+    EngineWatcher engine,
+    NodeImageWatcher images,
+    Func<NodeResourceUsage> usage,
+    Func<IReadOnlyList<TaskCgroupUsage>> tasks
+)
 {
     // Reports must not wait for an engine that hangs.
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
@@ -28,7 +36,10 @@ internal sealed class NodeStatusCollector(TaskRunnerContext context, EngineWatch
     public async Task<NodeReport> ReportAsync(NodeId id, CancellationToken ct)
     {
         var properties = await GetPropertiesAsync(ct);
-        var (requested, requestedVolumes) = (QueryEngineAsync(context.Networks.GetInventoryAsync, ct), QueryEngineAsync(context.Volumes.GetInventoryAsync, ct));
+        var (requested, requestedVolumes) = (
+            QueryEngineAsync(context.Networks.GetInventoryAsync, ct),
+            QueryEngineAsync(context.Volumes.GetInventoryAsync, ct)
+        );
         var (networks, volumes) = (await requested, await requestedVolumes);
         return new NodeReport(id, properties, NodeResourceUsage.None, engine.Problem)
         {
@@ -41,11 +52,15 @@ internal sealed class NodeStatusCollector(TaskRunnerContext context, EngineWatch
         };
     }
 
-    public NodeReport WithUsage(NodeReport report) => report with
-    {
-        Usage = usage() with { DiskUsedBytes = _known is { } known ? HostDiskUsageReader.GetUsedBytes(known.Folder) : 0 },
-        Tasks = tasks(),
-    };
+    public NodeReport WithUsage(NodeReport report) =>
+        report with
+        {
+            Usage = usage() with
+            {
+                DiskUsedBytes = _known is { } known ? HostDiskUsageReader.GetUsedBytes(known.Folder) : 0,
+            },
+            Tasks = tasks(),
+        };
 
     /// <summary>
     /// Queries the engine once, and again after it was restarted. While it is down the last facts remain, at first
@@ -65,7 +80,14 @@ internal sealed class NodeStatusCollector(TaskRunnerContext context, EngineWatch
             var info = await context.Engine.GetInfoAsync(timeoutCts.Token);
             var folder = Directory.Exists(info.DockerRootDir) ? info.DockerRootDir : "/";
             var properties = new ReportedNodeProperties(
-                info.OsType ?? "linux", NormalizeArchitecture(info.Architecture), version.Version, version.ApiVersion, info.Cpus, info.MemTotal, new DriveInfo(folder).TotalSize)
+                info.OsType ?? "linux",
+                NormalizeArchitecture(info.Architecture),
+                version.Version,
+                version.ApiVersion,
+                info.Cpus,
+                info.MemTotal,
+                new DriveInfo(folder).TotalSize
+            )
             {
                 EngineLabels = NodePropertiesMapper.ParseLabels(info),
                 GenericResources = NodePropertiesMapper.ParseResources(info),
@@ -74,7 +96,8 @@ internal sealed class NodeStatusCollector(TaskRunnerContext context, EngineWatch
             };
             return WithAddresses(new CachedNodeProperties(properties, folder, lost));
         }
-        catch (Exception ex) when (ex is EngineException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception ex)
+            when (ex is EngineException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
         {
             return _known?.Facts ?? ReportedNodeProperties.Unknown;
         }
@@ -98,7 +121,8 @@ internal sealed class NodeStatusCollector(TaskRunnerContext context, EngineWatch
         return known.Facts;
     }
 
-    public async Task<IReadOnlyList<string>?> GetForeignRangesAsync(CancellationToken ct) => (await QueryEngineAsync(context.Networks.GetInventoryAsync, ct))?.ForeignRanges;
+    public async Task<IReadOnlyList<string>?> GetForeignRangesAsync(CancellationToken ct) =>
+        (await QueryEngineAsync(context.Networks.GetInventoryAsync, ct))?.ForeignRanges;
 
     /// <returns>Null if the engine does not respond soon.</returns>
     private async Task<T?> QueryEngineAsync<T>(Func<CancellationToken, Task<T>> ask, CancellationToken ct)
@@ -123,14 +147,15 @@ internal sealed class NodeStatusCollector(TaskRunnerContext context, EngineWatch
     }
 
     // The engine uses the kernel's architecture names here and the images' names everywhere else.
-    private static string NormalizeArchitecture(string? kernel) => kernel switch
-    {
-        "x86_64" => "amd64",
-        "aarch64" => "arm64",
-        "armv7l" => "arm",
-        null => "",
-        _ => kernel,
-    };
+    private static string NormalizeArchitecture(string? kernel) =>
+        kernel switch
+        {
+            "x86_64" => "amd64",
+            "aarch64" => "arm64",
+            "armv7l" => "arm",
+            null => "",
+            _ => kernel,
+        };
 
     /// <param name="Folder">A folder on the disk that the engine uses.</param>
     private sealed record CachedNodeProperties(ReportedNodeProperties Facts, string Folder, int Lost);

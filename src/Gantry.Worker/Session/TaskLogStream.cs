@@ -8,7 +8,9 @@ using Gantry.Worker.Tasks;
 
 namespace Gantry.Worker.Session;
 
-/// <summary>Streams a task's logs as JSON lines. Works for dead tasks too, as long as their container is kept.</summary>
+/// <summary>
+/// Streams a task's logs as JSON lines. Works for dead tasks too, as long as their container is kept.
+/// </summary>
 internal sealed class TaskLogStream(TaskRunnerContext context, NodeTaskReconciler tasks, TimeProvider time)
 {
     public async Task RunAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
@@ -17,9 +19,15 @@ internal sealed class TaskLogStream(TaskRunnerContext context, NodeTaskReconcile
             return;
 
         var task = runner.Wanted;
-        var name = task.Slot > 0 ? $"{task.Stack}_{task.Service}.{task.Slot}" : $"{task.Stack}_{task.Service}.{task.Id.Value.Shown}";
+        var name =
+            task.Slot > 0
+                ? $"{task.Stack}_{task.Service}.{task.Slot}"
+                : $"{task.Stack}_{task.Service}.{task.Id.Value.Shown}";
         var frames = context.Engine.Containers.ReadLogsAsync(
-            runner.Container?.Id ?? task.ContainerName, ToQuery(request.Logs ?? new TaskLogOptions()), ct);
+            runner.Container?.Id ?? task.ContainerName,
+            ToQuery(request.Logs ?? new TaskLogOptions()),
+            ct
+        );
         var batch = new ArrayBufferWriter<byte>();
         try
         {
@@ -42,14 +50,17 @@ internal sealed class TaskLogStream(TaskRunnerContext context, NodeTaskReconcile
         }
     }
 
-    private static ContainerLogQuery ToQuery(TaskLogOptions options) => new(
-        options.Follow,
-        options.Since is { } since ? EngineTimestamp.From(since) : null,
-        options.Until is { } until ? EngineTimestamp.From(until) : null,
-        options.Tail,
-        Timestamps: true);
+    private static ContainerLogQuery ToQuery(TaskLogOptions options) =>
+        new(
+            options.Follow,
+            options.Since is { } since ? EngineTimestamp.From(since) : null,
+            options.Until is { } until ? EngineTimestamp.From(until) : null,
+            options.Tail,
+            Timestamps: true
+        );
 
-    private static string GetStreamName(OutputStreamType source) => source == OutputStreamType.StandardError ? "stderr" : "stdout";
+    private static string GetStreamName(OutputStreamType source) =>
+        source == OutputStreamType.StandardError ? "stderr" : "stdout";
 
     private static void Write(LogLine line, ArrayBufferWriter<byte> batch)
     {

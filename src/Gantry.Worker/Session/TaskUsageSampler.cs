@@ -9,9 +9,14 @@ using Microsoft.Extensions.Hosting;
 
 namespace Gantry.Worker.Session;
 
-/// <summary>Samples the usage of every running task in advance, so that a request does not have to wait for a second sample.</summary>
-internal sealed class TaskUsageSampler(Func<IReadOnlyList<TaskRunner>> running, ContainerUsageReader reader, TimeProvider time)
-    : BackgroundService
+/// <summary>
+/// Samples the usage of every running task in advance, so that a request does not have to wait for a second sample.
+/// </summary>
+internal sealed class TaskUsageSampler(
+    Func<IReadOnlyList<TaskRunner>> running,
+    ContainerUsageReader reader,
+    TimeProvider time
+) : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
@@ -19,29 +24,32 @@ internal sealed class TaskUsageSampler(Func<IReadOnlyList<TaskRunner>> running, 
     private volatile ImmutableDictionary<string, TaskUsageReading> _samples = [];
     private volatile ImmutableDictionary<string, TaskUsageReading> _before = [];
 
-    /// <summary>One entry per running task. CPU share and traffic are from the last two intervals, the rest is current.</summary>
+    /// <summary>
+    /// One entry per running task. CPU share and traffic are from the last two intervals, the rest is current.
+    /// </summary>
     public IReadOnlyList<TaskResourceUsage> Read(string node)
     {
         var samples = _samples;
         return
         [
             .. from runner in running()
-               let container = runner.Container
-               where container is { Phase: ContainerPhase.Running }
-               let usage = reader.Read(container.Pid, container.Id)
-               where usage is not null
-               let sample = samples.GetValueOrDefault(container.Id) ?? ReadUsage(container)
-               where sample is not null
-               select new TaskResourceUsage(
-                   runner.Id.ToString(),
-                   node,
-                   sample.CpuShare,
-                   usage.Value.MemoryBytes ?? 0,
-                   usage.Value.MemoryLimitBytes ?? 0,
-                   usage.Value.Pids ?? 0)
-               {
-                   Io = sample.Io,
-               },
+            let container = runner.Container
+            where container is { Phase: ContainerPhase.Running }
+            let usage = reader.Read(container.Pid, container.Id)
+            where usage is not null
+            let sample = samples.GetValueOrDefault(container.Id) ?? ReadUsage(container)
+            where sample is not null
+            select new TaskResourceUsage(
+                runner.Id.ToString(),
+                node,
+                sample.CpuShare,
+                usage.Value.MemoryBytes ?? 0,
+                usage.Value.MemoryLimitBytes ?? 0,
+                usage.Value.Pids ?? 0
+            )
+            {
+                Io = sample.Io,
+            },
         ];
     }
 
@@ -52,10 +60,10 @@ internal sealed class TaskUsageSampler(Func<IReadOnlyList<TaskRunner>> running, 
         return
         [
             .. from runner in running()
-               let container = runner.Container
-               where container is { Phase: ContainerPhase.Running } && samples.ContainsKey(container.Id)
-               let sample = samples[container.Id]
-               select new TaskCgroupUsage(runner.Id, sample.CpuShare, sample.Counters.MemoryBytes) { Io = sample.Io },
+            let container = runner.Container
+            where container is { Phase: ContainerPhase.Running } && samples.ContainsKey(container.Id)
+            let sample = samples[container.Id]
+            select new TaskCgroupUsage(runner.Id, sample.CpuShare, sample.Counters.MemoryBytes) { Io = sample.Io },
         ];
     }
 
@@ -75,8 +83,7 @@ internal sealed class TaskUsageSampler(Func<IReadOnlyList<TaskRunner>> running, 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(Interval, time);
-        do
-            Sample();
+        do Sample();
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
@@ -89,12 +96,19 @@ internal sealed class TaskUsageSampler(Func<IReadOnlyList<TaskRunner>> running, 
         var earlier = _before.GetValueOrDefault(container.Id) ?? _samples.GetValueOrDefault(container.Id);
 
         // Before the second sample: the average since the container's start.
-        var (since, span) = earlier is not null ? (earlier.Counters, time.GetElapsedTime(earlier.At, at))
+        var (since, span) = earlier is not null
+            ? (earlier.Counters, time.GetElapsedTime(earlier.At, at))
             : (default, container.StartedAt is { } started ? time.GetUtcNow() - started : TimeSpan.Zero);
-        return new TaskUsageReading(counters, at, ToCpuShare(counters.CpuNanos - since.CpuNanos, span), counters.Io.Subtract(since.Io).ToRates(span));
+        return new TaskUsageReading(
+            counters,
+            at,
+            ToCpuShare(counters.CpuNanos - since.CpuNanos, span),
+            counters.Io.Subtract(since.Io).ToRates(span)
+        );
     }
 
-    private static double ToCpuShare(long nanos, TimeSpan span) => span > TimeSpan.Zero ? Math.Max(0, nanos / span.TotalNanoseconds) : 0;
+    private static double ToCpuShare(long nanos, TimeSpan span) =>
+        span > TimeSpan.Zero ? Math.Max(0, nanos / span.TotalNanoseconds) : 0;
 
     private sealed record TaskUsageReading(ContainerUsageCounters Counters, long At, double CpuShare, IoRates Io);
 }

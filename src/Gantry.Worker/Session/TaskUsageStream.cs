@@ -12,7 +12,10 @@ internal sealed class TaskUsageStream(TaskUsageSampler usage, string node)
     {
         foreach (var task in usage.Read(node))
         {
-            await stream.WriteAsync(JsonSerializer.SerializeToUtf8Bytes(task, ApiJsonContext.Default.TaskResourceUsage), ct);
+            await stream.WriteAsync(
+                JsonSerializer.SerializeToUtf8Bytes(task, ApiJsonContext.Default.TaskResourceUsage),
+                ct
+            );
             await stream.WriteAsync(NewLine, ct);
         }
 

@@ -29,14 +29,24 @@ internal sealed class VolumeStreamHandler(TaskRunnerContext context, TimeProvide
             case WorkerStreamType.SendVolumeCopy:
                 return new VolumeMoveSource(context.Engine, context.Volumes, time).RunAsync(spec.Name, stream, ct);
             case WorkerStreamType.ReceiveVolumeCopy:
-                return new VolumeMoveTarget(context.Engine, context.Volumes, time).RunAsync(spec, request.RequiredBytes, stream, ct);
+                return new VolumeMoveTarget(context.Engine, context.Volumes, time).RunAsync(
+                    spec,
+                    request.RequiredBytes,
+                    stream,
+                    ct
+                );
             default:
-                return request is { Kind: WorkerStreamType.PrepareImage, Task: { } task } ? PrepareImageAsync(task, stream, ct) : Task.CompletedTask;
+                return request is { Kind: WorkerStreamType.PrepareImage, Task: { } task }
+                    ? PrepareImageAsync(task, stream, ct)
+                    : Task.CompletedTask;
         }
     }
 
     private async Task RemoveAsync(string volume, bool allowsForeign, Stream stream, CancellationToken ct) =>
-        await stream.WriteMessageAsync(new VolumeOperationResult(await context.Volumes.RemoveNamedAsync(volume, allowsForeign, ct)), ct);
+        await stream.WriteMessageAsync(
+            new VolumeOperationResult(await context.Volumes.RemoveNamedAsync(volume, allowsForeign, ct)),
+            ct
+        );
 
     private async Task SendUsageAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct) =>
         await stream.WriteAsync(JsonWithoutDefaults.WriteBytes(await _usage.ReadAsync(request.IsMeasured, ct)), ct);
@@ -44,7 +54,10 @@ internal sealed class VolumeStreamHandler(TaskRunnerContext context, TimeProvide
     private async Task InspectAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
     {
         context.Volumes.RequestReport();
-        await stream.WriteMessageAsync(await VolumeInspector.InspectAsync(context.Engine, request.Volumes, request.IsMeasured, ct), ct);
+        await stream.WriteMessageAsync(
+            await VolumeInspector.InspectAsync(context.Engine, request.Volumes, request.IsMeasured, ct),
+            ct
+        );
     }
 
     private async Task PrepareImageAsync(AssignedTask task, Stream stream, CancellationToken ct)

@@ -27,7 +27,8 @@ internal sealed partial class WorkerSession(
     ManagerStreamRequestHandler streamHandler,
     ManagerContactTracker contact,
     TimeProvider time,
-    ILogger<WorkerSession> log) : BackgroundService
+    ILogger<WorkerSession> log
+) : BackgroundService
 {
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RefusedDelay = TimeSpan.FromSeconds(5);
@@ -64,7 +65,14 @@ internal sealed partial class WorkerSession(
             try
             {
                 var properties = await statusCollector.GetPropertiesAsync(stoppingToken);
-                var hello = new WorkerHello(identity.Id, identity.Name, identity.DetectAddress?.Invoke() ?? identity.Address, WorkerProtocolVersion.Oldest, WorkerProtocolVersion.Newest, properties)
+                var hello = new WorkerHello(
+                    identity.Id,
+                    identity.Name,
+                    identity.DetectAddress?.Invoke() ?? identity.Address,
+                    WorkerProtocolVersion.Oldest,
+                    WorkerProtocolVersion.Newest,
+                    properties
+                )
                 {
                     Process = identity.Process,
                     ForeignRanges = await statusCollector.GetForeignRangesAsync(stoppingToken),
@@ -72,7 +80,10 @@ internal sealed partial class WorkerSession(
                 };
                 var helloResponse = await managerClient.RegisterAsync(hello, stoppingToken);
                 (_term, _earlierVersions, _version) = (helloResponse.Term, _earlierVersions + _version, 0);
-                contact.HeartbeatEvery = helloResponse.HeartbeatEvery > TimeSpan.Zero ? helloResponse.HeartbeatEvery : ManagerContactTracker.DefaultHeartbeatInterval;
+                contact.HeartbeatEvery =
+                    helloResponse.HeartbeatEvery > TimeSpan.Zero
+                        ? helloResponse.HeartbeatEvery
+                        : ManagerContactTracker.DefaultHeartbeatInterval;
                 using var session = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
                 await RunAsync(session, stoppingToken);
             }
@@ -110,7 +121,10 @@ internal sealed partial class WorkerSession(
 
         // A call to the engine or the kernel that hangs must not keep this node disconnected.
         var ended = Task.WhenAll(parts.Keys);
-        if (await Task.WhenAny(ended, Task.Delay(ShutdownTimeout, time, CancellationToken.None)) != ended && !stopping.IsCancellationRequested)
+        if (
+            await Task.WhenAny(ended, Task.Delay(ShutdownTimeout, time, CancellationToken.None)) != ended
+            && !stopping.IsCancellationRequested
+        )
             LogHanging(string.Join(", ", parts.Where(p => !p.Key.IsCompleted).Select(p => p.Value)));
         await first;
     }
@@ -132,7 +146,9 @@ internal sealed partial class WorkerSession(
         if (assignments.Term < _term)
             return;
         if (!assignments.IsFull && assignments.Version != _version + 1)
-            throw new WorkerConnectionException($"Missed an assignment update: expected version {_version + 1}, received {assignments.Version}. All assignments will be sent again.");
+            throw new WorkerConnectionException(
+                $"Missed an assignment update: expected version {_version + 1}, received {assignments.Version}. All assignments will be sent again."
+            );
         (_term, _version) = (assignments.Term, assignments.Version);
         var overall = _earlierVersions + _version;
         contact.RecordContact();
@@ -178,7 +194,14 @@ internal sealed partial class WorkerSession(
         {
             // Read before the version, so that no change is missed: others may wait for this node.
             var (applied, routed) = (discovery.AppliedChange, ingress.AppliedChange);
-            var response = await managerClient.SendHeartbeatAsync(identity.Id, new Heartbeat(_term, Math.Max(0, ingress.GetAppliedVersion(discovery.AppliedVersion) - _earlierVersions)), ct);
+            var response = await managerClient.SendHeartbeatAsync(
+                identity.Id,
+                new Heartbeat(
+                    _term,
+                    Math.Max(0, ingress.GetAppliedVersion(discovery.AppliedVersion) - _earlierVersions)
+                ),
+                ct
+            );
             contact.RecordContact();
             if (response.HeartbeatEvery is { } interval && interval > TimeSpan.Zero && interval != timer.Period)
                 timer.Period = contact.HeartbeatEvery = interval;
@@ -199,13 +222,38 @@ internal sealed partial class WorkerSession(
         {
             // Read before the state is checked, so that no change is missed: a deployment must learn of a held port
             // before it counts as done.
-            var (held, engine, network, volume, image) = (discovery.HeldChange, statusCollector.EngineTurn, context.Networks.NextMade, context.Volumes.NextMade, statusCollector.Images.Next);
-            var report = await statusCollector.ReportAsync(identity.Id, ct) with { HeldPorts = discovery.Held, RulesRepairedAt = Nullable.Compare(discovery.RepairedAt, mesh.RepairedAt) > 0 ? discovery.RepairedAt : mesh.RepairedAt, IngressProblem = ingress.Problem };
+            var (held, engine, network, volume, image) = (
+                discovery.HeldChange,
+                statusCollector.EngineTurn,
+                context.Networks.NextMade,
+                context.Volumes.NextMade,
+                statusCollector.Images.Next
+            );
+            var report = await statusCollector.ReportAsync(identity.Id, ct) with
+            {
+                HeldPorts = discovery.Held,
+                RulesRepairedAt =
+                    Nullable.Compare(discovery.RepairedAt, mesh.RepairedAt) > 0
+                        ? discovery.RepairedAt
+                        : mesh.RepairedAt,
+                IngressProblem = ingress.Problem,
+            };
             var lasting = JsonWithoutDefaults.WriteBytes(report);
             var images = statusCollector.Images.Images;
-            if (!lasting.AsSpan().SequenceEqual(reported) || images != reportedImages || time.GetElapsedTime(reportedAt) >= UsageInterval)
+            if (
+                !lasting.AsSpan().SequenceEqual(reported)
+                || images != reportedImages
+                || time.GetElapsedTime(reportedAt) >= UsageInterval
+            )
             {
-                await managerClient.ReportAsync(statusCollector.WithUsage(report) with { Ingress = ingress.Traffic, Images = images == reportedImages ? null : images }, ct);
+                await managerClient.ReportAsync(
+                    statusCollector.WithUsage(report) with
+                    {
+                        Ingress = ingress.Traffic,
+                        Images = images == reportedImages ? null : images,
+                    },
+                    ct
+                );
                 (reported, reportedAt, reportedImages) = (lasting, time.GetTimestamp(), images);
             }
 
@@ -232,7 +280,10 @@ internal sealed partial class WorkerSession(
             }
 
             if (removed.Count > 0)
-                await managerClient.ReportAsync(new TaskStatusReport(identity.Id, _term, []) { RemovedVolumes = removed }, ct);
+                await managerClient.ReportAsync(
+                    new TaskStatusReport(identity.Id, _term, []) { RemovedVolumes = removed },
+                    ct
+                );
         }
     }
 
@@ -252,7 +303,10 @@ internal sealed partial class WorkerSession(
     [LoggerMessage(LogLevel.Warning, "Connection to the manager lost, reconnecting: {Reason}")]
     private partial void LogLost(string reason);
 
-    [LoggerMessage(LogLevel.Warning, "Reconnecting to the manager although parts of the previous session did not stop: {Parts}")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Reconnecting to the manager although parts of the previous session did not stop: {Parts}"
+    )]
     private partial void LogHanging(string parts);
 
     [LoggerMessage(LogLevel.Error, "The session with the manager failed; restarting it")]

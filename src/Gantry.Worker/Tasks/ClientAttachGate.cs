@@ -4,7 +4,10 @@ using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Worker.Tasks;
 
-/// <summary>Keeps the container of <c>gantry run</c> ready, but not started, until its client is attached or has not come in time.</summary>
+/// <summary>
+/// Keeps the container of <c>gantry run</c> ready, but not started, until its client is attached or has not come in
+/// time.
+/// </summary>
 internal sealed class ClientAttachGate(TimeProvider time)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
@@ -13,7 +16,10 @@ internal sealed class ClientAttachGate(TimeProvider time)
     private long? _since;
     private bool _isOpen;
 
-    /// <summary>Whether the last <see cref="GetDesiredState"/> held the container back: it must be asked again, although nothing changes.</summary>
+    /// <summary>
+    /// Whether the last <see cref="GetDesiredState"/> held the container back: it must be asked again, although nothing
+    /// changes.
+    /// </summary>
     public bool IsHolding { get; private set; }
 
     /// <summary>The state that the runner may go to now.</summary>
@@ -21,7 +27,9 @@ internal sealed class ClientAttachGate(TimeProvider time)
     {
         lock (_lock)
         {
-            var waits = task is { AwaitsClient: true, Desired: DesiredTaskState.Running } && container is { Phase: ContainerPhase.Created };
+            var waits =
+                task is { AwaitsClient: true, Desired: DesiredTaskState.Running }
+                && container is { Phase: ContainerPhase.Created };
             _isOpen |= waits && time.GetElapsedTime(_since ??= time.GetTimestamp()) >= MaxWait;
             IsHolding = waits && !_isOpen;
             return IsHolding ? DesiredTaskState.Ready : task.Desired;

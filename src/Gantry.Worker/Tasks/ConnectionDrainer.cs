@@ -10,8 +10,8 @@ namespace Gantry.Worker.Tasks;
 internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider time)
 {
     /// <summary>
-    /// Clients that resolved its name just before it was withdrawn still connect in this time, and on a busy machine packets that
-    /// took the old route are still on their way.
+    /// Clients that resolved its name just before it was withdrawn still connect in this time, and on a busy machine
+    /// packets that took the old route are still on their way.
     /// </summary>
     private static readonly TimeSpan LateClientGracePeriod = TimeSpan.FromMilliseconds(100);
 
@@ -23,21 +23,31 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <param name="desired">The newest assignment: its bound may change, for example when the stack is removed meanwhile.</param>
+    /// <param name="desired">
+    /// The newest assignment: its bound may change, for example when the stack is removed meanwhile.
+    /// </param>
     public async Task RunAsync(Func<AssignedTask> desired, ObservedTaskContainer? container, CancellationToken ct)
     {
         // On the host network, the container's connections cannot be distinguished from others.
         if (container is not { Phase: ContainerPhase.Running, Addresses.Count: > 0, Pid: > 0 })
             return;
         var since = time.GetTimestamp();
-        while (desired().DrainFor > TimeSpan.Zero && ReceivesTraffic(desired(), container) && time.GetElapsedTime(since) < WithdrawalTimeout)
+        while (
+            desired().DrainFor > TimeSpan.Zero
+            && ReceivesTraffic(desired(), container)
+            && time.GetElapsedTime(since) < WithdrawalTimeout
+        )
             await Task.Delay(CheckInterval, time, ct);
         if (!await IsIdleAsync(desired, container, ct))
             context.ForgetConnections(container.Addresses);
     }
 
     /// <returns>False if the bound was reached.</returns>
-    private async Task<bool> IsIdleAsync(Func<AssignedTask> desired, ObservedTaskContainer container, CancellationToken ct)
+    private async Task<bool> IsIdleAsync(
+        Func<AssignedTask> desired,
+        ObservedTaskContainer container,
+        CancellationToken ct
+    )
     {
         var since = time.GetTimestamp();
         long? idleSince = null;
@@ -49,7 +59,11 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
             var now = time.GetTimestamp();
             if (ReceivesTraffic(desired(), container) || context.ConnectionsOf(container.Pid) > 0)
                 idleSince = null;
-            else if (idleSince is { } first && time.GetElapsedTime(first, now) >= LateClientGracePeriod && IsStillIdle(container))
+            else if (
+                idleSince is { } first
+                && time.GetElapsedTime(first, now) >= LateClientGracePeriod
+                && IsStillIdle(container)
+            )
                 return true;
             else
                 idleSince ??= now;
@@ -58,8 +72,11 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
         return false;
     }
 
-    private bool ReceivesTraffic(AssignedTask task, ObservedTaskContainer container) => task.IsAnnounced || context.Published.Contains(container.Addresses) == true;
+    private bool ReceivesTraffic(AssignedTask task, ObservedTaskContainer container) =>
+        task.IsAnnounced || context.Published.Contains(container.Addresses) == true;
 
-    // In this order: a client that is answered while the kernel's flows are read is no longer connecting, but has a socket.
-    private bool IsStillIdle(ObservedTaskContainer container) => !context.ForgetConnections(container.Addresses) && context.ConnectionsOf(container.Pid) == 0;
+    // In this order: a client that is answered while the kernel's flows are read is no longer connecting, but has a
+    // socket.
+    private bool IsStillIdle(ObservedTaskContainer container) =>
+        !context.ForgetConnections(container.Addresses) && context.ConnectionsOf(container.Pid) == 0;
 }

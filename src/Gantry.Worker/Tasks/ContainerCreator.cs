@@ -13,11 +13,19 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
     /// <returns>The container's id, and the engine's warnings about settings that it ignores.</returns>
     /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
     public async Task<(string Id, IReadOnlyList<string> Warnings)> CreateAsync(
-        AssignedTask task, string name, string image, Dictionary<string, string> labels, CancellationToken ct)
+        AssignedTask task,
+        string name,
+        string image,
+        Dictionary<string, string> labels,
+        CancellationToken ct
+    )
     {
         var networks = await context.Networks.AssignAddressesAsync(task.Container.Networks, ct);
         task = task with { Container = task.Container with { Networks = networks } };
-        var body = ContainerCreateRequestBuilder.Build(task, context.ClusterId, image, GetResolvers(task)) with { Labels = labels };
+        var body = ContainerCreateRequestBuilder.Build(task, context.ClusterId, image, GetResolvers(task)) with
+        {
+            Labels = labels,
+        };
         string id;
         IReadOnlyList<string> warnings = [];
         try
@@ -44,8 +52,12 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
     {
         var existing = await context.Engine.Containers.InspectAsync(name, ct);
         var labels = existing.Config.Labels ?? new Dictionary<string, string>();
-        var isOurs = labels.GetValueOrDefault(GantryObjectLabels.Cluster) == context.ClusterId
-            && (GantryObjectLabels.FindTaskId(labels) ?? GantryObjectLabels.FindTaskId(labels, GantryObjectLabels.InitForTask)) == task.Id;
+        var isOurs =
+            labels.GetValueOrDefault(GantryObjectLabels.Cluster) == context.ClusterId
+            && (
+                GantryObjectLabels.FindTaskId(labels)
+                ?? GantryObjectLabels.FindTaskId(labels, GantryObjectLabels.InitForTask)
+            ) == task.Id;
         return isOurs ? existing.Id : throw taken;
     }
 
@@ -53,16 +65,30 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
     {
         try
         {
-            await context.Engine.Networks.ConnectAsync(attachment.Network, container, ContainerCreateRequestBuilder.BuildAdditionalEndpoint(attachment), ct);
+            await context.Engine.Networks.ConnectAsync(
+                attachment.Network,
+                container,
+                ContainerCreateRequestBuilder.BuildAdditionalEndpoint(attachment),
+                ct
+            );
         }
-        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused && ex.Reason.Contains("already exists in network", StringComparison.Ordinal))
+        catch (EngineException ex)
+            when (ex.Failure == EngineFailureReason.Refused
+                && ex.Reason.Contains("already exists in network", StringComparison.Ordinal)
+            )
         {
             // Already done before a crash.
         }
     }
 
     private List<string> GetResolvers(AssignedTask task) =>
-        [.. task.Container.Networks.Select(n => context.Networks.FindGateway(n.Network)).OfType<System.Net.IPAddress>().Take(1).Select(a => $"{a}")];
+        [
+            .. task
+                .Container.Networks.Select(n => context.Networks.FindGateway(n.Network))
+                .OfType<System.Net.IPAddress>()
+                .Take(1)
+                .Select(a => $"{a}"),
+        ];
 
     // The engine accepted a setting but ignores it: a limit that this kernel does not support, for example.
     [LoggerMessage(LogLevel.Warning, "Docker created {Container} with a warning: {Warning}")]

@@ -28,7 +28,9 @@ internal sealed partial class ContainerExitWatcher : IDisposable
         _thread.Start();
     }
 
-    /// <summary>Does nothing if the process cannot be seen, or on kernels before 5.3: the engine's event follows anyway.</summary>
+    /// <summary>
+    /// Does nothing if the process cannot be seen, or on kernels before 5.3: the engine's event follows anyway.
+    /// </summary>
     /// <param name="onEnded">Called once, and must return soon.</param>
     public void Watch(int pid, Action onEnded)
     {
@@ -53,7 +55,11 @@ internal sealed partial class ContainerExitWatcher : IDisposable
         List<(SafeFileHandle Process, Action Ended)> watched = [];
         while (!_isOver)
         {
-            PollDescriptor[] requests = [PollDescriptor.FromHandle(_woken.SafePipeHandle), .. watched.Select(w => PollDescriptor.FromHandle(w.Process))];
+            PollDescriptor[] requests =
+            [
+                PollDescriptor.FromHandle(_woken.SafePipeHandle),
+                .. watched.Select(w => PollDescriptor.FromHandle(w.Process)),
+            ];
             _ = Poll(requests, (nuint)requests.Length, milliseconds: -1);
             if (requests[0].Happened != 0)
                 _woken.ReadByte();
@@ -84,6 +90,7 @@ internal sealed partial class ContainerExitWatcher : IDisposable
     [StructLayout(LayoutKind.Sequential)]
     private record struct PollDescriptor(int Descriptor, short Wanted, short Happened)
     {
-        public static PollDescriptor FromHandle(SafeHandle open) => new((int)open.DangerousGetHandle(), Readable, Happened: 0);
+        public static PollDescriptor FromHandle(SafeHandle open) =>
+            new((int)open.DangerousGetHandle(), Readable, Happened: 0);
     }
 }

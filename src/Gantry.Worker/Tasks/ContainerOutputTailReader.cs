@@ -15,23 +15,36 @@ internal static class ContainerOutputTailReader
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     /// <returns>Null if it wrote nothing, or its output cannot be read.</returns>
-    public static async Task<string?> ReadAsync(IEngine engine, string container, bool tty, TimeProvider time, CancellationToken ct)
+    public static async Task<string?> ReadAsync(
+        IEngine engine,
+        string container,
+        bool tty,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         using var timeoutCts = new CancellationTokenSource(RequestTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         var lines = new List<OutputLine>();
         try
         {
-            var frames = engine.Containers.ReadLogsAsync(container, new ContainerLogQuery(Tail: TailLines, Timestamps: true), linkedCts.Token);
+            var frames = engine.Containers.ReadLogsAsync(
+                container,
+                new ContainerLogQuery(Tail: TailLines, Timestamps: true),
+                linkedCts.Token
+            );
             await foreach (var next in LogLineAssembler.ReadAsync(frames, tty, linkedCts.Token))
                 lines.AddRange(next);
         }
-        catch (Exception ex) when (ex is EngineException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception ex)
+            when (ex is EngineException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
         {
             return null;
         }
 
         var text = string.Join('\n', lines.OrderBy(l => l.At).TakeLast(TailLines).Select(l => l.Text));
-        return text.Length == 0 ? null : text.Length > MaxOutputLength ? text[^MaxOutputLength..] : text;
+        return text.Length == 0 ? null
+            : text.Length > MaxOutputLength ? text[^MaxOutputLength..]
+            : text;
     }
 }

@@ -2,8 +2,8 @@ namespace Gantry.Worker.Tasks;
 
 /// <summary>Limits how many containers an engine creates and starts at once. One turn covers both steps.</summary>
 /// <remarks>
-/// With separate turns, all containers of a deploy would be created before the first one starts, and nothing would be in
-/// service until then.
+/// With separate turns, all containers of a deploy would be created before the first one starts, and nothing would be
+/// in service until then.
 /// </remarks>
 internal sealed class ContainerStartLimiter(int atOnce) : IDisposable
 {

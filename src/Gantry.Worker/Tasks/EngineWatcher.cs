@@ -6,8 +6,12 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Tasks;
 
 /// <summary>Watches the engine's events to wake the affected tasks, and tracks whether the engine answers.</summary>
-internal sealed partial class EngineWatcher(TaskRunnerContext context, NodeTaskReconciler tasks, TimeProvider time, ILogger<EngineWatcher> log)
-    : BackgroundService
+internal sealed partial class EngineWatcher(
+    TaskRunnerContext context,
+    NodeTaskReconciler tasks,
+    TimeProvider time,
+    ILogger<EngineWatcher> log
+) : BackgroundService
 {
     /// <summary>
     /// The number of consecutive timeouts that indicates a deadlock. A single one may mean only a busy engine, and a
@@ -15,7 +19,8 @@ internal sealed partial class EngineWatcher(TaskRunnerContext context, NodeTaskR
     /// </summary>
     private const int DeadlockThreshold = 2;
 
-    private const string DeadlockMessage = "Docker answers pings, but has not answered a request to list networks for a minute, and cannot start or stop containers then. "
+    private const string DeadlockMessage =
+        "Docker answers pings, but has not answered a request to list networks for a minute, and cannot start or stop containers then. "
         + "Restart it (systemctl restart docker). If it is older than 23.0, upgrade it: those versions can deadlock like this.";
 
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
@@ -33,7 +38,9 @@ internal sealed partial class EngineWatcher(TaskRunnerContext context, NodeTaskR
     /// <summary>Completes when the engine stops responding or responds again.</summary>
     public Task Turn => _stateChanged.Next;
 
-    /// <summary>How often the connection was lost. After each loss the engine may have changed, since an upgrade restarts it.</summary>
+    /// <summary>
+    /// How often the connection was lost. After each loss the engine may have changed, since an upgrade restarts it.
+    /// </summary>
     public int Lost => _lost;
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
@@ -41,7 +48,9 @@ internal sealed partial class EngineWatcher(TaskRunnerContext context, NodeTaskR
 
     private async Task ListenAsync(CancellationToken ct)
     {
-        var filter = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={context.ClusterId}").With("type", "container");
+        var filter = EngineObjectFilter
+            .FromLabel($"{GantryObjectLabels.Cluster}={context.ClusterId}")
+            .With("type", "container");
         while (!ct.IsCancellationRequested)
         {
             try
@@ -52,7 +61,10 @@ internal sealed partial class EngineWatcher(TaskRunnerContext context, NodeTaskR
                 await tasks.PostAsync(new NodeTaskReconcilerMessage.Resync(), ct);
                 await foreach (var engineEvent in context.Engine.WatchEventsAsync(filter, since: null, ct))
                 {
-                    if (IsStateChange(engineEvent.Action) && GantryObjectLabels.FindTaskId(engineEvent.Actor.Attributes) is { } id)
+                    if (
+                        IsStateChange(engineEvent.Action)
+                        && GantryObjectLabels.FindTaskId(engineEvent.Actor.Attributes) is { } id
+                    )
                         await tasks.PostAsync(new NodeTaskReconcilerMessage.ContainerChanged(id), ct);
                 }
             }
@@ -86,7 +98,8 @@ internal sealed partial class EngineWatcher(TaskRunnerContext context, NodeTaskR
 
     // Our own creates and starts were already handled; execs and top change nothing.
     private static bool IsStateChange(string action) =>
-        action is "die" or "destroy" or "oom" or "pause" or "unpause" || action.StartsWith("health_status", StringComparison.Ordinal);
+        action is "die" or "destroy" or "oom" or "pause" or "unpause"
+        || action.StartsWith("health_status", StringComparison.Ordinal);
 
     private async Task PingAsync(CancellationToken ct)
     {
@@ -108,8 +121,7 @@ internal sealed partial class EngineWatcher(TaskRunnerContext context, NodeTaskR
                 Become(ex.Message);
                 LogBroken(ex);
             }
-        }
-        while (await timer.WaitForNextTickAsync(ct));
+        } while (await timer.WaitForNextTickAsync(ct));
     }
 
     // A ping takes none of the engine's locks. This list takes those that every start and stop needs (moby#46661).
@@ -125,7 +137,8 @@ internal sealed partial class EngineWatcher(TaskRunnerContext context, NodeTaskR
             }
             catch (EngineException ex) when (ex.Failure == EngineFailureReason.DeadlinePassed)
             {
-                // An engine that does not answer pings either may just be starting, and is back with the first that it answers.
+                // An engine that does not answer pings either may just be starting, and is back with the first that it
+                // answers.
                 if (_problem is null)
                     _listTimeouts++;
             }
@@ -150,7 +163,10 @@ internal sealed partial class EngineWatcher(TaskRunnerContext context, NodeTaskR
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Could not clean up after an interrupted volume backup or restore, so containers may still be paused; retrying: {Reason}")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Could not clean up after an interrupted volume backup or restore, so containers may still be paused; retrying: {Reason}"
+    )]
     private partial void LogLeft(string reason);
 
     [LoggerMessage(LogLevel.Warning, "Docker's event stream ended; reconnecting: {Reason}")]

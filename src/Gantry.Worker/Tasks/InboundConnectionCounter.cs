@@ -4,16 +4,16 @@ namespace Gantry.Worker.Tasks;
 
 /// <summary>
 /// Counts a container's open TCP connections that others opened, from the socket tables of its first process
-/// (<c>/proc/PID/net/tcp</c>, <c>tcp6</c>): those to a port on which it listens. Connections from the container itself do not
-/// count.
+/// (<c>/proc/PID/net/tcp</c>, <c>tcp6</c>): those to a port on which it listens. Connections from the container itself
+/// do not count.
 /// </summary>
 internal static class InboundConnectionCounter
 {
     private const string Listening = "0A";
 
-    // Two sides of one TCP connection end one after the other. These have sent all and the client has it all (FIN_WAIT2,
-    // TIME_WAIT, CLOSE). In any other state the kernel may still hold a part of the answer, although the process has closed
-    // the socket; it is lost with the container, and the client waits for it without end.
+    // Two sides of one TCP connection end one after the other. These have sent all and the client has it all
+    // (FIN_WAIT2, TIME_WAIT, CLOSE). In any other state the kernel may still hold a part of the answer, although the
+    // process has closed the socket; it is lost with the container, and the client waits for it without end.
     private static readonly string[] ClosedStates = ["05", "06", "07", Listening];
 
     // Each four bytes are in the byte order of the machine, so an IPv4 address ends with its first byte.
@@ -23,14 +23,20 @@ internal static class InboundConnectionCounter
     private const int Ipv4HexLength = 8;
 
     /// <returns>0 if the process cannot be seen.</returns>
-    public static int Count(int pid) => pid <= 0 ? 0 : CountInTable([.. Read($"/proc/{pid}/net/tcp"), .. Read($"/proc/{pid}/net/tcp6")]);
+    public static int Count(int pid) =>
+        pid <= 0 ? 0 : CountInTable([.. Read($"/proc/{pid}/net/tcp"), .. Read($"/proc/{pid}/net/tcp6")]);
 
     /// <param name="table">Lines such as <c>0: 0100007F:1F90 00000000:0000 0A …</c>; the heading is ignored.</param>
     public static int CountInTable(IEnumerable<string> table)
     {
-        var sockets = table.Select(line => line.Split(' ', 5, StringSplitOptions.RemoveEmptyEntries)).Where(fields => fields.Length > 3).ToList();
+        var sockets = table
+            .Select(line => line.Split(' ', 5, StringSplitOptions.RemoveEmptyEntries))
+            .Where(fields => fields.Length > 3)
+            .ToList();
         var listening = sockets.Where(s => s[3] == Listening).Select(s => ParsePort(s[1])).ToHashSet();
-        return sockets.Count(s => !ClosedStates.Contains(s[3]) && listening.Contains(ParsePort(s[1])) && !IsLoopback(s[2]));
+        return sockets.Count(s =>
+            !ClosedStates.Contains(s[3]) && listening.Contains(ParsePort(s[1])) && !IsLoopback(s[2])
+        );
     }
 
     private static string[] Read(string path)
@@ -47,7 +53,14 @@ internal static class InboundConnectionCounter
     }
 
     private static int ParsePort(string endpoint) =>
-        int.TryParse(endpoint.AsSpan(endpoint.IndexOf(':', StringComparison.Ordinal) + 1), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var port) ? port : -1;
+        int.TryParse(
+            endpoint.AsSpan(endpoint.IndexOf(':', StringComparison.Ordinal) + 1),
+            NumberStyles.HexNumber,
+            CultureInfo.InvariantCulture,
+            out var port
+        )
+            ? port
+            : -1;
 
     private static bool IsLoopback(string endpoint)
     {

@@ -8,13 +8,20 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Tasks;
 
 /// <summary>
-/// Runs the init containers (<c>pre_start</c>) of one task, one after the other. They are kept as long as the task's container, so
-/// that a restarted worker continues where it was and runs none of them twice.
+/// Runs the init containers (<c>pre_start</c>) of one task, one after the other. They are kept as long as the task's
+/// container, so that a restarted worker continues where it was and runs none of them twice.
 /// </summary>
 /// <param name="addressesChanged">Called when <see cref="Addresses"/> has changed.</param>
-internal sealed class InitContainerRunner(TaskRunnerContext context, Action addressesChanged, TimeProvider time, ILogger log)
+internal sealed class InitContainerRunner(
+    TaskRunnerContext context,
+    Action addressesChanged,
+    TimeProvider time,
+    ILogger log
+)
 {
-    /// <summary>The addresses of the init container that runs now, by which the node's DNS server knows it; null if none runs.</summary>
+    /// <summary>
+    /// The addresses of the init container that runs now, by which the node's DNS server knows it; null if none runs.
+    /// </summary>
     public IReadOnlyList<TaskAddress>? Addresses { get; private set; }
 
     /// <param name="task">Its container exists and has not started.</param>
@@ -32,9 +39,13 @@ internal sealed class InitContainerRunner(TaskRunnerContext context, Action addr
             {
                 await CreateAsync(task, step, name, ct);
                 if (await RunToEndAsync(name, ct) is not 0 and var code)
-                    return new Failure($"{title} exited with code {code}.", await ContainerOutputTailReader.ReadAsync(context.Engine, name, tty: false, time, ct));
+                    return new Failure(
+                        $"{title} exited with code {code}.",
+                        await ContainerOutputTailReader.ReadAsync(context.Engine, name, tty: false, time, ct)
+                    );
             }
-            catch (EngineException ex) when (ex.Failure is EngineFailureReason.Refused or EngineFailureReason.Unsupported)
+            catch (EngineException ex)
+                when (ex.Failure is EngineFailureReason.Refused or EngineFailureReason.Unsupported)
             {
                 return new Failure($"{title} could not run: {ex.Message}", Output: null);
             }
@@ -48,7 +59,13 @@ internal sealed class InitContainerRunner(TaskRunnerContext context, Action addr
     {
         if (task.Container.PreStart.Count == 0)
             return;
-        foreach (var container in await context.Engine.Containers.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.InitForTask}={task.Id}"), all: true, ct))
+        foreach (
+            var container in await context.Engine.Containers.ListAsync(
+                EngineObjectFilter.FromLabel($"{GantryObjectLabels.InitForTask}={task.Id}"),
+                all: true,
+                ct
+            )
+        )
         {
             await context.Engine.Containers.StopAsync(container.Id, task.Container.EffectiveStopGracePeriod, ct);
             await context.Engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, ct);
@@ -84,13 +101,23 @@ internal sealed class InitContainerRunner(TaskRunnerContext context, Action addr
     private async Task CreateAsync(AssignedTask task, InitContainer step, string name, CancellationToken ct)
     {
         var init = task with { Container = BuildSpec(task, step) };
-        init = init with { Container = await TaskPlaceholderExpander.FillAsync(init, context.Self, context.Engine, ct) };
+        init = init with
+        {
+            Container = await TaskPlaceholderExpander.FillAsync(init, context.Self, context.Engine, ct),
+        };
 
         // The tag of the task's image may name another one by now.
-        var image = init.Container.Image == task.Container.Image
-            ? (await context.Engine.Containers.InspectAsync(task.ContainerName, ct)).Image
-            : init.Container.Image;
-        await new ContainerCreator(context, log).CreateAsync(init, name, image, GantryObjectLabels.CreateForInitContainer(context.ClusterId, task), ct);
+        var image =
+            init.Container.Image == task.Container.Image
+                ? (await context.Engine.Containers.InspectAsync(task.ContainerName, ct)).Image
+                : init.Container.Image;
+        await new ContainerCreator(context, log).CreateAsync(
+            init,
+            name,
+            image,
+            GantryObjectLabels.CreateForInitContainer(context.ClusterId, task),
+            ct
+        );
     }
 
     /// <returns>The exit code.</returns>

@@ -15,10 +15,16 @@ namespace Gantry.Worker.Tasks;
 /// Reconciles the node's assigned tasks with the engine's containers, with one runner per task. A single loop owns the
 /// state; others post messages to it.
 /// </summary>
-/// <param name="onMoved">Called with the containers that are on more than one network or have a health check or their own DNS servers,
-/// whenever containers came or went.</param>
+/// <param name="onMoved">
+/// Called with the containers that are on more than one network or have a health check or their own DNS servers,
+/// whenever containers came or went.
+/// </param>
 internal sealed partial class NodeTaskReconciler(
-    TaskRunnerContext context, Action<IReadOnlyList<DnsClientContainer>> onMoved, TimeProvider time, ILogger<NodeTaskReconciler> log) : BackgroundService
+    TaskRunnerContext context,
+    Action<IReadOnlyList<DnsClientContainer>> onMoved,
+    TimeProvider time,
+    ILogger<NodeTaskReconciler> log
+) : BackgroundService
 {
     /// <summary>Events can be lost. This is how long a lost one can go unnoticed.</summary>
     private static readonly TimeSpan ResyncInterval = TimeSpan.FromSeconds(10);
@@ -28,7 +34,8 @@ internal sealed partial class NodeTaskReconciler(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Channel<NodeTaskReconcilerMessage> _inputs = Channel.CreateBounded<NodeTaskReconcilerMessage>(
-        new BoundedChannelOptions(10_000) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
+        new BoundedChannelOptions(10_000) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait }
+    );
 
     private readonly Dictionary<TaskId, AssignedTask> _desired = [];
     private readonly Dictionary<TaskId, RunningTask> _runners = [];
@@ -42,7 +49,8 @@ internal sealed partial class NodeTaskReconciler(
     public TaskRunner? Find(TaskId id) => _current.FirstOrDefault(r => r.Id == id);
 
     /// <summary>Waits if the inbox is full: the session slows down, but nothing is lost.</summary>
-    public ValueTask PostAsync(NodeTaskReconcilerMessage input, CancellationToken ct) => _inputs.Writer.WriteAsync(input, ct);
+    public ValueTask PostAsync(NodeTaskReconcilerMessage input, CancellationToken ct) =>
+        _inputs.Writer.WriteAsync(input, ct);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -60,7 +68,8 @@ internal sealed partial class NodeTaskReconciler(
                 }
                 catch (EngineException ex) when (!stoppingToken.IsCancellationRequested)
                 {
-                    // The engine's containers must be known before any is created: otherwise a task could get a second container.
+                    // The engine's containers must be known before any is created: otherwise a task could get a second
+                    // container.
                     LogEngineFailed(ex.Message);
                     await Task.Delay(RetryDelay, time, stoppingToken);
                 }
@@ -116,7 +125,8 @@ internal sealed partial class NodeTaskReconciler(
             case NodeTaskReconcilerMessage.ManagerUnreachable(var since):
                 StopCutOff(since);
                 break;
-            case NodeTaskReconcilerMessage.RunnerCompleted(var task) when _runners.TryGetValue(task, out var ended) && ended.Runner.IsFinished:
+            case NodeTaskReconcilerMessage.RunnerCompleted(var task)
+                when _runners.TryGetValue(task, out var ended) && ended.Runner.IsFinished:
                 // The runner reported this as its last action.
                 await ended.Loop;
                 break;
@@ -138,24 +148,40 @@ internal sealed partial class NodeTaskReconciler(
 
     // A stopped container is still attached to its networks until it is removed.
     private HashSet<string> GetNetworksInUse() =>
-        [.. _runners.Values.Where(r => !r.Runner.IsFinished).SelectMany(r => r.Runner.Wanted.Container.Networks).Select(n => n.Network)];
+        [
+            .. _runners
+                .Values.Where(r => !r.Runner.IsFinished)
+                .SelectMany(r => r.Runner.Wanted.Container.Networks)
+                .Select(n => n.Network),
+        ];
 
     private List<DnsClientContainer> GetResolverClients() =>
-    [
-        .. from runner in _current
-           let spec = runner.Wanted.Container
-           let addresses = runner.ClientAddresses
-           let isChecked = spec.Networks.Count > 0 && (spec.Probes.Count > 0 || runner.Container is { Health: not TaskHealth.None })
-           where addresses.Count > 1 || (addresses.Count == 1 && (isChecked || spec is { Networks.Count: > 0, Dns.Servers.Count: > 0 } || spec.Networks.Any(n => context.Networks.IsAmbiguous(n.Network, runner.Wanted.Stack))))
-           select new DnsClientContainer(
-               [.. addresses.Select(a => IPAddress.Parse(a.Address))],
-               [.. spec.Networks.Select(n => n.Network)])
-           {
-               Stack = runner.Wanted.Stack,
-               Service = runner.Wanted.Service,
-               Servers = [.. (spec.Dns?.Servers ?? []).Select(s => new IPEndPoint(IPAddress.Parse(s), DnsPort))],
-           },
-    ];
+        [
+            .. from runner in _current
+            let spec = runner.Wanted.Container
+            let addresses = runner.ClientAddresses
+            let isChecked = spec.Networks.Count > 0
+                && (spec.Probes.Count > 0 || runner.Container is { Health: not TaskHealth.None })
+            where
+                addresses.Count > 1
+                || (
+                    addresses.Count == 1
+                    && (
+                        isChecked
+                        || spec is { Networks.Count: > 0, Dns.Servers.Count: > 0 }
+                        || spec.Networks.Any(n => context.Networks.IsAmbiguous(n.Network, runner.Wanted.Stack))
+                    )
+                )
+            select new DnsClientContainer(
+                [.. addresses.Select(a => IPAddress.Parse(a.Address))],
+                [.. spec.Networks.Select(n => n.Network)]
+            )
+            {
+                Stack = runner.Wanted.Stack,
+                Service = runner.Wanted.Service,
+                Servers = [.. (spec.Dns?.Servers ?? []).Select(s => new IPEndPoint(IPAddress.Parse(s), DnsPort))],
+            },
+        ];
 
     private async Task ApplyAsync(Assignments assignments, CancellationToken ct)
     {
@@ -192,7 +218,11 @@ internal sealed partial class NodeTaskReconciler(
         }
     }
 
-    private void SetDesired(AssignedTask task, Dictionary<TaskId, ObservedTaskContainer>? containers, CancellationToken ct)
+    private void SetDesired(
+        AssignedTask task,
+        Dictionary<TaskId, ObservedTaskContainer>? containers,
+        CancellationToken ct
+    )
     {
         _desired[task.Id] = task;
         if (_runners.TryGetValue(task.Id, out var running))
@@ -209,7 +239,8 @@ internal sealed partial class NodeTaskReconciler(
     }
 
     // If the inbox is full, this message is dropped: the regular comparison finds the same.
-    private void OnTaskStarted(TaskId id) => _inputs.Writer.TryWrite(new NodeTaskReconcilerMessage.ContainerStarted(id));
+    private void OnTaskStarted(TaskId id) =>
+        _inputs.Writer.TryWrite(new NodeTaskReconcilerMessage.ContainerStarted(id));
 
     private async Task RunAsync(TaskRunner runner, CancellationToken ct)
     {
@@ -221,7 +252,11 @@ internal sealed partial class NodeTaskReconciler(
     // worker reports that.
     private void StopCutOff(TimeSpan since)
     {
-        foreach (var runner in _runners.Values.Select(r => r.Runner).Where(r => r.Wanted is { Desired: <= DesiredTaskState.Running } desired && desired.StopAfter <= since))
+        foreach (
+            var runner in _runners
+                .Values.Select(r => r.Runner)
+                .Where(r => r.Wanted is { Desired: <= DesiredTaskState.Running } desired && desired.StopAfter <= since)
+        )
         {
             LogCutOff(runner.Id, since.TotalSeconds);
             runner.SetDesired(runner.Wanted with { Desired = DesiredTaskState.Shutdown });
@@ -284,20 +319,27 @@ internal sealed partial class NodeTaskReconciler(
         return containers;
     }
 
-    // Containers with our label but without a task: left by a crash between two steps, a restored store, or a lost node.
+    // Containers with our label but without a task: left by a crash between two steps, a restored store, or a lost
+    // node.
     private void RemoveOrphans(Dictionary<TaskId, ObservedTaskContainer> containers, CancellationToken ct)
     {
         if (_hasFullSet)
             _orphans.Remove(containers.Where(c => !_desired.ContainsKey(c.Key) && !_runners.ContainsKey(c.Key)), ct);
     }
 
-    [LoggerMessage(LogLevel.Warning, "Cannot compare the running containers with the assigned tasks; retrying: {Reason}")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Cannot compare the running containers with the assigned tasks; retrying: {Reason}"
+    )]
     private partial void LogEngineFailed(string reason);
 
     [LoggerMessage(LogLevel.Error, "Processing an update failed, retrying")]
     private partial void LogFailed(Exception failure);
 
-    [LoggerMessage(LogLevel.Warning, "Stopping task {TaskId}: no manager has been reachable for {Seconds:0} s (x-gantry.node_loss.stop_after)")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Stopping task {TaskId}: no manager has been reachable for {Seconds:0} s (x-gantry.node_loss.stop_after)"
+    )]
     private partial void LogCutOff(TaskId taskId, double seconds);
 
     private sealed record RunningTask(TaskRunner Runner, Task Loop);

@@ -7,11 +7,13 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Tasks;
 
-/// <summary>Keeps a container from starting while the one that it replaces still writes to its volume or folder.</summary>
+/// <summary>
+/// Keeps a container from starting while the one that it replaces still writes to its volume or folder.
+/// </summary>
 /// <remarks>
 /// The manager orders the tasks of a slot, but cannot know of every container: one that it gave up while the node was
-/// unreachable, or one of a service that was renamed, may still be stopping. And Swarm, Compose or an earlier cluster may
-/// still run the service whose volume a new stack takes over.
+/// unreachable, or one of a service that was renamed, may still be stopping. And Swarm, Compose or an earlier cluster
+/// may still run the service whose volume a new stack takes over.
 /// </remarks>
 internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
 {
@@ -30,28 +32,41 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
         if (containers.FirstOrDefault(c => GantryObjectLabels.FindTaskId(c.Labels) == task.Id) is not { } own)
             return null;
-        return (from other in containers
-                where other.Id != own.Id && other.State is "running" or "paused"
-                let mount = other.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId ? FindSharedMount(own, other) : FindForeignMount(own, other)
-                where mount is not null
-                select $"Waiting for container {other.Name} to stop: it still uses {mount.Name ?? mount.Source}.").FirstOrDefault();
+        return (
+            from other in containers
+            where other.Id != own.Id && other.State is "running" or "paused"
+            let mount = other.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId
+                ? FindSharedMount(own, other)
+                : FindForeignMount(own, other)
+            where mount is not null
+            select $"Waiting for container {other.Name} to stop: it still uses {mount.Name ?? mount.Source}."
+        ).FirstOrDefault();
     }
 
-    // The same volume at the same path, in a container of an orchestrator, is the same program. A backup container is neither.
+    // The same volume at the same path, in a container of an orchestrator, is the same program. A backup container is
+    // neither.
     private static MountPoint? FindForeignMount(ContainerSummary own, ContainerSummary other) =>
-        other.Labels.ContainsKey("com.docker.swarm.service.name") || other.Labels.ContainsKey("com.docker.compose.project")
-            ? own.Mounts.FirstOrDefault(m => m is { Writable: true, Type: "volume" } && other.Mounts.Any(o => o.Writable && (o.Name, o.Destination) == (m.Name, m.Destination)))
+        other.Labels.ContainsKey("com.docker.swarm.service.name")
+        || other.Labels.ContainsKey("com.docker.compose.project")
+            ? own.Mounts.FirstOrDefault(m =>
+                m is { Writable: true, Type: "volume" }
+                && other.Mounts.Any(o => o.Writable && (o.Name, o.Destination) == (m.Name, m.Destination))
+            )
             : null;
 
-    // Other services may share a volume on purpose, so these count only while they stop. Their folders, such as the engine's socket, never do.
+    // Other services may share a volume on purpose, so these count only while they stop. Their folders, such as the
+    // engine's socket, never do.
     private MountPoint? FindSharedMount(ContainerSummary own, ContainerSummary other)
     {
-        var isSameSlot = ((string[])[GantryObjectLabels.Stack, GantryObjectLabels.Service, GantryObjectLabels.Slot])
-            .All(label => own.Labels.GetValueOrDefault(label) == other.Labels.GetValueOrDefault(label));
-        var task = GantryObjectLabels.FindTaskId(other.Labels) ?? GantryObjectLabels.FindTaskId(other.Labels, GantryObjectLabels.InitForTask);
+        var isSameSlot = (
+            (string[])[GantryObjectLabels.Stack, GantryObjectLabels.Service, GantryObjectLabels.Slot]
+        ).All(label => own.Labels.GetValueOrDefault(label) == other.Labels.GetValueOrDefault(label));
+        var task = GantryObjectLabels.FindTaskId(other.Labels)
+            ?? GantryObjectLabels.FindTaskId(other.Labels, GantryObjectLabels.InitForTask);
         if (!isSameSlot && task is { } id && FindDesired(id) <= DesiredTaskState.Running)
             return null;
-        return own.Mounts.Where(m => m.Writable && (m.Type == "volume" || (isSameSlot && m.Type == "bind")))
+        return own
+            .Mounts.Where(m => m.Writable && (m.Type == "volume" || (isSameSlot && m.Type == "bind")))
             .FirstOrDefault(m => other.Mounts.Any(o => o.Writable && (o.Name ?? o.Source) == (m.Name ?? m.Source)));
     }
 }

@@ -20,19 +20,43 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
     /// <param name="progress">Called with the current step, for display.</param>
     /// <param name="onWaiting">Called with the volume that it waits for, for display.</param>
     /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
-    public async Task<PreparedContainer> RunAsync(AssignedTask task, Action<string> progress, Action<string> onWaiting, CancellationToken ct)
+    public async Task<PreparedContainer> RunAsync(
+        AssignedTask task,
+        Action<string> progress,
+        Action<string> onWaiting,
+        CancellationToken ct
+    )
     {
         EnsurePrivilegesGranted(task);
         foreach (var attachment in task.Container.Networks)
-            await context.Networks.EnsureAsync(attachment.Network, mustBePlain: task.PlainNetworks?.Contains(attachment.Network) is true, ct);
+            await context.Networks.EnsureAsync(
+                attachment.Network,
+                mustBePlain: task.PlainNetworks?.Contains(attachment.Network) is true,
+                ct
+            );
 
         foreach (var volume in task.Container.GetVolumeNames())
-            await context.Volumes.EnsureAsync(volume, mustBePlain: task.PlainVolumes?.Any(name => VolumeNameTemplate.Matches(name, volume)) is true, onWaiting, ct);
+            await context.Volumes.EnsureAsync(
+                volume,
+                mustBePlain: task.PlainVolumes?.Any(name => VolumeNameTemplate.Matches(name, volume)) is true,
+                onWaiting,
+                ct
+            );
 
-        task = task with { Container = await TaskPlaceholderExpander.FillAsync(task, context.Self, context.Engine, ct) };
+        task = task with
+        {
+            Container = await TaskPlaceholderExpander.FillAsync(task, context.Self, context.Engine, ct),
+        };
         task = task with { Container = await context.Files.MountAsync(task, context.Self, context.Engine, ct) };
         if (task.HostContainer is { } host)
-            task = task with { Container = task.Container with { Namespaces = task.Container.Namespaces?.WithHostContainer(host), VolumesFrom = ResolveVolumesFrom(task.Container, host) } };
+            task = task with
+            {
+                Container = task.Container with
+                {
+                    Namespaces = task.Container.Namespaces?.WithHostContainer(host),
+                    VolumesFrom = ResolveVolumesFrom(task.Container, host),
+                },
+            };
         try
         {
             return await CreateContainerAsync(task, progress, onWaiting, ct);
@@ -48,14 +72,29 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
     // cannot gain root on this node.
     private static void EnsurePrivilegesGranted(AssignedTask task)
     {
-        if (task.GrantedAccess is { } granted && HostPrivilegeDetector.Detect(task.Container).Where(p => !granted.Contains(p.Description)).ToList() is { Count: > 0 } fields)
-            throw EngineException.CreateRefused(null, new EngineCallDescription("create the container"), $"it needs access to the node that no user with the role operator has allowed: {Privilege.Format(fields)}. Ask a user with this role to deploy the stack again");
+        if (
+            task.GrantedAccess is { } granted
+            && HostPrivilegeDetector.Detect(task.Container).Where(p => !granted.Contains(p.Description)).ToList()
+                is { Count: > 0 } fields
+        )
+            throw EngineException.CreateRefused(
+                null,
+                new EngineCallDescription("create the container"),
+                $"it needs access to the node that no user with the role operator has allowed: {Privilege.Format(fields)}. Ask a user with this role to deploy the stack again"
+            );
     }
 
     private static string? ResolveVolumesFrom(ContainerSpec spec, string host) =>
-        spec.VolumesFrom is null ? null : spec.VolumesFrom.EndsWith(":ro", StringComparison.Ordinal) ? $"{host}:ro" : host;
+        spec.VolumesFrom is null ? null
+        : spec.VolumesFrom.EndsWith(":ro", StringComparison.Ordinal) ? $"{host}:ro"
+        : host;
 
-    private async Task<PreparedContainer> CreateContainerAsync(AssignedTask task, Action<string> progress, Action<string> onWaiting, CancellationToken ct)
+    private async Task<PreparedContainer> CreateContainerAsync(
+        AssignedTask task,
+        Action<string> progress,
+        Action<string> onWaiting,
+        CancellationToken ct
+    )
     {
         var image = await context.Images.EnsureAsync(task.Image, task.Container, progress, ct, task.ImageContent);
         await context.Images.EnsureAuxiliaryAsync(task.Container, progress, ct);
@@ -63,30 +102,63 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
         var mounted = task;
         foreach (var path in GetAnonymousPaths(task, image))
             mounted = await MountAnonymousAsync(mounted, path, onWaiting, ct);
-        var prepared = await context.Volumes.MountAsync(mounted.Container.GetVolumeNames(), () => CreateContainerAsync(mounted, image, ct), ct);
+        var prepared = await context.Volumes.MountAsync(
+            mounted.Container.GetVolumeNames(),
+            () => CreateContainerAsync(mounted, image, ct),
+            ct
+        );
         return prepared with { Warnings = [.. prepared.Warnings, .. DescribeImageVolumes(task, image)] };
     }
 
     private static IEnumerable<string> GetAnonymousPaths(AssignedTask task, ImageDetails image) =>
-        task.KeepsAnonymousVolumes ? AnonymousVolume.GetPaths(task.Container, image.Config?.Volumes?.Keys ?? []).Order(StringComparer.Ordinal) : [];
+        task.KeepsAnonymousVolumes
+            ? AnonymousVolume.GetPaths(task.Container, image.Config?.Volumes?.Keys ?? []).Order(StringComparer.Ordinal)
+            : [];
 
-    private async Task<AssignedTask> MountAnonymousAsync(AssignedTask task, string path, Action<string> onWaiting, CancellationToken ct)
+    private async Task<AssignedTask> MountAnonymousAsync(
+        AssignedTask task,
+        string path,
+        Action<string> onWaiting,
+        CancellationToken ct
+    )
     {
         var spec = AnonymousVolume.CreateSpec(task.Stack, task.Service, task.Container, path);
-        spec = spec with { Name = VolumeNameTemplate.Expand(spec.Name, task.Slot, context.Self.Id), Stack = task.Stack };
+        spec = spec with
+        {
+            Name = VolumeNameTemplate.Expand(spec.Name, task.Slot, context.Self.Id),
+            Stack = task.Stack,
+        };
         await context.Volumes.EnsureAnonymousAsync(spec, onWaiting, ct);
         var mount = AnonymousVolume.FindMount(task.Container, path) ?? new Mount(MountType.Volume, null, path);
-        return task with { Container = task.Container with { Mounts = [.. task.Container.Mounts.Where(m => m != mount), mount with { Source = spec.Name }] } };
+        return task with
+        {
+            Container = task.Container with
+            {
+                Mounts = [.. task.Container.Mounts.Where(m => m != mount), mount with { Source = spec.Name }],
+            },
+        };
     }
 
-    private async Task<PreparedContainer> CreateContainerAsync(AssignedTask task, ImageDetails image, CancellationToken ct)
+    private async Task<PreparedContainer> CreateContainerAsync(
+        AssignedTask task,
+        ImageDetails image,
+        CancellationToken ct
+    )
     {
         var lease = await context.Turns.AcquireAsync(ct);
         try
         {
-            var (id, warnings) = await new ContainerCreator(context, log)
-                .CreateAsync(task, task.ContainerName, GetImageNameOrId(task, image), GantryObjectLabels.Build(context.ClusterId, task), ct);
-            return new PreparedContainer(id, GetImageIdentity(task.Image, image), warnings, lease) { ImageContent = ImageContentHash.Compute(image) };
+            var (id, warnings) = await new ContainerCreator(context, log).CreateAsync(
+                task,
+                task.ContainerName,
+                GetImageNameOrId(task, image),
+                GantryObjectLabels.Build(context.ClusterId, task),
+                ct
+            );
+            return new PreparedContainer(id, GetImageIdentity(task.Image, image), warnings, lease)
+            {
+                ImageContent = ImageContentHash.Compute(image),
+            };
         }
         catch
         {
@@ -101,7 +173,8 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
         where AnonymousVolume.FindMount(task.Container, path) is null
         select $"The image has a volume at {path}, and the service mounts nothing there: each replica keeps its data in a volume of its own, and stays on the node that has it. If the data is not needed, mount a tmpfs at this path.";
 
-    // A pinned id has no tag, so lists of containers would show a bare hash. Use the name while it still refers to that image.
+    // A pinned id has no tag, so lists of containers would show a bare hash. Use the name while it still refers to that
+    // image.
     private static string GetImageNameOrId(AssignedTask task, ImageDetails image)
     {
         if (image.RepoTags.Contains(ImageReferenceParser.ToFamiliarName(task.Container.Image)))
@@ -121,11 +194,22 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
 /// <param name="Warnings">The engine's warnings about settings that it accepted but ignores; empty if the container
 /// already existed.</param>
 /// <param name="Turn">The start turn in which it was created, and which also covers its start.</param>
-internal sealed record PreparedContainer(string Id, string ImageIdentity, IReadOnlyList<string> Warnings, IDisposable Turn)
+internal sealed record PreparedContainer(
+    string Id,
+    string ImageIdentity,
+    IReadOnlyList<string> Warnings,
+    IDisposable Turn
+)
 {
     /// <inheritdoc cref="ObservedTaskStatus.ImageContent"/>
     public string? ImageContent { get; init; }
 
     public ObservedTaskStatus ApplyTo(ObservedTaskStatus task) =>
-        task with { ContainerId = Id, ImageIdentity = ImageIdentity, ImageContent = ImageContent, EngineWarnings = Warnings };
+        task with
+        {
+            ContainerId = Id,
+            ImageIdentity = ImageIdentity,
+            ImageContent = ImageContent,
+            EngineWarnings = Warnings,
+        };
 }

@@ -9,9 +9,17 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Worker.Tasks;
 
-/// <summary>Reconciles one task with its desired state, one <see cref="TaskRunnerStep"/> at a time, and reports its status.</summary>
+/// <summary>
+/// Reconciles one task with its desired state, one <see cref="TaskRunnerStep"/> at a time, and reports its status.
+/// </summary>
 internal sealed partial class TaskRunner(
-    AssignedTask task, ObservedTaskContainer? container, TaskRunnerContext context, Action<TaskId> onStarted, TimeProvider time, ILogger log)
+    AssignedTask task,
+    ObservedTaskContainer? container,
+    TaskRunnerContext context,
+    Action<TaskId> onStarted,
+    TimeProvider time,
+    ILogger log
+)
 {
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(10);
@@ -22,7 +30,11 @@ internal sealed partial class TaskRunner(
     private readonly LifecycleHookRunner _hooks = new(context, time);
     private readonly InitContainerRunner _init = new(context, () => onStarted(task.Id), time, log);
     private readonly InterruptibleStep _longStep = new();
-    private readonly TaskHealthMonitor _probes = new(context.Probes, time, isAdopted: container is { Phase: ContainerPhase.Running });
+    private readonly TaskHealthMonitor _probes = new(
+        context.Probes,
+        time,
+        isAdopted: container is { Phase: ContainerPhase.Running }
+    );
     private readonly ClientAttachGate _client = new(time);
     private volatile AssignedTask _desired = task;
     private volatile bool _isStale = container is not null and not { Phase: ContainerPhase.Created };
@@ -76,7 +88,11 @@ internal sealed partial class TaskRunner(
     /// <summary>Tells the runner that the rules of published ports have changed.</summary>
     public void CheckPublished()
     {
-        if (_container is { Phase: ContainerPhase.Running } observed && context.Published.Contains(observed.Addresses) is { } isPublished && isPublished != _observed.IsPublished)
+        if (
+            _container is { Phase: ContainerPhase.Running } observed
+            && context.Published.Contains(observed.Addresses) is { } isPublished
+            && isPublished != _observed.IsPublished
+        )
             _wake.Signal();
     }
 
@@ -108,7 +124,9 @@ internal sealed partial class TaskRunner(
                 while (await AdvanceAsync(lease: null, ct))
                     retry = InitialRetryDelay;
                 if (!IsFinished)
-                    await (_client.IsHolding ? _wake.ConsumeAsync(InitialRetryDelay, time, ct) : _wake.ConsumeAsync(ct));
+                    await (
+                        _client.IsHolding ? _wake.ConsumeAsync(InitialRetryDelay, time, ct) : _wake.ConsumeAsync(ct)
+                    );
             }
             catch (Exception) when (ct.IsCancellationRequested)
             {
@@ -152,7 +170,11 @@ internal sealed partial class TaskRunner(
             case TaskRunnerStep.Stop:
                 await _drain.RunAsync(() => _desired, _container, ct);
                 await _hooks.RunBeforeStopAsync(_desired.Container, _container, ct);
-                await context.Engine.Containers.StopAsync(ContainerKey, _desired.Container.EffectiveStopGracePeriod, ct);
+                await context.Engine.Containers.StopAsync(
+                    ContainerKey,
+                    _desired.Container.EffectiveStopGracePeriod,
+                    ct
+                );
                 Failpoint.Hit("worker.after-stop");
                 _isStale = true;
                 return true;
@@ -168,7 +190,11 @@ internal sealed partial class TaskRunner(
 
     private async Task<bool> ApplyStateAsync(TaskRunnerStep.ReportState report, CancellationToken ct)
     {
-        if (report.State == TaskState.Running && _observed.State < TaskState.Running && await RunPostStartAsync(ct) is { } problem)
+        if (
+            report.State == TaskState.Running
+            && _observed.State < TaskState.Running
+            && await RunPostStartAsync(ct) is { } problem
+        )
         {
             End(TaskState.Failed, problem);
             return true;
@@ -184,7 +210,16 @@ internal sealed partial class TaskRunner(
     /// <returns>False if the task has failed.</returns>
     private async Task<bool> RunPreStartAsync(CancellationToken ct)
     {
-        void ReportStep(string text) => Report(_observed with { State = TaskState.Starting, Message = text, At = time.GetUtcNow() }, isUrgent: true);
+        void ReportStep(string text) =>
+            Report(
+                _observed with
+                {
+                    State = TaskState.Starting,
+                    Message = text,
+                    At = time.GetUtcNow(),
+                },
+                isUrgent: true
+            );
         if (await _longStep.RunAsync(token => _init.RunAsync(_desired, ReportStep, token), ct) is not { } failure)
             return true;
         _observed = _observed with { LastOutput = failure.Output };
@@ -196,8 +231,18 @@ internal sealed partial class TaskRunner(
     {
         if (_lastOutput is not null || _observed.State.IsTerminal() || _container is not { } observed)
             return;
-        if (report.State == TaskState.Failed || observed.Health == TaskHealth.Unhealthy || _probes.Result?.Health == TaskHealth.Unhealthy)
-            _lastOutput = await ContainerOutputTailReader.ReadAsync(context.Engine, ContainerKey, _desired.Container.Tty, time, ct);
+        if (
+            report.State == TaskState.Failed
+            || observed.Health == TaskHealth.Unhealthy
+            || _probes.Result?.Health == TaskHealth.Unhealthy
+        )
+            _lastOutput = await ContainerOutputTailReader.ReadAsync(
+                context.Engine,
+                ContainerKey,
+                _desired.Container.Tty,
+                time,
+                ct
+            );
     }
 
     private string ContainerKey => _container?.Id ?? _desired.ContainerName;
@@ -225,7 +270,8 @@ internal sealed partial class TaskRunner(
                 WatchProcess(found.Pid);
 
             // The engine notices later than the kernel.
-            _container = found.Phase == ContainerPhase.Running && found.Pid == _endedPid ? found with { Addresses = [] } : found;
+            _container =
+                found.Phase == ContainerPhase.Running && found.Pid == _endedPid ? found with { Addresses = [] } : found;
         }
         catch (EngineException ex) when (ex.IsNotFound)
         {
@@ -238,7 +284,8 @@ internal sealed partial class TaskRunner(
         }
     }
 
-    private bool HasProcess(ObservedTaskContainer observed) => observed.Pid != _endedPid && context.HasProcess(observed);
+    private bool HasProcess(ObservedTaskContainer observed) =>
+        observed.Pid != _endedPid && context.HasProcess(observed);
 
     private void WatchProcess(int pid)
     {
@@ -260,8 +307,19 @@ internal sealed partial class TaskRunner(
     {
         try
         {
-            Report(_observed with { State = TaskState.Preparing, Message = "Preparing the container.", PullingSince = null }, isUrgent: false);
-            var prepared = await _longStep.RunAsync(token => _preparer.RunAsync(_desired, ReportProgress, ReportProblem, token), ct);
+            Report(
+                _observed with
+                {
+                    State = TaskState.Preparing,
+                    Message = "Preparing the container.",
+                    PullingSince = null,
+                },
+                isUrgent: false
+            );
+            var prepared = await _longStep.RunAsync(
+                token => _preparer.RunAsync(_desired, ReportProgress, ReportProblem, token),
+                ct
+            );
             Failpoint.Hit("worker.after-create");
             _container = new ObservedTaskContainer(prepared.Id, ContainerPhase.Created);
             _observed = prepared.ApplyTo(_observed with { State = TaskState.Preparing, PullingSince = null });
@@ -329,7 +387,17 @@ internal sealed partial class TaskRunner(
     }
 
     private void End(TaskState state, string message) =>
-        Report(_observed with { State = state, Message = message, At = time.GetUtcNow(), IsContainerGone = _container is null, PullingSince = null }, isUrgent: true);
+        Report(
+            _observed with
+            {
+                State = state,
+                Message = message,
+                At = time.GetUtcNow(),
+                IsContainerGone = _container is null,
+                PullingSince = null,
+            },
+            isUrgent: true
+        );
 
     /// <returns>True if the state changed, so that another step may follow (stopped, then removed).</returns>
     private bool ApplyState(TaskRunnerStep.ReportState report)
@@ -374,10 +442,21 @@ internal sealed partial class TaskRunner(
     // The manager already knows how a task ended that ended before this process started. This process knows only the
     // state, and must not overwrite the rest.
     private bool IsKnown(ObservedTaskStatus observed) =>
-        _isReported ? observed.HasSameContent(_observed) : _observed.State.IsTerminal() && _desired.Observed.IsTerminal() && !observed.IsContainerGone;
+        _isReported
+            ? observed.HasSameContent(_observed)
+            : _observed.State.IsTerminal() && _desired.Observed.IsTerminal() && !observed.IsContainerGone;
 
-    private void ReportProgress(string text) => Report(
-        _observed with { State = TaskState.Preparing, Message = text, At = time.GetUtcNow(), PullingSince = _observed.PullingSince ?? time.GetUtcNow() }, isUrgent: false);
+    private void ReportProgress(string text) =>
+        Report(
+            _observed with
+            {
+                State = TaskState.Preparing,
+                Message = text,
+                At = time.GetUtcNow(),
+                PullingSince = _observed.PullingSince ?? time.GetUtcNow(),
+            },
+            isUrgent: false
+        );
 
     // Until the container was inspected, a report would overwrite what the manager knows.
     private void ReportProblem(string message)

@@ -20,7 +20,8 @@ internal sealed record TaskRunnerContext(
     ProbeRunner Probes,
     TaskStatusOutbox Outbox,
     ContainerStartLimiter Turns,
-    WorkerIdentity Self)
+    WorkerIdentity Self
+)
 {
     public required TaskSecretFiles Files { get; init; }
 
@@ -34,13 +35,19 @@ internal sealed record TaskRunnerContext(
     /// <summary>Runs the start of a container on several networks: see <see cref="Dns.StartingDnsClients"/>.</summary>
     public Func<Func<Task>, Task> StartOnSeveralNetworks { get; init; } = static start => start();
 
-    /// <summary>Returns the number of connections that others have open to a container, given its first process.</summary>
+    /// <summary>
+    /// Returns the number of connections that others have open to a container, given its first process.
+    /// </summary>
     public Func<int, int> ConnectionsOf { get; init; } = InboundConnectionCounter.Count;
 
-    /// <summary>Makes the kernel forget a container's ended connections, and returns whether a client is still connecting.</summary>
+    /// <summary>
+    /// Makes the kernel forget a container's ended connections, and returns whether a client is still connecting.
+    /// </summary>
     public Func<IEnumerable<TaskAddress>, bool> ForgetConnections { get; init; } = ConntrackTable.ForgetEnded;
 
-    /// <summary>Whether the kernel still has the container's first process. Also false if this worker cannot see it.</summary>
+    /// <summary>
+    /// Whether the kernel still has the container's first process. Also false if this worker cannot see it.
+    /// </summary>
     public Func<ObservedTaskContainer, bool> HasProcess { get; init; } = static _ => false;
 
     /// <summary>Calls back when the process with a PID has ended.</summary>

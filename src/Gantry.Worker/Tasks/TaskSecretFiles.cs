@@ -10,11 +10,19 @@ using Gantry.Worker.Networking;
 
 namespace Gantry.Worker.Tasks;
 
-/// <summary>The secrets and configs of this node's tasks, as files that are only in memory and end with their task.</summary>
-/// <remarks>The engine's archive API writes beneath a container's tmpfs, not into it: so they are files of the node, mounted read-only.</remarks>
+/// <summary>
+/// The secrets and configs of this node's tasks, as files that are only in memory and end with their task.
+/// </summary>
+/// <remarks>
+/// The engine's archive API writes beneath a container's tmpfs, not into it: so they are files of the node, mounted
+/// read-only.
+/// </remarks>
 /// <param name="folder">Belongs to this worker alone.</param>
 /// <param name="getValue">Gets a version of a secret or config from the manager; null when it no longer exists.</param>
-internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> getValue)
+internal sealed partial class TaskSecretFiles(
+    string folder,
+    Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> getValue
+)
 {
     /// <summary>Unlike tmpfs, the kernel never writes it to swap.</summary>
     private const string Unswappable = "ramfs";
@@ -45,11 +53,22 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
 
     /// <summary>Writes the task's files. Idempotent.</summary>
     /// <returns>Its spec with the files as mounts.</returns>
-    /// <exception cref="EngineException">Refused: a value no longer exists, a plug-in does not give it, or the files cannot be written.</exception>
-    public async Task<ContainerSpec> MountAsync(AssignedTask task, WorkerIdentity identity, IEngine engine, CancellationToken ct)
+    /// <exception cref="EngineException">
+    /// Refused: a value no longer exists, a plug-in does not give it, or the files cannot be written.
+    /// </exception>
+    public async Task<ContainerSpec> MountAsync(
+        AssignedTask task,
+        WorkerIdentity identity,
+        IEngine engine,
+        CancellationToken ct
+    )
     {
         var spec = task.Container;
-        List<(SecretKind Kind, SecretOrConfigMount Grant)> grants = [.. spec.Secrets.Select(g => (SecretKind.Secret, g)), .. spec.Configs.Select(g => (SecretKind.Config, g))];
+        List<(SecretKind Kind, SecretOrConfigMount Grant)> grants =
+        [
+            .. spec.Secrets.Select(g => (SecretKind.Secret, g)),
+            .. spec.Configs.Select(g => (SecretKind.Config, g)),
+        ];
         if (grants.Count == 0)
             return spec;
 
@@ -68,7 +87,10 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
             mounts.Add(new Mount(MountType.Bind, path, mount.Target) { ReadOnly = true });
         }
 
-        return spec with { Mounts = mounts };
+        return spec with
+        {
+            Mounts = mounts,
+        };
     }
 
     /// <summary>Removes the files of a task that has ended.</summary>
@@ -85,17 +107,37 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
         if (!Directory.Exists(folder))
             return;
         var known = tasks.Select(t => t.ToString()).ToHashSet();
-        foreach (var gone in Directory.EnumerateDirectories(folder).Where(d => !known.Contains(Path.GetFileName(d))).ToList())
+        foreach (
+            var gone in Directory.EnumerateDirectories(folder).Where(d => !known.Contains(Path.GetFileName(d))).ToList()
+        )
             Directory.Delete(gone, recursive: true);
     }
 
     private static async Task WriteAsync(string path, byte[] value, SecretOrConfigMount mount, CancellationToken ct)
     {
         File.Delete(path);
-        await using (var file = new FileStream(path, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite }))
+        await using (
+            var file = new FileStream(
+                path,
+                new FileStreamOptions
+                {
+                    Mode = FileMode.CreateNew,
+                    Access = FileAccess.Write,
+                    UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+                }
+            )
+        )
             await file.WriteAsync(value, ct);
-        if ((mount.Uid ?? mount.Gid) is not null && await SystemCommandResult.TryRunAsync("chown", [$"{mount.Uid ?? "0"}:{mount.Gid ?? "0"}", path], "", ct) is not { IsOk: true })
-            throw EngineException.CreateRefused(null, Operation, "its secrets and configs cannot be written: chown failed");
+        if (
+            (mount.Uid ?? mount.Gid) is not null
+            && await SystemCommandResult.TryRunAsync("chown", [$"{mount.Uid ?? "0"}:{mount.Gid ?? "0"}", path], "", ct)
+                is not { IsOk: true }
+        )
+            throw EngineException.CreateRefused(
+                null,
+                Operation,
+                "its secrets and configs cannot be written: chown failed"
+            );
         File.SetUnixFileMode(path, (UnixFileMode)(mount.Mode ?? ReadableByAll));
     }
 
@@ -108,18 +150,31 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
             Directory.CreateDirectory(folder, OwnerOnly);
             var format = new DriveInfo(folder).DriveFormat;
             var isOnDisk = format is not (Unswappable or "tmpfs");
-            if (format != Unswappable && (isOnDisk || CanMountOver(folder)) && MountAt("gantry-files", folder, Unswappable, DataOnly, "mode=0700") != 0 && isOnDisk)
-                throw EngineException.CreateRefused(null, Operation, $"its secrets and configs cannot be written: no file system in memory can be mounted at {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
+            if (
+                format != Unswappable
+                && (isOnDisk || CanMountOver(folder))
+                && MountAt("gantry-files", folder, Unswappable, DataOnly, "mode=0700") != 0
+                && isOnDisk
+            )
+                throw EngineException.CreateRefused(
+                    null,
+                    Operation,
+                    $"its secrets and configs cannot be written: no file system in memory can be mounted at {folder}: {Marshal.GetLastPInvokeErrorMessage()}"
+                );
             _isInMemory = true;
         }
     }
 
-    // Not over files of an earlier release, which could no longer be removed. And only within a shared mount, as systemd makes /run:
-    // below another one, such as a container's volume, the engine might not see it.
+    // Not over files of an earlier release, which could no longer be removed. And only within a shared mount, as
+    // systemd makes /run: below another one, such as a container's volume, the engine might not see it.
     private static bool CanMountOver(string folder) =>
         !Directory.EnumerateFileSystemEntries(folder).Any()
-        && File.ReadLines("/proc/self/mountinfo").Select(line => line.Split(" - ")[0].Split(' '))
-            .Where(fields => $"{folder}/".StartsWith($"{fields[4].TrimEnd('/')}/", StringComparison.Ordinal)).OrderBy(fields => fields[4].Length).LastOrDefault() is { } mount
+        && File.ReadLines("/proc/self/mountinfo")
+            .Select(line => line.Split(" - ")[0].Split(' '))
+            .Where(fields => $"{folder}/".StartsWith($"{fields[4].TrimEnd('/')}/", StringComparison.Ordinal))
+            .OrderBy(fields => fields[4].Length)
+            .LastOrDefault()
+            is { } mount
         && mount.Skip(6).Any(tag => tag.StartsWith("shared:", StringComparison.Ordinal));
 
     // The container image has no command for it.
@@ -130,9 +185,15 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
     private static partial int Unmount(string target, int flags);
 
     /// <summary>Gets the values of one task's secrets and configs, and of the placeholders in them.</summary>
-    private sealed class TaskValueReader(AssignedTask task, WorkerIdentity identity, IEngine engine, Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> stored)
+    private sealed class TaskValueReader(
+        AssignedTask task,
+        WorkerIdentity identity,
+        IEngine engine,
+        Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> stored
+    )
     {
-        // A plug-in may make a new password for each request: a task that has it in two files must find the same one in both.
+        // A plug-in may make a new password for each request: a task that has it in two files must find the same one in
+        // both.
         private readonly Dictionary<string, byte[]> _fromPlugins = [];
 
         public async Task<byte[]> ReadAsync(SecretKind kind, SecretOrConfigMount mount, CancellationToken ct)
@@ -140,31 +201,63 @@ internal sealed partial class TaskSecretFiles(string folder, Func<SecretKind, st
             if (mount.Driver is not { } driver)
             {
                 return (await stored(kind, mount.Source, mount.Version, ct))?.Bytes
-                    ?? throw EngineException.CreateRefused(null, Operation, $"version {mount.Version} of the {SecretKindNames.Format(kind)} {mount.Source} no longer exists");
+                    ?? throw EngineException.CreateRefused(
+                        null,
+                        Operation,
+                        $"version {mount.Version} of the {SecretKindNames.Format(kind)} {mount.Source} no longer exists"
+                    );
             }
 
             if (_fromPlugins.TryGetValue(mount.Source, out var known))
                 return known;
             var request = new SecretProviderRequest(
-                mount.Source, driver.SecretLabels, task.Container.Hostname, $"{task.ServiceId}", $"{task.Stack}_{task.Service}", driver.ServiceLabels, $"{task.Id}", task.ContainerName, task.Image, $"{identity.Id}");
+                mount.Source,
+                driver.SecretLabels,
+                task.Container.Hostname,
+                $"{task.ServiceId}",
+                $"{task.Stack}_{task.Service}",
+                driver.ServiceLabels,
+                $"{task.Id}",
+                task.ContainerName,
+                task.Image,
+                $"{identity.Id}"
+            );
             return _fromPlugins[mount.Source] = await engine.GetSecretAsync(driver.Name, request, ct);
         }
 
-        // The deploy has checked the template, unless it comes from a plug-in. The message has only the line: the text is a secret's.
-        public async Task<byte[]> ReadAsync(TemplatePlaceholder placeholder, IReadOnlyDictionary<string, string> labels, CancellationToken ct)
+        // The deploy has checked the template, unless it comes from a plug-in. The message has only the line: the text
+        // is a secret's.
+        public async Task<byte[]> ReadAsync(
+            TemplatePlaceholder placeholder,
+            IReadOnlyDictionary<string, string> labels,
+            CancellationToken ct
+        )
         {
             if (placeholder.FindGrant(task.Container) is var (kind, mount))
                 return await ReadAsync(kind, mount, ct);
             var text = placeholder switch
             {
                 { Kind: TemplatePlaceholderKind.Text } => placeholder.Name,
-                { Kind: TemplatePlaceholderKind.Field } => (await TaskPlaceholderExpander.GetValuesAsync(task, identity, engine, ct))[placeholder.Name],
+                { Kind: TemplatePlaceholderKind.Field } => (
+                    await TaskPlaceholderExpander.GetValuesAsync(task, identity, engine, ct)
+                )[placeholder.Name],
                 { Kind: TemplatePlaceholderKind.Label } => labels.GetValueOrDefault(placeholder.Name),
-                { Kind: TemplatePlaceholderKind.Labels } => $"map[{string.Join(' ', labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}:{l.Value}"))}]",
-                { Kind: TemplatePlaceholderKind.Variable } => task.Container.Environment.GetValueOrDefault(placeholder.Name, ""),
+                { Kind: TemplatePlaceholderKind.Labels } =>
+                    $"map[{string.Join(' ', labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}:{l.Value}"))}]",
+                { Kind: TemplatePlaceholderKind.Variable } => task.Container.Environment.GetValueOrDefault(
+                    placeholder.Name,
+                    ""
+                ),
                 _ => null,
             };
-            return Encoding.UTF8.GetBytes(text ?? throw EngineException.CreateRefused(null, Operation, $"line {placeholder.Line} of a secret or config has an unknown template"));
+            return Encoding.UTF8.GetBytes(
+                text
+                    ?? throw EngineException.CreateRefused(
+                        null,
+                        Operation,
+                        $"line {placeholder.Line} of a secret or config has an unknown template"
+                    )
+            );
         }
     }
 }

@@ -60,7 +60,9 @@ internal sealed class TaskStatusOutbox
             return _urgent.Task;
     }
 
-    /// <returns>All unsent reports, oldest first, and the mark to pass to <see cref="Acknowledge"/> once they are stored.</returns>
+    /// <returns>
+    /// All unsent reports, oldest first, and the mark to pass to <see cref="Acknowledge"/> once they are stored.
+    /// </returns>
     public (IReadOnlyList<ReportedTaskStatus> Reports, long Mark) TakePending()
     {
         lock (_lock)

@@ -6,7 +6,8 @@ namespace Gantry.Worker.Tasks;
 internal sealed class WakeSignal
 {
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(
-        new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite });
+        new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite }
+    );
 
     public void Signal() => _wake.Writer.TryWrite(true);
 

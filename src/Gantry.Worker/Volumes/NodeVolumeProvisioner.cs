@@ -38,8 +38,8 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     public void RequestReport() => _created.Raise();
 
     /// <summary>
-    /// Creates a new volume, or uses the existing one unchanged. If its data should be here and is not, this waits until a
-    /// user has restored or reset it.
+    /// Creates a new volume, or uses the existing one unchanged. If its data should be here and is not, this waits
+    /// until a user has restored or reset it.
     /// </summary>
     /// <param name="mustBePlain">See <see cref="RequirePlain"/>.</param>
     /// <param name="onWaiting">Called with a description of the reason for waiting.</param>
@@ -47,13 +47,23 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     public Task EnsureAsync(string volume, bool mustBePlain, Action<string> onWaiting, CancellationToken ct) =>
         EnsureAsync(new VolumeSpec(volume), mustBePlain, onWaiting, ct);
 
-    /// <summary>Like <see cref="EnsureAsync(string, bool, Action{string}, CancellationToken)"/>, for an <see cref="AnonymousVolume"/>.</summary>
+    /// <summary>
+    /// Like <see cref="EnsureAsync(string, bool, Action{string}, CancellationToken)"/>, for an
+    /// <see cref="AnonymousVolume"/>.
+    /// </summary>
     /// <param name="spec">The volume spec, with the stack of its task.</param>
     public async Task EnsureAnonymousAsync(VolumeSpec spec, Action<string> onWaiting, CancellationToken ct)
     {
         // The name is predictable, and another stack must not be able to plant data for the task.
-        if (await FindAsync(spec.Name, ct) is { } found && found.Labels.GetValueOrDefault(GantryObjectLabels.Stack) != spec.Stack)
-            throw EngineException.CreateRefused(null, new EngineCallDescription("mount the volume", spec.Name), $"a volume with this name exists on this node, but does not belong to stack {spec.Stack}. Remove it, or mount a named volume at its path");
+        if (
+            await FindAsync(spec.Name, ct) is { } found
+            && found.Labels.GetValueOrDefault(GantryObjectLabels.Stack) != spec.Stack
+        )
+            throw EngineException.CreateRefused(
+                null,
+                new EngineCallDescription("mount the volume", spec.Name),
+                $"a volume with this name exists on this node, but does not belong to stack {spec.Stack}. Remove it, or mount a named volume at its path"
+            );
         await EnsureAsync(spec, mustBePlain: false, onWaiting, ct);
     }
 
@@ -71,21 +81,25 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
                 DriverOpts = spec.Options.Count == 0 ? null : spec.Options,
                 Labels = GantryObjectLabels.Build(clusterId, spec.Stack, spec.Labels),
             },
-            ct);
+            ct
+        );
         _firstUses.TryRemove(spec.Name, out _);
         _created.Raise();
         return created;
     }
 
     /// <returns>Why no task may use this copy, for display; null if it is the current one.</returns>
-    public string? FindProblem(VolumeDetails volume) => Markers.Reconcile(volume, GetAssigned)?.State switch
-    {
-        null or VolumeCopyState.Current or VolumeCopyState.Shared => null,
-        VolumeCopyState.Incomplete => $"A restore of volume {volume.Name} on this node has not finished.",
-        VolumeCopyState.Stale or VolumeCopyState.Replaced or VolumeCopyState.Missing or VolumeCopyState.Unrecognized =>
-            $"The copy of volume {volume.Name} on this node is not the current one.",
-        _ => throw new ArgumentOutOfRangeException(nameof(volume)),
-    };
+    public string? FindProblem(VolumeDetails volume) =>
+        Markers.Reconcile(volume, GetAssigned)?.State switch
+        {
+            null or VolumeCopyState.Current or VolumeCopyState.Shared => null,
+            VolumeCopyState.Incomplete => $"A restore of volume {volume.Name} on this node has not finished.",
+            VolumeCopyState.Stale
+            or VolumeCopyState.Replaced
+            or VolumeCopyState.Missing
+            or VolumeCopyState.Unrecognized => $"The copy of volume {volume.Name} on this node is not the current one.",
+            _ => throw new ArgumentOutOfRangeException(nameof(volume)),
+        };
 
     /// <summary>Lists the running and paused containers that mount a volume.</summary>
     public Task<IReadOnlyList<ContainerSummary>> ListRunningUsersAsync(string volume, CancellationToken ct) =>
@@ -96,11 +110,15 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     public async Task ThrowIfUsedAsync(string volume, bool allowsTasks, CancellationToken ct)
     {
         var users = (await ListRunningUsersAsync(volume, ct))
-            .Where(container => !allowsTasks || container.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) != clusterId)
+            .Where(container =>
+                !allowsTasks || container.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) != clusterId
+            )
             .Select(container => container.Name)
             .ToList();
         if (users.Count > 0)
-            throw new InvalidDataException($"Running containers use volume {volume}: {string.Join(", ", users)}. Stop them first.");
+            throw new InvalidDataException(
+                $"Running containers use volume {volume}: {string.Join(", ", users)}. Stop them first."
+            );
     }
 
     /// <summary>Checks a volume as it is here, which the manager may not have known at the deploy.</summary>
@@ -125,7 +143,12 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         try
         {
             // In order of their names, or two containers could wait for each other.
-            foreach (var use in volumes.Distinct().Order(StringComparer.Ordinal).Select(v => _firstUses.GetOrAdd(v, _ => new VolumeInitializationLock())))
+            foreach (
+                var use in volumes
+                    .Distinct()
+                    .Order(StringComparer.Ordinal)
+                    .Select(v => _firstUses.GetOrAdd(v, _ => new VolumeInitializationLock()))
+            )
             {
                 if (await use.BeginAsync(ct))
                     taken.Add(use);
@@ -147,14 +170,30 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         // Before the list: a volume that is created meanwhile must not count as missing.
         var assigned = _assigned;
         var volumes = (await engine.Volumes.ListAsync(EngineObjectFilter.None, ct))
-            .Where(v => !v.Labels.ContainsKey(VolumeMoveTarget.StagingLabel) && (IsOurs(v) || assigned.ContainsKey(v.Name) || !IsNamedByEngine(v)))
+            .Where(v =>
+                !v.Labels.ContainsKey(VolumeMoveTarget.StagingLabel)
+                && (IsOurs(v) || assigned.ContainsKey(v.Name) || !IsNamedByEngine(v))
+            )
             .OrderBy(v => v.Name, StringComparer.Ordinal)
             .ToList();
-        var missing = assigned.Values.ExceptBy(volumes.Select(v => v.Name), v => v.Name).Select(VolumeCopyRules.DescribeMissing);
+        var missing = assigned
+            .Values.ExceptBy(volumes.Select(v => v.Name), v => v.Name)
+            .Select(VolumeCopyRules.DescribeMissing);
         var list = new NodeVolumeList(
             [.. volumes.Where(v => !IsOurs(v)).Select(v => v.Name).Take(MaxReported)],
-            [.. volumes.Where(v => IsOurs(v) || assigned.GetValueOrDefault(v.Name) is { External: false }).Select(v => ToSpec(v, assigned.GetValueOrDefault(v.Name))).Take(MaxReported)],
-            [.. missing.Concat(volumes.Select(v => Markers.Reconcile(v, GetAssigned))).OfType<VolumeCopy>().Take(MaxReported)]);
+            [
+                .. volumes
+                    .Where(v => IsOurs(v) || assigned.GetValueOrDefault(v.Name) is { External: false })
+                    .Select(v => ToSpec(v, assigned.GetValueOrDefault(v.Name)))
+                    .Take(MaxReported),
+            ],
+            [
+                .. missing
+                    .Concat(volumes.Select(v => Markers.Reconcile(v, GetAssigned)))
+                    .OfType<VolumeCopy>()
+                    .Take(MaxReported),
+            ]
+        );
         _inventoryChanged.Raise();
         return list;
     }
@@ -179,24 +218,37 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// <summary>Removes a volume for a user who asked for it by name. Idempotent.</summary>
     /// <param name="allowsForeign">Also removes a stale copy that Gantry did not create.</param>
     /// <returns>Why it was not removed; null if it is gone.</returns>
-    public async Task<string?> RemoveNamedAsync(string volume, bool allowsForeign, CancellationToken ct) => await Transfers.TryRunAsync(volume, async () =>
-    {
-        if (await FindAsync(volume, ct) is not { } found)
-            return;
-        if (!IsOurs(found) && !(allowsForeign && VolumeFolder.Find(found)?.ReadMarker() is { State: VolumeCopyState.Stale }))
-            throw new InvalidDataException($"The volume was not created by Gantry. If nothing else uses it, remove it on the node: docker volume rm {volume}");
-        var users = await engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", volume), all: true, ct);
-        if (users.Where(u => !IsEndedTask(u)).ToList() is { Count: > 0 } others)
-            throw new InvalidDataException($"Containers still use the volume: {string.Join(", ", others.Select(u => $"{u.Name} ({u.State})"))}. Remove these containers on the node first: docker rm");
+    public async Task<string?> RemoveNamedAsync(string volume, bool allowsForeign, CancellationToken ct) =>
+        await Transfers.TryRunAsync(volume, async () =>
+        {
+            if (await FindAsync(volume, ct) is not { } found)
+                return;
+            if (
+                !IsOurs(found)
+                && !(allowsForeign && VolumeFolder.Find(found)?.ReadMarker() is { State: VolumeCopyState.Stale })
+            )
+                throw new InvalidDataException(
+                    $"The volume was not created by Gantry. If nothing else uses it, remove it on the node: docker volume rm {volume}"
+                );
+            var users = await engine.Containers.ListAsync(
+                EngineObjectFilter.None.With("volume", volume),
+                all: true,
+                ct
+            );
+            if (users.Where(u => !IsEndedTask(u)).ToList() is { Count: > 0 } others)
+                throw new InvalidDataException(
+                    $"Containers still use the volume: {string.Join(", ", others.Select(u => $"{u.Name} ({u.State})"))}. Remove these containers on the node first: docker rm"
+                );
 
-        // They are only kept for their logs.
-        foreach (var ended in users)
-            await engine.Containers.RemoveAsync(ended.Id, force: false, volumes: true, ct);
-        await engine.Volumes.RemoveAsync(volume, force: false, ct);
-        RequestReport();
-    });
+            // They are only kept for their logs.
+            foreach (var ended in users)
+                await engine.Containers.RemoveAsync(ended.Id, force: false, volumes: true, ct);
+            await engine.Volumes.RemoveAsync(volume, force: false, ct);
+            RequestReport();
+        });
 
-    public bool IsOurs(VolumeDetails volume) => volume.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;
+    public bool IsOurs(VolumeDetails volume) =>
+        volume.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;
 
     /// <returns>Null if the engine has no such volume.</returns>
     public async Task<VolumeDetails?> FindAsync(string volume, CancellationToken ct)
@@ -214,12 +266,20 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     private VolumeSpec GetAssigned(string volume) => _assigned.GetValueOrDefault(volume) ?? new VolumeSpec(volume);
 
     /// <param name="fallback">The spec to use if the manager has not assigned one.</param>
-    private async Task EnsureAsync(VolumeSpec fallback, bool mustBePlain, Action<string> onWaiting, CancellationToken ct)
+    private async Task EnsureAsync(
+        VolumeSpec fallback,
+        bool mustBePlain,
+        Action<string> onWaiting,
+        CancellationToken ct
+    )
     {
-        for (string? reported = null; ;)
+        for (string? reported = null; ; )
         {
             var next = _inventoryChanged.Next;
-            if (await TryEnsureAsync(_assigned.GetValueOrDefault(fallback.Name) ?? fallback, mustBePlain, ct) is not { } problem)
+            if (
+                await TryEnsureAsync(_assigned.GetValueOrDefault(fallback.Name) ?? fallback, mustBePlain, ct)
+                is not { } problem
+            )
                 return;
             if (problem != reported)
                 onWaiting(reported = problem);
@@ -240,30 +300,46 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         if (VolumeCopyRules.DescribeMissing(spec) is not null || spec.StaleUpTo is not null)
             return $"Volume {spec.Name} is missing on this node. It is not created again, because it had data.";
         if (spec.External)
-            throw EngineException.CreateRefused(null, new EngineCallDescription("mount the volume", spec.Name), "it is an external volume that does not exist on this node. Create it first");
+            throw EngineException.CreateRefused(
+                null,
+                new EngineCallDescription("mount the volume", spec.Name),
+                "it is an external volume that does not exist on this node. Create it first"
+            );
         return FindProblem(await CreateAsync(spec, mustBePlain, ct));
     }
 
-    private static EngineException CreateUnsupportedVolumeError(string volume) => EngineException.CreateRefused(
-        null, new EngineCallDescription("mount the volume", volume), "on this node it was not created by Gantry, or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again");
+    private static EngineException CreateUnsupportedVolumeError(string volume) =>
+        EngineException.CreateRefused(
+            null,
+            new EngineCallDescription("mount the volume", volume),
+            "on this node it was not created by Gantry, or has driver options, and no user with the role operator has allowed that. Ask a user with this role to deploy the stack again"
+        );
 
-    private static VolumeSpec ToSpec(VolumeDetails created, VolumeSpec? desired) => new(created.Name)
-    {
-        Stack = created.Labels.GetValueOrDefault(GantryObjectLabels.Stack),
-        Driver = created.Driver,
-        Options = created.Options,
-        Labels = GantryObjectLabels.FromFile(created.Labels, desired?.Labels ?? new Dictionary<string, string>()),
-    };
+    private static VolumeSpec ToSpec(VolumeDetails created, VolumeSpec? desired) =>
+        new(created.Name)
+        {
+            Stack = created.Labels.GetValueOrDefault(GantryObjectLabels.Stack),
+            Driver = created.Driver,
+            Options = created.Options,
+            Labels = GantryObjectLabels.FromFile(created.Labels, desired?.Labels ?? new Dictionary<string, string>()),
+        };
 
     private bool IsEndedTask(ContainerSummary container) =>
         container.State == "exited" && container.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;
 
-    private static bool IsNamedByEngine(VolumeDetails volume) => volume.Name.Length == 64 && volume.Name.All(char.IsAsciiHexDigitLower);
+    private static bool IsNamedByEngine(VolumeDetails volume) =>
+        volume.Name.Length == 64 && volume.Name.All(char.IsAsciiHexDigitLower);
 }
 
 /// <summary>The volumes of this node, from the engine's list.</summary>
 /// <param name="Foreign">Names of volumes that this cluster did not create, without the anonymous ones, which nobody
 /// can mount by name.</param>
-/// <param name="Made">Our own volumes and the assigned ones of others, with the settings that the engine reports.</param>
+/// <param name="Made">
+/// Our own volumes and the assigned ones of others, with the settings that the engine reports.
+/// </param>
 /// <param name="Copies">See <see cref="Model.Nodes.Node.VolumeCopies"/>.</param>
-internal sealed record NodeVolumeList(IReadOnlyList<string> Foreign, IReadOnlyList<VolumeSpec> Made, IReadOnlyList<VolumeCopy> Copies);
+internal sealed record NodeVolumeList(
+    IReadOnlyList<string> Foreign,
+    IReadOnlyList<VolumeSpec> Made,
+    IReadOnlyList<VolumeCopy> Copies
+);

@@ -11,7 +11,9 @@ namespace Gantry.Worker.Volumes;
 /// </summary>
 internal sealed class StaleCopyPreserver(NodeVolumeProvisioner volumes, TimeProvider time)
 {
-    /// <summary>Moves the files of a volume into a new one. The volume is then empty, and marked as incomplete.</summary>
+    /// <summary>
+    /// Moves the files of a volume into a new one. The volume is then empty, and marked as incomplete.
+    /// </summary>
     /// <returns>User-facing text: where the files are. Null if there were none.</returns>
     /// <exception cref="EngineException">The new volume cannot be created.</exception>
     /// <exception cref="IOException">The files cannot be moved.</exception>
@@ -19,9 +21,10 @@ internal sealed class StaleCopyPreserver(NodeVolumeProvisioner volumes, TimeProv
     {
         var path = VolumeFolder.GetPlain(volume).DataPath;
         var spec = new VolumeSpec(SetAsideVolumeName.Create(volume.Name, time.GetUtcNow())) { Stack = stack };
-        var aside = Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any()
-            ? await volumes.CreateAsync(spec, mustBePlain: false, ct)
-            : null;
+        var aside =
+            Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any()
+                ? await volumes.CreateAsync(spec, mustBePlain: false, ct)
+                : null;
         volumes.Markers.Write(volume, _ => new VolumeCopy(volume.Name, 0, VolumeCopyState.Incomplete));
         if (aside is null)
             return null;

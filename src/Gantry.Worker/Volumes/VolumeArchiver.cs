@@ -10,8 +10,8 @@ namespace Gantry.Worker.Volumes;
 /// <summary>Reads and writes the content of this node's volumes, for backup and restore.</summary>
 /// <remarks>
 /// Plain local volumes are read and written in the engine's folder, which preserves extended attributes and holes. For
-/// all others the engine does it: it reads and writes files of containers that never started, with their volumes mounted.
-/// So a helper container is created; that works for every driver, and needs no program in the image.
+/// all others the engine does it: it reads and writes files of containers that never started, with their volumes
+/// mounted. So a helper container is created; that works for every driver, and needs no program in the image.
 /// </remarks>
 /// <param name="folder">For archives that are checked before they replace a volume's content.</param>
 internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volumes, string folder, TimeProvider time)
@@ -20,7 +20,9 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     private const string NamePrefix = "gantry-transfer.";
     private const string ClusterLabel = "dev.gantry.transfer";
 
-    /// <summary>Ids of the containers that are paused as long as the helper exists, so that another process can resume them.</summary>
+    /// <summary>
+    /// Ids of the containers that are paused as long as the helper exists, so that another process can resume them.
+    /// </summary>
     private const string PausedLabel = "dev.gantry.paused";
 
     private volatile bool _isClean;
@@ -40,10 +42,17 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             if (local is not null && !isPaused)
                 await SendLocalAsync(local);
             else
-                await WithHelperAsync(volume, isReadOnly: true, isPaused, helper => local is null ? SendByEngineAsync(helper) : SendLocalAsync(local), ct);
+                await WithHelperAsync(
+                    volume,
+                    isReadOnly: true,
+                    isPaused,
+                    helper => local is null ? SendByEngineAsync(helper) : SendLocalAsync(local),
+                    ct
+                );
         });
 
-        // The user's command ends with the blocks, and the next one may follow at once: the volume must be free by then.
+        // The user's command ends with the blocks, and the next one may follow at once: the volume must be free by
+        // then.
         if (blocks is null)
             await stream.WriteMessageAsync(new VolumeOperationResult(problem), ct);
         else if (problem is null)
@@ -53,7 +62,11 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
 
         async Task SendByEngineAsync(string helper)
         {
-            await using var content = await engine.Containers.ReadFilesAsync(helper, $"{Parent}/{VolumeArchiveChecksum.Root}", ct);
+            await using var content = await engine.Containers.ReadFilesAsync(
+                helper,
+                $"{Parent}/{VolumeArchiveChecksum.Root}",
+                ct
+            );
             await SealAsync(content);
         }
 
@@ -71,24 +84,35 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         }
     }
 
-    /// <summary>Replaces the content of a volume, which is created if it is missing. A bad archive changes nothing.</summary>
+    /// <summary>
+    /// Replaces the content of a volume, which is created if it is missing. A bad archive changes nothing.
+    /// </summary>
     /// <param name="spec">How to create it, and whether the restored copy is the current one.</param>
     /// <param name="isForced">Has the tasks that use it stopped, instead of refusing.</param>
     /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
-    public async Task ReceiveAsync(VolumeSpec spec, bool isForced, bool mustBePlain, Stream stream, CancellationToken ct)
+    public async Task ReceiveAsync(
+        VolumeSpec spec,
+        bool isForced,
+        bool mustBePlain,
+        Stream stream,
+        CancellationToken ct
+    )
     {
         var volume = spec.Name;
         string? warning = null;
         var problem = await volumes.Transfers.TryRunAsync(volume, async () =>
         {
             await volumes.ThrowIfUsedAsync(volume, allowsTasks: isForced, ct);
-            await using var checkedFile = new FileStream(Path.Combine(folder, $"restore-{volume}.tar"), new FileStreamOptions
-            {
-                Mode = FileMode.Create,
-                Access = FileAccess.ReadWrite,
-                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-                Options = FileOptions.Asynchronous,
-            });
+            await using var checkedFile = new FileStream(
+                Path.Combine(folder, $"restore-{volume}.tar"),
+                new FileStreamOptions
+                {
+                    Mode = FileMode.Create,
+                    Access = FileAccess.ReadWrite,
+                    UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+                    Options = FileOptions.Asynchronous,
+                }
+            );
 
             // The open file stays readable, and is gone even if this process is killed.
             File.Delete(checkedFile.Name);
@@ -99,11 +123,24 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             if (mustBePlain)
                 volumes.RequirePlain(found);
             if (existing is not null)
-                warning = await new VolumeRestoreGuard(volumes, time).PrepareAsync(existing, spec, stopsTasks: isForced, ct);
+                warning = await new VolumeRestoreGuard(volumes, time).PrepareAsync(
+                    existing,
+                    spec,
+                    stopsTasks: isForced,
+                    ct
+                );
             if (VolumeFolder.Find(found) is { HasPlainData: true } local)
-                await ReplaceAsync(found, spec, () => BlockingStream.RunAsync(checkedFile, archive => Extract(archive, local, ct), ct));
+                await ReplaceAsync(found, spec, () =>
+                    BlockingStream.RunAsync(checkedFile, archive => Extract(archive, local, ct), ct)
+                );
             else
-                await WithHelperAsync(volume, isReadOnly: false, pausesUsers: false, helper => ReplaceAsync(found, spec, () => WriteByEngineAsync(helper, volume, checkedFile, ct)), ct);
+                await WithHelperAsync(
+                    volume,
+                    isReadOnly: false,
+                    pausesUsers: false,
+                    helper => ReplaceAsync(found, spec, () => WriteByEngineAsync(helper, volume, checkedFile, ct)),
+                    ct
+                );
         });
         volumes.RequestReport();
         await stream.WriteMessageAsync(new VolumeOperationResult(problem) { Warning = warning }, ct);
@@ -121,7 +158,13 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         _isClean = true;
         await CleanUpAsync(async () =>
         {
-            foreach (var helper in await engine.Containers.ListAsync(EngineObjectFilter.FromLabel($"{ClusterLabel}={volumes.ClusterId}"), all: true, ct))
+            foreach (
+                var helper in await engine.Containers.ListAsync(
+                    EngineObjectFilter.FromLabel($"{ClusterLabel}={volumes.ClusterId}"),
+                    all: true,
+                    ct
+                )
+            )
             {
                 var volume = helper.Name[NamePrefix.Length..];
                 await volumes.Transfers.RunIfIdleAsync(volume, () => RemoveHelperAsync(volume, ct));
@@ -134,14 +177,21 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     // The marker keeps tasks from starting on a part of the data, also if this process is killed.
     private async Task ReplaceAsync(VolumeDetails volume, VolumeSpec spec, Func<Task> write)
     {
-        volumes.Markers.Write(volume, marker => new VolumeCopy(volume.Name, marker?.Generation ?? 0, VolumeCopyState.Incomplete));
+        volumes.Markers.Write(volume, marker => new VolumeCopy(
+            volume.Name,
+            marker?.Generation ?? 0,
+            VolumeCopyState.Incomplete
+        ));
         try
         {
             await write();
         }
         catch (Exception ex) when (ex is EngineException or IOException or InvalidDataException)
         {
-            throw new InvalidDataException($"Volume {volume.Name} is now incomplete, because its files could not be written. Restore the backup again. {ex.Message}", ex);
+            throw new InvalidDataException(
+                $"Volume {volume.Name} is now incomplete, because its files could not be written. Restore the backup again. {ex.Message}",
+                ex
+            );
         }
 
         volumes.Markers.Write(volume, marker => VolumeCopyRules.GetRestoredMarker(spec, marker));
@@ -163,8 +213,9 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
 
     /// <summary>Removes all files of the volume.</summary>
     /// <remarks>
-    /// Where an archive has a file in place of a folder, the engine first removes the folder. It cannot remove the volume
-    /// itself, since that is mounted, and reports this as an error; but its content is gone by then (measured with 20.10;
+    /// Where an archive has a file in place of a folder, the engine first removes the folder. It cannot remove the
+    /// volume itself, since that is mounted, and reports this as an error; but its content is gone by then (measured
+    /// with 20.10;
     /// source: moby pkg/archive, Unpack). So the result is checked and not the error.
     /// </remarks>
     private async Task ClearAsync(string helper, string volume, CancellationToken ct)
@@ -183,26 +234,50 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             reason = ex.Reason;
         }
 
-        await using var content = await engine.Containers.ReadFilesAsync(helper, $"{Parent}/{VolumeArchiveChecksum.Root}", ct);
+        await using var content = await engine.Containers.ReadFilesAsync(
+            helper,
+            $"{Parent}/{VolumeArchiveChecksum.Root}",
+            ct
+        );
         await using var left = new TarReader(content);
         _ = await left.GetNextEntryAsync(copyData: false, ct);
         if (await left.GetNextEntryAsync(copyData: false, ct) is { } first)
-            throw new InvalidDataException($"Docker could not delete all files in volume {volume}: {first.Name} still exists. {reason}");
+            throw new InvalidDataException(
+                $"Docker could not delete all files in volume {volume}: {first.Name} still exists. {reason}"
+            );
     }
 
-    private async Task WithHelperAsync(string volume, bool isReadOnly, bool pausesUsers, Func<string, Task> work, CancellationToken ct)
+    private async Task WithHelperAsync(
+        string volume,
+        bool isReadOnly,
+        bool pausesUsers,
+        Func<string, Task> work,
+        CancellationToken ct
+    )
     {
         await RemoveHelperAsync(volume, ct);
-        var paused = pausesUsers ? (await volumes.ListRunningUsersAsync(volume, ct)).Where(u => u.State != "paused").Select(u => u.Id).ToList() : [];
+        var paused = pausesUsers
+            ? (await volumes.ListRunningUsersAsync(volume, ct))
+                .Where(u => u.State != "paused")
+                .Select(u => u.Id)
+                .ToList()
+            : [];
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
-        var image = images.MinBy(i => i.Size)?.Id ?? throw new InvalidDataException("Gantry needs a container image on this node to access volumes, but there is none. Pull any image on the node, for example with 'docker pull busybox'.");
+        var image = images.MinBy(i => i.Size)?.Id
+            ?? throw new InvalidDataException(
+                "Gantry needs a container image on this node to access volumes, but there is none. Pull any image on the node, for example with 'docker pull busybox'."
+            );
         var body = new CreateContainerRequest
         {
             Image = image,
             Entrypoint = [],
             Cmd = ["gantry-volume"],
             NetworkDisabled = true,
-            Labels = new Dictionary<string, string> { [ClusterLabel] = volumes.ClusterId, [PausedLabel] = string.Join(',', paused) },
+            Labels = new Dictionary<string, string>
+            {
+                [ClusterLabel] = volumes.ClusterId,
+                [PausedLabel] = string.Join(',', paused),
+            },
             HostConfig = new HostConfig
             {
                 NetworkMode = "none",
@@ -255,7 +330,12 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         await IgnoreMissingAsync(async () =>
         {
             var helper = await engine.Containers.InspectAsync($"{NamePrefix}{volume}", ct);
-            foreach (var container in (helper.Config.Labels?.GetValueOrDefault(PausedLabel) ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries))
+            foreach (
+                var container in (helper.Config.Labels?.GetValueOrDefault(PausedLabel) ?? "").Split(
+                    ',',
+                    StringSplitOptions.RemoveEmptyEntries
+                )
+            )
                 await IgnoreMissingAsync(() => ResumeAsync(container, ct));
             await engine.Containers.RemoveAsync(helper.Id, force: true, volumes: true, ct);
         });

@@ -14,13 +14,19 @@ internal static class VolumeCopyRules
 
         // A manager that was restored from a backup does not know the later generations.
         var copy = marker ?? new VolumeCopy(assigned.Name, 0, VolumeCopyState.Current);
-        return copy.State == VolumeCopyState.Current && copy.Generation <= assigned.StaleUpTo ? copy with { State = VolumeCopyState.Stale } : marker;
+        return copy.State == VolumeCopyState.Current && copy.Generation <= assigned.StaleUpTo
+            ? copy with
+            {
+                State = VolumeCopyState.Stale,
+            }
+            : marker;
     }
 
     /// <summary>Returns the marker of a copy that was just restored from a backup.</summary>
     public static VolumeCopy GetRestoredMarker(VolumeSpec assigned, VolumeCopy? marker) =>
         assigned.Home is { } home ? CreateCurrent(assigned.Name, home)
-        : assigned.StaleUpTo is not null ? new VolumeCopy(assigned.Name, 0, VolumeCopyState.Stale) { IsUnusedRestore = true }
+        : assigned.StaleUpTo is not null
+            ? new VolumeCopy(assigned.Name, 0, VolumeCopyState.Stale) { IsUnusedRestore = true }
         : new VolumeCopy(assigned.Name, marker?.Generation ?? 0, VolumeCopyState.Current);
 
     /// <summary>
@@ -29,9 +35,11 @@ internal static class VolumeCopyRules
     /// </summary>
     public static bool MustPreserve(VolumeSpec assigned, VolumeCopy? marker) =>
         marker is not ({ State: VolumeCopyState.Incomplete } or { IsUnusedRestore: true })
-        && (assigned.Home is { } home
-            ? !IsAccepted(home, marker)
-            : assigned.StaleUpTo is not null || marker?.State == VolumeCopyState.Stale);
+        && (
+            assigned.Home is { } home
+                ? !IsAccepted(home, marker)
+                : assigned.StaleUpTo is not null || marker?.State == VolumeCopyState.Stale
+        );
 
     /// <summary>Returns what the node reports about an existing copy; null if it knows nothing.</summary>
     public static VolumeCopy? Describe(VolumeSpec assigned, VolumeCopy? marker)
@@ -44,11 +52,15 @@ internal static class VolumeCopyRules
 
     /// <returns>Null if the volume need not exist.</returns>
     public static VolumeCopy? DescribeMissing(VolumeSpec assigned) =>
-        assigned.Home is { State: not VolumeHomeState.New } home ? new VolumeCopy(assigned.Name, home.Generation, VolumeCopyState.Missing) : null;
+        assigned.Home is { State: not VolumeHomeState.New } home
+            ? new VolumeCopy(assigned.Name, home.Generation, VolumeCopyState.Missing)
+            : null;
 
-    public static VolumeCopy CreateCurrent(string volume, VolumeHome home) => new(volume, home.Generation, VolumeCopyState.Current) { Slots = home.Slots };
+    public static VolumeCopy CreateCurrent(string volume, VolumeHome home) =>
+        new(volume, home.Generation, VolumeCopyState.Current) { Slots = home.Slots };
 
-    private static bool IsCurrent(VolumeHome home, VolumeCopy? marker) => marker?.State == VolumeCopyState.Current && marker.Generation == home.Generation;
+    private static bool IsCurrent(VolumeHome home, VolumeCopy? marker) =>
+        marker?.State == VolumeCopyState.Current && marker.Generation == home.Generation;
 
     private static bool IsAccepted(VolumeHome home, VolumeCopy? marker)
     {
@@ -56,6 +68,7 @@ internal static class VolumeCopyRules
             return true;
         if (home.State is not (VolumeHomeState.New or VolumeHomeState.Chosen) || marker?.Generation >= home.Generation)
             return false;
-        return marker is null or { State: VolumeCopyState.Current } || (marker.State == VolumeCopyState.Stale && home.State == VolumeHomeState.Chosen);
+        return marker is null or { State: VolumeCopyState.Current }
+            || (marker.State == VolumeCopyState.Stale && home.State == VolumeHomeState.Chosen);
     }
 }

@@ -3,7 +3,10 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.Worker.Volumes;
 
-/// <summary>Counts the containers of this node's volumes, and measures them at most once a minute: the engine reads all their files for it.</summary>
+/// <summary>
+/// Counts the containers of this node's volumes, and measures them at most once a minute: the engine reads all their
+/// files for it.
+/// </summary>
 internal sealed class VolumeDiskUsageReader(IEngine engine, TimeProvider time)
 {
     private static readonly TimeSpan CacheLifetime = TimeSpan.FromMinutes(1);
@@ -18,8 +21,18 @@ internal sealed class VolumeDiskUsageReader(IEngine engine, TimeProvider time)
     {
         var sizes = isMeasured ? await GetSizesAsync(ct) : [];
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
-        var uses = containers.SelectMany(c => c.Mounts.Select(m => m.Name).Distinct()).CountBy(name => name ?? "").ToDictionary();
-        return [.. (await engine.Volumes.ListAsync(EngineObjectFilter.None, ct)).Select(v => new VolumeDiskUsage(v.Name, sizes.GetValueOrDefault(v.Name, -1), uses.GetValueOrDefault(v.Name)))];
+        var uses = containers
+            .SelectMany(c => c.Mounts.Select(m => m.Name).Distinct())
+            .CountBy(name => name ?? "")
+            .ToDictionary();
+        return
+        [
+            .. (await engine.Volumes.ListAsync(EngineObjectFilter.None, ct)).Select(v => new VolumeDiskUsage(
+                v.Name,
+                sizes.GetValueOrDefault(v.Name, -1),
+                uses.GetValueOrDefault(v.Name)
+            )),
+        ];
     }
 
     private Task<Dictionary<string, long>> GetSizesAsync(CancellationToken ct)
@@ -35,5 +48,8 @@ internal sealed class VolumeDiskUsageReader(IEngine engine, TimeProvider time)
 
     // Several callers wait for it, so none of them can cancel it; the engine timeout ends it.
     private async Task<Dictionary<string, long>> MeasureAsync() =>
-        (await engine.Volumes.MeasureAsync(CancellationToken.None)).ToDictionary(v => v.Name, v => v.UsageData?.Size ?? -1);
+        (await engine.Volumes.MeasureAsync(CancellationToken.None)).ToDictionary(
+            v => v.Name,
+            v => v.UsageData?.Size ?? -1
+        );
 }

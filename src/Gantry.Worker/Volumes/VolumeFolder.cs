@@ -10,8 +10,8 @@ namespace Gantry.Worker.Volumes;
 
 /// <summary>The folder in which the engine keeps a volume of its <c>local</c> driver.</summary>
 /// <remarks>
-/// The generation is a file beside the volume's data. It is removed with the volume, containers do not see it, and unlike
-/// a label it can be changed, also on a volume that Gantry did not create.
+/// The generation is a file beside the volume's data. It is removed with the volume, containers do not see it, and
+/// unlike a label it can be changed, also on a volume that Gantry did not create.
 /// </remarks>
 internal sealed partial class VolumeFolder
 {
@@ -40,15 +40,18 @@ internal sealed partial class VolumeFolder
 
     /// <returns>Null if the volume has another driver, or this process cannot see the engine's folders.</returns>
     public static VolumeFolder? Find(VolumeDetails volume) =>
-        volume is { Driver: "local", Mountpoint: { Length: > 0 } path } && Directory.Exists(Path.GetDirectoryName(HostRoot + path))
+        volume is { Driver: "local", Mountpoint: { Length: > 0 } path }
+        && Directory.Exists(Path.GetDirectoryName(HostRoot + path))
             ? new VolumeFolder(volume, HostRoot + path)
             : null;
 
     /// <exception cref="InvalidDataException">The files of the volume cannot be accessed directly.</exception>
-    public static VolumeFolder GetPlain(VolumeDetails volume) => Find(volume) is { HasPlainData: true } folder
-        ? folder
-        : throw new InvalidDataException(
-            $"Gantry cannot access the files of volume {volume.Name} directly: it has driver options, Docker uses userns-remap, or Docker's data directory is not visible to Gantry. Use 'gantry volume backup' and 'gantry volume restore --use' instead.");
+    public static VolumeFolder GetPlain(VolumeDetails volume) =>
+        Find(volume) is { HasPlainData: true } folder
+            ? folder
+            : throw new InvalidDataException(
+                $"Gantry cannot access the files of volume {volume.Name} directly: it has driver options, Docker uses userns-remap, or Docker's data directory is not visible to Gantry. Use 'gantry volume backup' and 'gantry volume restore --use' instead."
+            );
 
     /// <exception cref="IOException">The folder does not exist.</exception>
     public FolderHandle OpenData() => FolderHandle.Open(DataPath);
@@ -58,7 +61,12 @@ internal sealed partial class VolumeFolder
     {
         try
         {
-            return File.Exists(_markerPath) ? JsonWithoutDefaults.Read<VolumeCopy>(File.ReadAllBytes(_markerPath)) with { Name = _name } : null;
+            return File.Exists(_markerPath)
+                ? JsonWithoutDefaults.Read<VolumeCopy>(File.ReadAllBytes(_markerPath)) with
+                {
+                    Name = _name,
+                }
+                : null;
         }
         catch (Exception ex) when (ex is JsonException or IOException or UnauthorizedAccessException)
         {
@@ -67,7 +75,8 @@ internal sealed partial class VolumeFolder
     }
 
     /// <inheritdoc cref="DurableFile.Write" path="/exception"/>
-    public void WriteMarker(VolumeCopy marker) => DurableFile.Write(_markerPath, JsonWithoutDefaults.WriteBytes(marker));
+    public void WriteMarker(VolumeCopy marker) =>
+        DurableFile.Write(_markerPath, JsonWithoutDefaults.WriteBytes(marker));
 
     [GeneratedRegex(@"/\d+\.\d+/volumes/[^/]+/_data$")]
     private static partial Regex RemappedRootRegex();

@@ -7,7 +7,10 @@ internal sealed class VolumeInitializationLock
     private TaskCompletionSource? _running;
     private bool _isOver;
 
-    /// <returns>False if it is over; true if the caller creates a container that may be the first, and must <see cref="End"/> it.</returns>
+    /// <returns>
+    /// False if it is over; true if the caller creates a container that may be the first, and must <see cref="End"/>
+    /// it.
+    /// </returns>
     public async Task<bool> BeginAsync(CancellationToken ct)
     {
         while (true)

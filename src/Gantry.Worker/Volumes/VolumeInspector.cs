@@ -12,23 +12,46 @@ internal static class VolumeInspector
 
     /// <param name="names">Names or name templates.</param>
     /// <exception cref="EngineException">The engine does not answer.</exception>
-    public static async Task<IReadOnlyList<VolumeDiskUsage>> InspectAsync(IEngine engine, IReadOnlyList<string> names, bool isMeasured, CancellationToken ct)
+    public static async Task<IReadOnlyList<VolumeDiskUsage>> InspectAsync(
+        IEngine engine,
+        IReadOnlyList<string> names,
+        bool isMeasured,
+        CancellationToken ct
+    )
     {
-        var found = (await engine.Volumes.ListAsync(EngineObjectFilter.None, ct)).Where(v => names.Any(name => VolumeNameTemplate.Matches(name, v.Name)));
-        return await BlockingStream.RunAsync(Stream.Null, _ => found.Select(v => Inspect(v, isMeasured, ct)).ToList(), ct);
+        var found = (await engine.Volumes.ListAsync(EngineObjectFilter.None, ct)).Where(v =>
+            names.Any(name => VolumeNameTemplate.Matches(name, v.Name))
+        );
+        return await BlockingStream.RunAsync(
+            Stream.Null,
+            _ => found.Select(v => Inspect(v, isMeasured, ct)).ToList(),
+            ct
+        );
     }
 
     private static VolumeDiskUsage Inspect(VolumeDetails volume, bool isMeasured, CancellationToken ct)
     {
         if (!isMeasured || VolumeFolder.Find(volume) is not { HasPlainData: true } folder)
             return new VolumeDiskUsage(volume.Name, Bytes: -1, Containers: 0);
-        long bytes = 0, modifiedAt = 0;
+        long bytes = 0,
+            modifiedAt = 0;
         using var root = folder.OpenData();
-        FolderScanner.Scan(root, file =>
+        FolderScanner.Scan(
+            root,
+            file =>
+            {
+                bytes += Math.Min(file.Entry.Bytes, file.Status.Sectors * SectorBytes);
+                modifiedAt = Math.Clamp(
+                    file.Entry.ModifiedAt.Seconds,
+                    modifiedAt,
+                    DateTimeOffset.MaxValue.ToUnixTimeSeconds()
+                );
+            },
+            ct
+        );
+        return new VolumeDiskUsage(volume.Name, bytes, Containers: 0)
         {
-            bytes += Math.Min(file.Entry.Bytes, file.Status.Sectors * SectorBytes);
-            modifiedAt = Math.Clamp(file.Entry.ModifiedAt.Seconds, modifiedAt, DateTimeOffset.MaxValue.ToUnixTimeSeconds());
-        }, ct);
-        return new VolumeDiskUsage(volume.Name, bytes, Containers: 0) { ModifiedAt = DateTimeOffset.FromUnixTimeSeconds(modifiedAt) };
+            ModifiedAt = DateTimeOffset.FromUnixTimeSeconds(modifiedAt),
+        };
     }
 }

@@ -11,7 +11,9 @@ internal sealed class VolumeMarkers
     private readonly Lock _lock = new();
 
     /// <summary>Updates the marker of a volume to what the manager has assigned.</summary>
-    /// <param name="getAssigned">Called under the lock, so that an outdated assignment never overwrites a newer marker.</param>
+    /// <param name="getAssigned">
+    /// Called under the lock, so that an outdated assignment never overwrites a newer marker.
+    /// </param>
     /// <returns>What the node reports about its copy; null if it knows nothing.</returns>
     public VolumeCopy? Reconcile(VolumeDetails volume, Func<string, VolumeSpec> getAssigned)
     {
@@ -40,7 +42,9 @@ internal sealed class VolumeMarkers
 
     // Without access to the engine's folders, a volume of that name is taken to match the manager's assignment.
     private static VolumeCopy? AssumeCopy(VolumeSpec assigned) =>
-        assigned.Home is { } home ? VolumeCopyRules.CreateCurrent(assigned.Name, home) : VolumeCopyRules.GetNextMarker(assigned, null);
+        assigned.Home is { } home
+            ? VolumeCopyRules.CreateCurrent(assigned.Name, home)
+            : VolumeCopyRules.GetNextMarker(assigned, null);
 
     private static VolumeCopy? Update(VolumeFolder folder, VolumeSpec assigned)
     {
@@ -60,12 +64,18 @@ internal sealed class VolumeMarkers
     }
 
     private static bool AreEqual(VolumeCopy? one, VolumeCopy other) =>
-        one is not null && (one.Generation, one.State) == (other.Generation, other.State) && one.Slots.SequenceEqual(other.Slots);
+        one is not null
+        && (one.Generation, one.State) == (other.Generation, other.State)
+        && one.Slots.SequenceEqual(other.Slots);
 
     private static VolumeCopy? AddOwner(VolumeDetails volume, VolumeCopy? copy) =>
         volume.Labels.TryGetValue(AnonymousVolume.PathLabel, out var path)
         && volume.Labels.TryGetValue(AnonymousVolume.ServiceLabel, out var service)
         && volume.Labels.TryGetValue(GantryObjectLabels.Stack, out var stack)
-            ? (copy ?? new VolumeCopy(volume.Name, 0, VolumeCopyState.Current)) with { Service = $"{stack}_{service}", Path = path }
+            ? (copy ?? new VolumeCopy(volume.Name, 0, VolumeCopyState.Current)) with
+            {
+                Service = $"{stack}_{service}",
+                Path = path,
+            }
             : copy;
 }

@@ -5,7 +5,9 @@ using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;
 
-/// <summary>Sends a volume that moves away from this node, see <see cref="VolumeCopyPass"/>. It only reads the volume.</summary>
+/// <summary>
+/// Sends a volume that moves away from this node, see <see cref="VolumeCopyPass"/>. It only reads the volume.
+/// </summary>
 internal sealed class VolumeMoveSource(IEngine engine, NodeVolumeProvisioner volumes, TimeProvider time)
 {
     public async Task RunAsync(string volume, Stream stream, CancellationToken ct)
@@ -18,7 +20,7 @@ internal sealed class VolumeMoveSource(IEngine engine, NodeVolumeProvisioner vol
             await volumes.ThrowIfUsedAsync(volume, allowsTasks: true, ct);
             using var root = VolumeFolder.GetPlain(found).OpenData();
             var sender = new FolderSyncSender(root, time);
-            for (var isFinal = false; !isFinal;)
+            for (var isFinal = false; !isFinal; )
             {
                 await stream.WriteMessageAsync(new VolumeOperationResult(), ct);
                 isFinal = (await stream.ReadMessageAsync<VolumeCopyPass>(ct)).IsFinal;
@@ -28,7 +30,13 @@ internal sealed class VolumeMoveSource(IEngine engine, NodeVolumeProvisioner vol
         await stream.WriteMessageAsync(new VolumeOperationResult(problem), ct);
     }
 
-    private async Task SendPassAsync(string volume, FolderSyncSender sender, bool isFinal, Stream stream, CancellationToken ct)
+    private async Task SendPassAsync(
+        string volume,
+        FolderSyncSender sender,
+        bool isFinal,
+        Stream stream,
+        CancellationToken ct
+    )
     {
         var blocks = new ChunkedStreamWriter(stream);
         try
@@ -36,7 +44,11 @@ internal sealed class VolumeMoveSource(IEngine engine, NodeVolumeProvisioner vol
             Failpoint.Hit(isFinal ? "move.source-final" : "move.source-copy");
             if (isFinal)
                 await volumes.ThrowIfUsedAsync(volume, allowsTasks: false, ct);
-            await BlockingStream.RunAsync(blocks, blocking => sender.SendPass(new BinaryWriter(blocking), isFinal, ct), ct);
+            await BlockingStream.RunAsync(
+                blocks,
+                blocking => sender.SendPass(new BinaryWriter(blocking), isFinal, ct),
+                ct
+            );
             if (isFinal)
                 await volumes.ThrowIfUsedAsync(volume, allowsTasks: false, ct);
         }

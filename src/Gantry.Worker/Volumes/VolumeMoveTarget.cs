@@ -9,8 +9,8 @@ namespace Gantry.Worker.Volumes;
 
 /// <summary>Receives a volume that moves to this node, see <see cref="VolumeCopyPass"/>.</summary>
 /// <remarks>
-/// The data goes into a staging volume, and gets its real name only when it is complete and verified. It is a stale copy
-/// then, until the manager makes this node the home.
+/// The data goes into a staging volume, and gets its real name only when it is complete and verified. It is a stale
+/// copy then, until the manager makes this node the home.
 /// </remarks>
 internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner volumes, TimeProvider time)
 {
@@ -29,7 +29,10 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
             await RemoveStagingAsync(engine, spec.Name, ct);
             try
             {
-                var request = new CreateVolumeRequest(StagingPrefix + spec.Name) { Labels = new Dictionary<string, string> { [StagingLabel] = volumes.ClusterId } };
+                var request = new CreateVolumeRequest(StagingPrefix + spec.Name)
+                {
+                    Labels = new Dictionary<string, string> { [StagingLabel] = volumes.ClusterId },
+                };
                 var staging = VolumeFolder.GetPlain(await engine.Volumes.CreateAsync(request, ct));
                 await ReceiveAsync(staging, requiredBytes, stream, ct);
                 Failpoint.Hit("move.target-verified");
@@ -52,9 +55,17 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
     /// <exception cref="EngineException">Call it again later.</exception>
     public static async Task RemoveAbandonedAsync(IEngine engine, NodeVolumeProvisioner volumes, CancellationToken ct)
     {
-        foreach (var staging in await engine.Volumes.ListAsync(EngineObjectFilter.FromLabel($"{StagingLabel}={volumes.ClusterId}"), ct))
+        foreach (
+            var staging in await engine.Volumes.ListAsync(
+                EngineObjectFilter.FromLabel($"{StagingLabel}={volumes.ClusterId}"),
+                ct
+            )
+        )
         {
-            if (staging.Name.StartsWith(StagingPrefix, StringComparison.Ordinal) && staging.Name[StagingPrefix.Length..] is var volume)
+            if (
+                staging.Name.StartsWith(StagingPrefix, StringComparison.Ordinal)
+                && staging.Name[StagingPrefix.Length..] is var volume
+            )
                 await volumes.Transfers.RunIfIdleAsync(volume, () => RemoveStagingAsync(engine, volume, ct));
         }
     }
@@ -66,17 +77,28 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
             await engine.Volumes.RemoveAsync(StagingPrefix + volume, force: false, ct);
     }
 
-    private static async Task ReceiveAsync(VolumeFolder staging, long requiredBytes, Stream stream, CancellationToken ct)
+    private static async Task ReceiveAsync(
+        VolumeFolder staging,
+        long requiredBytes,
+        Stream stream,
+        CancellationToken ct
+    )
     {
         if (new DriveInfo(staging.DataPath).AvailableFreeSpace is var free && free < requiredBytes)
-            throw new IOException($"The volume needs {requiredBytes >> 20} MiB of disk space, but only {free >> 20} MiB are free.");
+            throw new IOException(
+                $"The volume needs {requiredBytes >> 20} MiB of disk space, but only {free >> 20} MiB are free."
+            );
         using var root = staging.OpenData();
         using var receiver = new FolderSyncReceiver(root);
-        for (var isComplete = false; !isComplete;)
+        for (var isComplete = false; !isComplete; )
         {
             await stream.WriteMessageAsync(new VolumeOperationResult(), ct);
             var blocks = new ChunkedStreamReader(stream);
-            isComplete = await BlockingStream.RunAsync(blocks, blocking => receiver.ReceivePass(new BinaryReader(blocking), ct), ct);
+            isComplete = await BlockingStream.RunAsync(
+                blocks,
+                blocking => receiver.ReceivePass(new BinaryReader(blocking), ct),
+                ct
+            );
             await blocks.CopyToAsync(Stream.Null, ct);
             Failpoint.Hit("move.target-copy");
         }
@@ -89,16 +111,21 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
         if (await volumes.FindAsync(volume, ct) is not { } found)
             return null;
         if (!volumes.IsOurs(found) && VolumeFolder.GetPlain(found).ReadMarker() is not { Generation: > 0 })
-            throw new InvalidDataException($"It already has a volume {volume} that Gantry did not create. If its data is not needed, remove it on that node: docker volume rm {volume}");
+            throw new InvalidDataException(
+                $"It already has a volume {volume} that Gantry did not create. If its data is not needed, remove it on that node: docker volume rm {volume}"
+            );
         if (await volumes.ListRunningUsersAsync(volume, ct) is { Count: > 0 } users)
-            throw new InvalidDataException($"Running containers use its stale copy of volume {volume}: {string.Join(", ", users.Select(u => u.Name))}. Stop them first.");
+            throw new InvalidDataException(
+                $"Running containers use its stale copy of volume {volume}: {string.Join(", ", users.Select(u => u.Name))}. Stop them first."
+            );
         return found;
     }
 
     /// <returns>User-facing text: where an earlier copy was put. Null if there was none.</returns>
     private async Task<string?> InstallAsync(VolumeSpec spec, VolumeFolder staging, CancellationToken ct)
     {
-        var volume = await FindReplaceableAsync(spec.Name, ct) ?? await volumes.CreateAsync(spec, mustBePlain: false, ct);
+        var volume = await FindReplaceableAsync(spec.Name, ct)
+            ?? await volumes.CreateAsync(spec, mustBePlain: false, ct);
         var note = await new StaleCopyPreserver(volumes, time).SetAsideAsync(volume, spec.Stack, ct);
         LibC.Check(LibC.Rename(staging.DataPath, VolumeFolder.GetPlain(volume).DataPath), "rename", staging.DataPath);
 

@@ -13,7 +13,12 @@ internal sealed class VolumeRestoreGuard(NodeVolumeProvisioner volumes, TimeProv
     /// <param name="stopsTasks">Has the tasks that use it stopped, instead of refusing.</param>
     /// <returns>User-facing text: where a stale copy was put. Null if there was none.</returns>
     /// <exception cref="InvalidDataException">The volume is in use, or its stale copy cannot be kept.</exception>
-    public async Task<string?> PrepareAsync(VolumeDetails volume, VolumeSpec spec, bool stopsTasks, CancellationToken ct)
+    public async Task<string?> PrepareAsync(
+        VolumeDetails volume,
+        VolumeSpec spec,
+        bool stopsTasks,
+        CancellationToken ct
+    )
     {
         var folder = VolumeFolder.Find(volume);
         var marker = folder?.ReadMarker();
@@ -29,7 +34,8 @@ internal sealed class VolumeRestoreGuard(NodeVolumeProvisioner volumes, TimeProv
             ? await new StaleCopyPreserver(volumes, time).SetAsideAsync(volume, spec.Stack, ct)
             : throw new InvalidDataException(
                 "It has a stale copy that Gantry cannot keep under another name. Save that copy with "
-                + $"'gantry volume backup {volume.Name} FILE --node NODE', and remove it with 'gantry volume rm {volume.Name} --node NODE'.");
+                    + $"'gantry volume backup {volume.Name} FILE --node NODE', and remove it with 'gantry volume rm {volume.Name} --node NODE'."
+            );
     }
 
     // The manager stops the tasks on an incomplete copy, and their successors wait until it is complete.
@@ -42,7 +48,11 @@ internal sealed class VolumeRestoreGuard(NodeVolumeProvisioner volumes, TimeProv
             var started = time.GetTimestamp();
             while ((await volumes.ListRunningUsersAsync(volume.Name, ct)).Count > 0)
             {
-                await volumes.ThrowIfUsedAsync(volume.Name, allowsTasks: time.GetElapsedTime(started) < StopTimeout, ct);
+                await volumes.ThrowIfUsedAsync(
+                    volume.Name,
+                    allowsTasks: time.GetElapsedTime(started) < StopTimeout,
+                    ct
+                );
                 await Task.Delay(PollInterval, time, ct);
             }
         }

@@ -17,7 +17,8 @@ internal sealed class VolumeTransferLock
                 ? null
                 : $"Another backup, restore or move of volume {volume} is running on this node. Wait until it has finished, then retry.";
         }
-        catch (Exception ex) when (ex is EngineException or InvalidDataException or UnauthorizedAccessException or IOException)
+        catch (Exception ex)
+            when (ex is EngineException or InvalidDataException or UnauthorizedAccessException or IOException)
         {
             return ex.Message;
         }

@@ -13,26 +13,40 @@ internal sealed class IngressLimitOptions
     private const int MaxHeaderBytes = 16 << 20;
 
     private readonly Option<string?> _headerBytes = TextOption.Create(
-        "--ingress-max-header-bytes", "Largest URL, and largest size of all headers, that the ingress accepts (default 1048576)", "BYTES");
+        "--ingress-max-header-bytes",
+        "Largest URL, and largest size of all headers, that the ingress accepts (default 1048576)",
+        "BYTES"
+    );
 
     private readonly Option<string?> _headerTimeout = TextOption.Create(
-        "--ingress-header-timeout", "How long a client of the ingress may take to send its headers (default 1m)", "DURATION");
+        "--ingress-header-timeout",
+        "How long a client of the ingress may take to send its headers (default 1m)",
+        "DURATION"
+    );
 
     private readonly Option<string?> _keepAliveTimeout = TextOption.Create(
-        "--ingress-keepalive-timeout", "How long the ingress keeps an idle connection open (default 5m)", "DURATION");
+        "--ingress-keepalive-timeout",
+        "How long the ingress keeps an idle connection open (default 5m)",
+        "DURATION"
+    );
 
     public IEnumerable<Option<string?>> All => [_headerBytes, _headerTimeout, _keepAliveTimeout];
 
     /// <exception cref="CliException">A value is invalid.</exception>
-    public IngressLimits Read(LayeredConfiguration configuration) => new(
-        configuration.FindValue(_headerBytes) is { } text ? ParseBytes(text) : IngressLimits.Default.MaxHeaderBytes,
-        ReadTimeout(configuration, _headerTimeout) ?? IngressLimits.Default.HeaderTimeout,
-        ReadTimeout(configuration, _keepAliveTimeout) ?? IngressLimits.Default.KeepAliveTimeout);
+    public IngressLimits Read(LayeredConfiguration configuration) =>
+        new(
+            configuration.FindValue(_headerBytes) is { } text ? ParseBytes(text) : IngressLimits.Default.MaxHeaderBytes,
+            ReadTimeout(configuration, _headerTimeout) ?? IngressLimits.Default.HeaderTimeout,
+            ReadTimeout(configuration, _keepAliveTimeout) ?? IngressLimits.Default.KeepAliveTimeout
+        );
 
     private int ParseBytes(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes) && bytes is >= MinHeaderBytes and <= MaxHeaderBytes
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var bytes)
+        && bytes is >= MinHeaderBytes and <= MaxHeaderBytes
             ? bytes
-            : throw CliException.CreateUsageError($"{_headerBytes.Name} {text}: must be a number from {MinHeaderBytes} to {MaxHeaderBytes}.");
+            : throw CliException.CreateUsageError(
+                $"{_headerBytes.Name} {text}: must be a number from {MinHeaderBytes} to {MaxHeaderBytes}."
+            );
 
     private static TimeSpan? ReadTimeout(LayeredConfiguration configuration, Option<string?> option)
     {

@@ -15,12 +15,18 @@ internal static class IngressProcessCommands
         var https = TextOption.Create("--https", "Address for HTTPS", "ADDR:PORT");
         var command = new Command("keep", "Keep the ingress of this node running") { folder, owner, http, https };
         command.Hidden = true;
-        command.SetAction((parseResult, ct) => IngressProcessRunner.SuperviseAsync(
-            parseResult.GetValue(folder) ?? "",
-            parseResult.GetValue(owner) ?? "",
-            parseResult.GetValue(http) is { } plain ? ServerOptionsParser.ParseEndpoint("--http", plain) : null,
-            parseResult.GetValue(https) is { } secure ? ServerOptionsParser.ParseEndpoint("--https", secure) : null,
-            ct));
+        command.SetAction(
+            (parseResult, ct) =>
+                IngressProcessRunner.SuperviseAsync(
+                    parseResult.GetValue(folder) ?? "",
+                    parseResult.GetValue(owner) ?? "",
+                    parseResult.GetValue(http) is { } plain ? ServerOptionsParser.ParseEndpoint("--http", plain) : null,
+                    parseResult.GetValue(https) is { } secure
+                        ? ServerOptionsParser.ParseEndpoint("--https", secure)
+                        : null,
+                    ct
+                )
+        );
         return command;
     }
 
@@ -32,7 +38,16 @@ internal static class IngressProcessCommands
         var https = TextOption.Create("--https", "File descriptor of the HTTPS socket", "NUMBER");
         var command = new Command("serve", "Serve requests on inherited sockets") { folder, owner, http, https };
         command.Hidden = true;
-        command.SetAction((parseResult, ct) => IngressProcessRunner.ServeAsync(parseResult.GetValue(folder) ?? "", parseResult.GetValue(owner) ?? "", parseResult.GetValue(http), parseResult.GetValue(https), ct));
+        command.SetAction(
+            (parseResult, ct) =>
+                IngressProcessRunner.ServeAsync(
+                    parseResult.GetValue(folder) ?? "",
+                    parseResult.GetValue(owner) ?? "",
+                    parseResult.GetValue(http),
+                    parseResult.GetValue(https),
+                    ct
+                )
+        );
         return command;
     }
 }

@@ -7,23 +7,60 @@ using Gantry.Roles;
 
 namespace Gantry.Commands;
 
-/// <summary><c>gantry worker</c>: settings come from flags, then <c>GANTRY_*</c>, then the configuration file, as for the server.</summary>
+/// <summary>
+/// <c>gantry worker</c>: settings come from flags, then <c>GANTRY_*</c>, then the configuration file, as for the
+/// server.
+/// </summary>
 internal static class RunWorkerCommand
 {
     public static Command Create(CliEnvironment environment)
     {
         var machineOptions = new ServerAndWorkerOptions();
-        var join = TextOption.Create("--join", "Address of a manager; only needed for the first start", "https://HOST:4000");
-        var token = TextOption.Create("--token", "Join token from 'gantry node token create'. To hide it from the process list, set GANTRY_TOKEN instead", "TOKEN");
+        var join = TextOption.Create(
+            "--join",
+            "Address of a manager; only needed for the first start",
+            "https://HOST:4000"
+        );
+        var token = TextOption.Create(
+            "--token",
+            "Join token from 'gantry node token create'. To hide it from the process list, set GANTRY_TOKEN instead",
+            "TOKEN"
+        );
         var config = ServerAndWorkerOptions.CreateConfigOption();
-        var command = new Command("worker", "Run a worker, which makes this machine a node of a cluster") { config, join, token, WorkerUninstallCommand.Create(environment) };
-        machineOptions.AddTo(command);
-        command.SetAction((parseResult, ct) =>
+        var command = new Command("worker", "Run a worker, which makes this machine a node of a cluster")
         {
-            var configuration = new LayeredConfiguration(parseResult, environment, ServerConfigFile.Read(parseResult.GetValue(config), [.. machineOptions.Names, ServerAndWorkerOptions.GetSettingName(join), ServerAndWorkerOptions.GetSettingName(token)]));
-            var settings = machineOptions.Read(configuration);
-            return new StandaloneWorkerRunner(settings, configuration.FindValue(join) is { } manager ? NodeOptionParser.ParseManagerAddress("--join", manager) : null, ParseToken(configuration.FindValue(token)), environment).RunAsync(ct);
-        });
+            config,
+            join,
+            token,
+            WorkerUninstallCommand.Create(environment),
+        };
+        machineOptions.AddTo(command);
+        command.SetAction(
+            (parseResult, ct) =>
+            {
+                var configuration = new LayeredConfiguration(
+                    parseResult,
+                    environment,
+                    ServerConfigFile.Read(
+                        parseResult.GetValue(config),
+                        [
+                            .. machineOptions.Names,
+                            ServerAndWorkerOptions.GetSettingName(join),
+                            ServerAndWorkerOptions.GetSettingName(token),
+                        ]
+                    )
+                );
+                var settings = machineOptions.Read(configuration);
+                return new StandaloneWorkerRunner(
+                    settings,
+                    configuration.FindValue(join) is { } manager
+                        ? NodeOptionParser.ParseManagerAddress("--join", manager)
+                        : null,
+                    ParseToken(configuration.FindValue(token)),
+                    environment
+                ).RunAsync(ct);
+            }
+        );
         return command;
     }
 
@@ -34,6 +71,9 @@ internal static class RunWorkerCommand
             return null;
         return EncodedJoinToken.TryParse(text.Trim(), out var token)
             ? token
-            : throw CliException.CreateUsageError("--token is not a valid join token, or is incomplete.", "Join tokens start with gantry-join-1-. Create one on a manager: gantry node token create");
+            : throw CliException.CreateUsageError(
+                "--token is not a valid join token, or is incomplete.",
+                "Join tokens start with gantry-join-1-. Create one on a manager: gantry node token create"
+            );
     }
 }

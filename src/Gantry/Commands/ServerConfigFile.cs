@@ -20,7 +20,10 @@ internal static class ServerConfigFile
         var values = YamlSettingsReader.Read(file, ReadText(file), names, out var problems);
         return problems.Count == 0
             ? values
-            : throw new CliException(ExitCode.Usage, $"Invalid configuration file {file}.") { Details = [.. problems.Select(p => $"{p}")] };
+            : throw new CliException(ExitCode.Usage, $"Invalid configuration file {file}.")
+            {
+                Details = [.. problems.Select(p => $"{p}")],
+            };
     }
 
     private static string ReadText(string file)
@@ -31,7 +34,12 @@ internal static class ServerConfigFile
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Usage, $"Cannot read the configuration file: {ex.Message}", "Check that the path is a file and that you have permission to read it, or use another file with --config.", ex);
+            throw new CliException(
+                ExitCode.Usage,
+                $"Cannot read the configuration file: {ex.Message}",
+                "Check that the path is a file and that you have permission to read it, or use another file with --config.",
+                ex
+            );
         }
     }
 }

@@ -16,12 +16,21 @@ internal static class ServerOptionsParser
     public static IPEndPoint ParseEndpoint(string flag, string text) =>
         IPEndPoint.TryParse(text, out var endpoint) && endpoint.Port != 0
             ? endpoint
-            : throw new CliException(ExitCode.Usage, $"{flag} '{text}' is not a valid address and port.", "Use an address such as 127.0.0.1:4000 or [::1]:4000.");
+            : throw new CliException(
+                ExitCode.Usage,
+                $"{flag} '{text}' is not a valid address and port.",
+                "Use an address such as 127.0.0.1:4000 or [::1]:4000."
+            );
 
     /// <exception cref="CliException">Not a port number.</exception>
-    public static int ParsePort(string flag, string text) => ushort.TryParse(text, CultureInfo.InvariantCulture, out var port) && port != 0
-        ? port
-        : throw new CliException(ExitCode.Usage, $"{flag} '{text}' is not a valid port.", "Use a number from 1 to 65535.");
+    public static int ParsePort(string flag, string text) =>
+        ushort.TryParse(text, CultureInfo.InvariantCulture, out var port) && port != 0
+            ? port
+            : throw new CliException(
+                ExitCode.Usage,
+                $"{flag} '{text}' is not a valid port.",
+                "Use a number from 1 to 65535."
+            );
 
     /// <param name="directory">Null: Let's Encrypt.</param>
     /// <param name="roots">A file; null: none.</param>
@@ -29,15 +38,27 @@ internal static class ServerOptionsParser
     public static AcmeSettings ParseAcme(string? directory, string? email, string? roots)
     {
         var address = AcmeSettings.LetsEncrypt;
-        if (directory is not null && !(Uri.TryCreate(directory, UriKind.Absolute, out address) && address.Scheme == Uri.UriSchemeHttps))
-            throw new CliException(ExitCode.Usage, $"--acme-directory '{directory}' is not a valid HTTPS URL.", $"Use a URL such as {AcmeSettings.LetsEncrypt}.");
+        if (
+            directory is not null
+            && !(Uri.TryCreate(directory, UriKind.Absolute, out address) && address.Scheme == Uri.UriSchemeHttps)
+        )
+            throw new CliException(
+                ExitCode.Usage,
+                $"--acme-directory '{directory}' is not a valid HTTPS URL.",
+                $"Use a URL such as {AcmeSettings.LetsEncrypt}."
+            );
         try
         {
             return new AcmeSettings(address, email, roots is null ? null : File.ReadAllText(roots));
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Usage, $"Cannot read --acme-ca: {ex.Message}", "Check that the path is a file and that you have permission to read it.", ex);
+            throw new CliException(
+                ExitCode.Usage,
+                $"Cannot read --acme-ca: {ex.Message}",
+                "Check that the path is a file and that you have permission to read it.",
+                ex
+            );
         }
     }
 
@@ -49,11 +70,20 @@ internal static class ServerOptionsParser
         {
             return File.ReadLines(file).FirstOrDefault() is { Length: > 0 } passphrase
                 ? passphrase
-                : throw new CliException(ExitCode.Usage, $"--secrets-passphrase-file {file} is empty.", "Write the passphrase on the first line of the file.");
+                : throw new CliException(
+                    ExitCode.Usage,
+                    $"--secrets-passphrase-file {file} is empty.",
+                    "Write the passphrase on the first line of the file."
+                );
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Usage, $"Cannot read --secrets-passphrase-file: {ex.Message}", "Check that the path is a file and that you have permission to read it.", ex);
+            throw new CliException(
+                ExitCode.Usage,
+                $"Cannot read --secrets-passphrase-file: {ex.Message}",
+                "Check that the path is a file and that you have permission to read it.",
+                ex
+            );
         }
     }
 
@@ -65,11 +95,20 @@ internal static class ServerOptionsParser
         var length = Encoding.UTF8.GetByteCount(path);
         return length <= MaxSocketPathLength
             ? path
-            : throw new CliException(ExitCode.Usage, $"--socket {path} is {length} bytes long; the limit for socket paths is {MaxSocketPathLength}.", "Use a shorter path.");
+            : throw new CliException(
+                ExitCode.Usage,
+                $"--socket {path} is {length} bytes long; the limit for socket paths is {MaxSocketPathLength}.",
+                "Use a shorter path."
+            );
     }
 
     /// <exception cref="CliException">It is neither an IP address nor a DNS name.</exception>
-    public static string ParseHost(string flag, string text) => Uri.CheckHostName(text) is UriHostNameType.IPv4 or UriHostNameType.IPv6 or UriHostNameType.Dns
-        ? text
-        : throw new CliException(ExitCode.Usage, $"{flag} '{text}' is not a valid IP address or DNS name.", "Use a value such as 192.0.2.1, 2001:db8::1 or gantry.example.com, without a port.");
+    public static string ParseHost(string flag, string text) =>
+        Uri.CheckHostName(text) is UriHostNameType.IPv4 or UriHostNameType.IPv6 or UriHostNameType.Dns
+            ? text
+            : throw new CliException(
+                ExitCode.Usage,
+                $"{flag} '{text}' is not a valid IP address or DNS name.",
+                "Use a value such as 192.0.2.1, 2001:db8::1 or gantry.example.com, without a port."
+            );
 }

@@ -19,36 +19,80 @@ internal static class WorkerUninstallCommand
     public static Command Create(CliEnvironment environment)
     {
         var dataDir = TextOption.Create("--data-dir", "Data directory of the worker (default /var/lib/gantry)", "DIR");
-        var engine = TextOption.Create("--engine", "Docker Engine socket (default: DOCKER_HOST, then /var/run/docker.sock)", "unix://PATH");
+        var engine = TextOption.Create(
+            "--engine",
+            "Docker Engine socket (default: DOCKER_HOST, then /var/run/docker.sock)",
+            "unix://PATH"
+        );
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation" };
-        var command = new Command("uninstall", "Remove everything that a stopped worker created on this machine: containers, secrets, networks, firewall rules, the mesh network and the data directory. Images and volumes are not removed")
+        var command = new Command(
+            "uninstall",
+            "Remove everything that a stopped worker created on this machine: containers, secrets, networks, firewall rules, the mesh network and the data directory. Images and volumes are not removed"
+        )
         {
-            dataDir, engine, yes,
+            dataDir,
+            engine,
+            yes,
         };
-        command.SetAction(async (parseResult, ct) =>
-        {
-            var configuration = new LayeredConfiguration(parseResult, environment, new Dictionary<string, string>());
-            var folder = Path.GetFullPath(configuration.GetValue(dataDir, "/var/lib/gantry"));
-            var node = new NodeCredentialsStore(folder).Read() ?? throw new CliException(ExitCode.NotFound, $"{folder} is not the data directory of a worker.", "Specify the data directory with --data-dir.");
-            using var lease = await WorkerSingleInstanceLock.AcquireAsync(folder, TimeSpan.Zero, TimeProvider.System, ct);
-            var printer = new Printer(environment);
-            if (!parseResult.GetValue(yes) && !await ConfirmationPrompt.ConfirmAsync(printer, $"Remove all containers of node {node.Name} and the data directory {folder}?", ct))
-                return ExitCode.Error;
+        command.SetAction(
+            async (parseResult, ct) =>
+            {
+                var configuration = new LayeredConfiguration(
+                    parseResult,
+                    environment,
+                    new Dictionary<string, string>()
+                );
+                var folder = Path.GetFullPath(configuration.GetValue(dataDir, "/var/lib/gantry"));
+                var node = new NodeCredentialsStore(folder).Read()
+                    ?? throw new CliException(
+                        ExitCode.NotFound,
+                        $"{folder} is not the data directory of a worker.",
+                        "Specify the data directory with --data-dir."
+                    );
+                using var lease = await WorkerSingleInstanceLock.AcquireAsync(
+                    folder,
+                    TimeSpan.Zero,
+                    TimeProvider.System,
+                    ct
+                );
+                var printer = new Printer(environment);
+                if (
+                    !parseResult.GetValue(yes)
+                    && !await ConfirmationPrompt.ConfirmAsync(
+                        printer,
+                        $"Remove all containers of node {node.Name} and the data directory {folder}?",
+                        ct
+                    )
+                )
+                    return ExitCode.Error;
 
-            using var docker = new DockerEngine(EngineAddress.From(configuration.FindValue(engine), configuration.GetVariable("DOCKER_HOST")), TimeProvider.System);
-            var (containers, networks) = await RemoveAsync(docker, node.ClusterId, ct);
-            await new PortRouteReconciler(node.ClusterId[..RandomId.ShownLength], NullLogger<PortRouteReconciler>.Instance).RemoveAllAsync(ct);
-            await new MeshInterface(WorkerComponents.GetMeshInterfaceName(node.Id), key: null).RemoveAsync(ct);
-            TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(node.Id));
-            Directory.Delete(folder, recursive: true);
-            printer.WriteLine($"Removed {containers} containers, {networks} networks, the firewall rules and the data directory {folder}.");
-            printer.WriteNote($"The cluster still lists the node. Remove it with 'gantry node rm {node.Name}'.");
-            return ExitCode.Ok;
-        });
+                using var docker = new DockerEngine(
+                    EngineAddress.From(configuration.FindValue(engine), configuration.GetVariable("DOCKER_HOST")),
+                    TimeProvider.System
+                );
+                var (containers, networks) = await RemoveAsync(docker, node.ClusterId, ct);
+                await new PortRouteReconciler(
+                    node.ClusterId[..RandomId.ShownLength],
+                    NullLogger<PortRouteReconciler>.Instance
+                ).RemoveAllAsync(ct);
+                await new MeshInterface(WorkerComponents.GetMeshInterfaceName(node.Id), key: null).RemoveAsync(ct);
+                TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(node.Id));
+                Directory.Delete(folder, recursive: true);
+                printer.WriteLine(
+                    $"Removed {containers} containers, {networks} networks, the firewall rules and the data directory {folder}."
+                );
+                printer.WriteNote($"The cluster still lists the node. Remove it with 'gantry node rm {node.Name}'.");
+                return ExitCode.Ok;
+            }
+        );
         return command;
     }
 
-    private static async Task<(int Containers, int Networks)> RemoveAsync(DockerEngine engine, string clusterId, CancellationToken ct)
+    private static async Task<(int Containers, int Networks)> RemoveAsync(
+        DockerEngine engine,
+        string clusterId,
+        CancellationToken ct
+    )
     {
         var ours = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={clusterId}");
         var containers = await engine.Containers.ListAsync(ours, all: true, ct);

@@ -13,15 +13,23 @@ internal static class DoctorCommand
         var machineOptions = new DoctorOptions();
         var command = new Command("doctor", "Check this machine and the connection to the server, and suggest fixes");
         machineOptions.AddTo(command);
-        return command.WithListOptions(shared, canTruncate: false).WithAction(shared, async (context, ct) =>
-        {
-            var checks = await RunAsync(context, machineOptions, ct);
-            context.CreateListPrinter(DoctorCheckTableDefinition.Create()).Print(new ListResponse<DoctorCheck>(checks, ""));
-            return checks.Any(c => c.Result == DoctorCheckResult.Fail) ? ExitCode.Error : ExitCode.Ok;
-        });
+        return command
+            .WithListOptions(shared, canTruncate: false)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var checks = await RunAsync(context, machineOptions, ct);
+                context
+                    .CreateListPrinter(DoctorCheckTableDefinition.Create())
+                    .Print(new ListResponse<DoctorCheck>(checks, ""));
+                return checks.Any(c => c.Result == DoctorCheckResult.Fail) ? ExitCode.Error : ExitCode.Ok;
+            });
     }
 
-    private static async Task<IReadOnlyList<DoctorCheck>> RunAsync(CommandContext context, DoctorOptions machineOptions, CancellationToken ct)
+    private static async Task<IReadOnlyList<DoctorCheck>> RunAsync(
+        CommandContext context,
+        DoctorOptions machineOptions,
+        CancellationToken ct
+    )
     {
         var target = machineOptions.Read(context);
         var probe = new MachineProbe(target, context.Time);
@@ -30,8 +38,17 @@ internal static class DoctorCommand
         List<DoctorCheck> checks = [];
 
         // A computer that is only a client of a cluster needs no engine.
-        if (folder is not null && (machineOptions.IsGiven(context) || folder is { HasServer: true } or { HasNode: true } or { IsReadable: false } || !connectionChecks.IsElsewhere))
-            checks.AddRange(MachineChecks.Evaluate(await probe.ReadAsync(ct), target.Engine.ToString(), context.Time.GetUtcNow()));
+        if (
+            folder is not null
+            && (
+                machineOptions.IsGiven(context)
+                || folder is { HasServer: true } or { HasNode: true } or { IsReadable: false }
+                || !connectionChecks.IsElsewhere
+            )
+        )
+            checks.AddRange(
+                MachineChecks.Evaluate(await probe.ReadAsync(ct), target.Engine.ToString(), context.Time.GetUtcNow())
+            );
         checks.AddRange(await connectionChecks.RunAsync(ct));
         return checks;
     }

@@ -16,18 +16,53 @@ internal sealed class DoctorOptions
 {
     // All settings that a server's or worker's file may have; doctor ignores most of them.
     private static readonly string[] FileNames =
-        ["data-dir", "engine", "dns-listen", "advertise", "name", "socket", "api-listen", "ui-listen", "telemetry-listen", "tls-san", "join", "token", "mesh-port",
-            "ingress-listen", "ingress-tls-listen", "ingress-trusted-proxies", "ingress-max-header-bytes", "ingress-header-timeout", "ingress-keepalive-timeout",
-            "acme-directory", "acme-email", "acme-ca", "secrets-passphrase-file"];
+    [
+        "data-dir",
+        "engine",
+        "dns-listen",
+        "advertise",
+        "name",
+        "socket",
+        "api-listen",
+        "ui-listen",
+        "telemetry-listen",
+        "tls-san",
+        "join",
+        "token",
+        "mesh-port",
+        "ingress-listen",
+        "ingress-tls-listen",
+        "ingress-trusted-proxies",
+        "ingress-max-header-bytes",
+        "ingress-header-timeout",
+        "ingress-keepalive-timeout",
+        "acme-directory",
+        "acme-email",
+        "acme-ca",
+        "secrets-passphrase-file",
+    ];
 
-    private readonly Option<string?> _dataDir = TextOption.Create("--data-dir", "Data directory of the server or worker (default /var/lib/gantry)", "DIR");
-    private readonly Option<string?> _engine = TextOption.Create("--engine", "Docker Engine socket (default: DOCKER_HOST, then /var/run/docker.sock)", "unix://PATH");
-    private readonly Option<string?> _manager = TextOption.Create("--manager", "Address of the manager to check (default: the one stored in the data directory)", "https://HOST:4000");
+    private readonly Option<string?> _dataDir = TextOption.Create(
+        "--data-dir",
+        "Data directory of the server or worker (default /var/lib/gantry)",
+        "DIR"
+    );
+    private readonly Option<string?> _engine = TextOption.Create(
+        "--engine",
+        "Docker Engine socket (default: DOCKER_HOST, then /var/run/docker.sock)",
+        "unix://PATH"
+    );
+    private readonly Option<string?> _manager = TextOption.Create(
+        "--manager",
+        "Address of the manager to check (default: the one stored in the data directory)",
+        "https://HOST:4000"
+    );
     private readonly Option<string?> _config = ServerAndWorkerOptions.CreateConfigOption();
 
     public void AddTo(Command command) => command.With(_dataDir, _engine, _manager, _config);
 
-    public bool IsGiven(CommandContext context) => ((Option<string?>[])[_dataDir, _engine, _manager, _config]).Any(context.IsGiven);
+    public bool IsGiven(CommandContext context) =>
+        ((Option<string?>[])[_dataDir, _engine, _manager, _config]).Any(context.IsGiven);
 
     public MachineProbeSettings Read(CommandContext context)
     {
@@ -37,11 +72,18 @@ internal sealed class DoctorOptions
             ParseEngineAddress(context, ResolveValue(context.Get(_engine), "engine", "")),
             ParseManagerAddress(context.Get(_manager)),
             ServerOptionsParser.ParseEndpoint("--api-listen", ResolveValue(null, "api-listen", "0.0.0.0:4000")),
-            ServerOptionsParser.ParseEndpoint("--telemetry-listen", ResolveValue(null, "telemetry-listen", "127.0.0.1:4002")),
-            ParseDnsEndpoint(ResolveValue(null, "dns-listen", "127.0.0.1:5300")));
+            ServerOptionsParser.ParseEndpoint(
+                "--telemetry-listen",
+                ResolveValue(null, "telemetry-listen", "127.0.0.1:4002")
+            ),
+            ParseDnsEndpoint(ResolveValue(null, "dns-listen", "127.0.0.1:5300"))
+        );
 
         string ResolveValue(string? input, string name, string fallback) =>
-            input ?? context.Environment.Variable($"GANTRY_{name.ToUpperInvariant().Replace('-', '_')}") ?? file.GetValueOrDefault(name) ?? fallback;
+            input
+            ?? context.Environment.Variable($"GANTRY_{name.ToUpperInvariant().Replace('-', '_')}")
+            ?? file.GetValueOrDefault(name)
+            ?? fallback;
     }
 
     private static EngineAddress ParseEngineAddress(CommandContext context, string text)
@@ -56,7 +98,9 @@ internal sealed class DoctorOptions
         }
     }
 
-    private static Uri? ParseManagerAddress(string? text) => text is null ? null : NodeOptionParser.ParseManagerAddress("--manager", text);
+    private static Uri? ParseManagerAddress(string? text) =>
+        text is null ? null : NodeOptionParser.ParseManagerAddress("--manager", text);
 
-    private static IPEndPoint? ParseDnsEndpoint(string text) => text == "off" ? null : ServerOptionsParser.ParseEndpoint("--dns-listen", text);
+    private static IPEndPoint? ParseDnsEndpoint(string text) =>
+        text == "off" ? null : ServerOptionsParser.ParseEndpoint("--dns-listen", text);
 }

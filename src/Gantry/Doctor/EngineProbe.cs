@@ -20,7 +20,15 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
     {
         if (!File.Exists(address.SocketPath))
             return EngineProbeResult.FromConnection(new EngineConnectionResult.NoSocket());
-        using var engine = new DockerEngine(address, time, EngineTimeouts.Default with { Ping = RequestTimeout, Call = RequestTimeout });
+        using var engine = new DockerEngine(
+            address,
+            time,
+            EngineTimeouts.Default with
+            {
+                Ping = RequestTimeout,
+                Call = RequestTimeout,
+            }
+        );
         try
         {
             var api = await engine.PingAsync(ct);
@@ -28,9 +36,18 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
             var info = await engine.GetInfoAsync(ct);
             var networks = await engine.Networks.ListAsync(EngineObjectFilter.None, ct);
             var available = new EngineConnectionResult.Available(
-                version.Version, $"{api}", info.OsType ?? version.Os ?? "linux", info.SecurityOptions.Any(o => o.Contains("rootless", StringComparison.Ordinal)), info.Driver ?? "");
+                version.Version,
+                $"{api}",
+                info.OsType ?? version.Os ?? "linux",
+                info.SecurityOptions.Any(o => o.Contains("rootless", StringComparison.Ordinal)),
+                info.Driver ?? ""
+            );
             return new EngineProbeResult(
-                available, info.DockerRootDir, networks.FirstOrDefault(n => n.Name == OwnNetwork)?.Options.GetValueOrDefault(BridgeName), [.. networks.SelectMany(GetGateways)]);
+                available,
+                info.DockerRootDir,
+                networks.FirstOrDefault(n => n.Name == OwnNetwork)?.Options.GetValueOrDefault(BridgeName),
+                [.. networks.SelectMany(GetGateways)]
+            );
         }
         catch (EngineException ex)
         {
@@ -44,21 +61,33 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
         where gateway is not null
         select gateway;
 
-    private static EngineConnectionResult ToConnectionResult(EngineException failed) => failed.Failure switch
-    {
-        EngineFailureReason.Unreachable when failed.InnerException?.InnerException is SocketException { SocketErrorCode: SocketError.AccessDenied } => new EngineConnectionResult.PermissionDenied(),
-        EngineFailureReason.Unreachable or EngineFailureReason.Refused or EngineFailureReason.PullStalled => new EngineConnectionResult.Unresponsive(failed.Reason.TrimEnd('.')),
-        EngineFailureReason.DeadlinePassed => new EngineConnectionResult.Unresponsive($"no response within {RequestTimeout.TotalSeconds:0} s; Docker may be hanging or overloaded"),
-        EngineFailureReason.Unsupported => new EngineConnectionResult.Unsupported(failed.Reason),
-        _ => throw new UnreachableException(),
-    };
+    private static EngineConnectionResult ToConnectionResult(EngineException failed) =>
+        failed.Failure switch
+        {
+            EngineFailureReason.Unreachable
+                when failed.InnerException?.InnerException
+                    is SocketException { SocketErrorCode: SocketError.AccessDenied } =>
+                new EngineConnectionResult.PermissionDenied(),
+            EngineFailureReason.Unreachable or EngineFailureReason.Refused or EngineFailureReason.PullStalled =>
+                new EngineConnectionResult.Unresponsive(failed.Reason.TrimEnd('.')),
+            EngineFailureReason.DeadlinePassed => new EngineConnectionResult.Unresponsive(
+                $"no response within {RequestTimeout.TotalSeconds:0} s; Docker may be hanging or overloaded"
+            ),
+            EngineFailureReason.Unsupported => new EngineConnectionResult.Unsupported(failed.Reason),
+            _ => throw new UnreachableException(),
+        };
 }
 
 /// <summary>The result of probing the Docker Engine.</summary>
 /// <param name="RootFolder">Where the engine stores images and containers; null if it was not reported.</param>
 /// <param name="Bridge">The interface of the engine's default network.</param>
 /// <param name="Gateways">This machine's addresses on Gantry's networks, where its DNS server listens.</param>
-internal sealed record EngineProbeResult(EngineConnectionResult Answer, string? RootFolder, string? Bridge, IReadOnlyList<IPAddress> Gateways)
+internal sealed record EngineProbeResult(
+    EngineConnectionResult Answer,
+    string? RootFolder,
+    string? Bridge,
+    IReadOnlyList<IPAddress> Gateways
+)
 {
     public static EngineProbeResult FromConnection(EngineConnectionResult result) => new(result, null, null, []);
 }
@@ -66,9 +95,7 @@ internal sealed record EngineProbeResult(EngineConnectionResult Answer, string? 
 /// <summary>The result of connecting to the engine.</summary>
 internal abstract record EngineConnectionResult
 {
-    private EngineConnectionResult()
-    {
-    }
+    private EngineConnectionResult() { }
 
     public sealed record NoSocket : EngineConnectionResult;
 
@@ -82,5 +109,6 @@ internal abstract record EngineConnectionResult
     public sealed record Unsupported(string Reason) : EngineConnectionResult;
 
     /// <param name="Api">The API version that Gantry uses with it.</param>
-    public sealed record Available(string Version, string Api, string Os, bool IsRootless, string StorageDriver) : EngineConnectionResult;
+    public sealed record Available(string Version, string Api, string Os, bool IsRootless, string StorageDriver)
+        : EngineConnectionResult;
 }

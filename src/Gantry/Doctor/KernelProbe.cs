@@ -20,38 +20,50 @@ internal static class KernelProbe
             await ReadOrNullAsync("/proc/sys/net/ipv4/ip_forward", ct) is "1",
             NftablesCommandResult.IsInstalled,
             HasTool("iptables"),
-            HasTool("wg"));
+            HasTool("wg")
+        );
     }
 
     private static bool? Has(string feature, IReadOnlySet<string>? config, IReadOnlySet<string>? modules)
     {
-        if (Directory.Exists($"/sys/module/{feature}") || IsSeen(feature) || config?.Contains(GetConfigOption(feature)) == true || modules?.Contains(feature) == true)
+        if (
+            Directory.Exists($"/sys/module/{feature}")
+            || IsSeen(feature)
+            || config?.Contains(GetConfigOption(feature)) == true
+            || modules?.Contains(feature) == true
+        )
             return true;
         return config is null && modules is null ? null : false;
     }
 
-    private static bool IsSeen(string feature) => feature switch
-    {
-        "overlay" => File.ReadLines("/proc/filesystems").Any(l => l.EndsWith("\toverlay", StringComparison.Ordinal)),
-        "br_netfilter" => Directory.Exists("/proc/sys/net/bridge"),
-        "tun" => File.Exists("/dev/net/tun"),
-        _ => false,
-    };
+    private static bool IsSeen(string feature) =>
+        feature switch
+        {
+            "overlay" => File.ReadLines("/proc/filesystems")
+                .Any(l => l.EndsWith("\toverlay", StringComparison.Ordinal)),
+            "br_netfilter" => Directory.Exists("/proc/sys/net/bridge"),
+            "tun" => File.Exists("/dev/net/tun"),
+            _ => false,
+        };
 
-    private static string GetConfigOption(string feature) => feature switch
-    {
-        "overlay" => "OVERLAY_FS",
-        "br_netfilter" => "BRIDGE_NETFILTER",
-        _ => feature.ToUpperInvariant(),
-    };
+    private static string GetConfigOption(string feature) =>
+        feature switch
+        {
+            "overlay" => "OVERLAY_FS",
+            "br_netfilter" => "BRIDGE_NETFILTER",
+            _ => feature.ToUpperInvariant(),
+        };
 
     /// <returns>Built-in options; null if the kernel's configuration is not available.</returns>
     private static async Task<IReadOnlySet<string>?> ReadConfigAsync(string release, CancellationToken ct)
     {
-        var text = await TryReadGzipAsync("/proc/config.gz", ct) ?? await ReadOrNullAsync($"/boot/config-{release}", ct);
-        return text?.Split('\n')
+        var text = await TryReadGzipAsync("/proc/config.gz", ct)
+            ?? await ReadOrNullAsync($"/boot/config-{release}", ct);
+        return text
+            ?.Split('\n')
             .Where(l => l.StartsWith("CONFIG_", StringComparison.Ordinal) && l.EndsWith("=y", StringComparison.Ordinal))
-            .Select(l => l["CONFIG_".Length..^2]).ToHashSet();
+            .Select(l => l["CONFIG_".Length..^2])
+            .ToHashSet();
     }
 
     /// <returns>Modules that are built in or loadable; null if there is no list of them.</returns>
@@ -61,12 +73,17 @@ internal static class KernelProbe
         var texts = await Task.WhenAll(files.Select(f => ReadOrNullAsync($"/lib/modules/{release}/{f}", ct)));
         return texts.All(t => t is null)
             ? null
-            : texts.OfType<string>().SelectMany(t => t.Split('\n'))
-                .Select(l => Path.GetFileName(l.Split(':')[0]).Split(".ko")[0].Replace('-', '_')).ToHashSet();
+            : texts
+                .OfType<string>()
+                .SelectMany(t => t.Split('\n'))
+                .Select(l => Path.GetFileName(l.Split(':')[0]).Split(".ko")[0].Replace('-', '_'))
+                .ToHashSet();
     }
 
     private static bool HasTool(string name) =>
-        ToolFolders.Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')).Any(f => File.Exists(Path.Combine(f, name)));
+        ToolFolders
+            .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':'))
+            .Any(f => File.Exists(Path.Combine(f, name)));
 
     private static async Task<string?> TryReadGzipAsync(string path, CancellationToken ct)
     {

@@ -5,7 +5,9 @@ using Gantry.Worker.Session.Https;
 
 namespace Gantry.Doctor;
 
-/// <summary>Collects the facts about this machine. It changes nothing, and anything unreadable is recorded as such.</summary>
+/// <summary>
+/// Collects the facts about this machine. It changes nothing, and anything unreadable is recorded as such.
+/// </summary>
 internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider time)
 {
     public async Task<MachineProbeResult> ReadAsync(CancellationToken ct)
@@ -13,7 +15,11 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
         var (folder, credentials) = ReadFolder();
         var engine = await new EngineProbe(target.Engine, time).ReadAsync(ct);
         var manager = target.Manager ?? (credentials?.Managers.Count > 0 ? new Uri(credentials.Managers[0]) : null);
-        List<DiskSpaceProbeResult?> disks = [DiskSpaceProbe.Read("data disk", target.DataDirectory), engine.RootFolder is { } root && Directory.Exists(root) ? DiskSpaceProbe.Read("engine disk", root) : null];
+        List<DiskSpaceProbeResult?> disks =
+        [
+            DiskSpaceProbe.Read("data disk", target.DataDirectory),
+            engine.RootFolder is { } root && Directory.Exists(root) ? DiskSpaceProbe.Read("engine disk", root) : null,
+        ];
         return new MachineProbeResult(
             Environment.IsPrivilegedProcess,
             folder,
@@ -25,13 +31,17 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
             ProbeMemory(),
             MtuProbe.Read(engine.Bridge),
             manager is null ? null : await new ManagerProbe(manager, credentials?.Authorities, time).ReadAsync(ct),
-            TimeServiceProbe.Find());
+            TimeServiceProbe.Find()
+        );
     }
 
     private static MemoryProbeResult ProbeMemory()
     {
         var reader = new HostUsageReader("/proc");
-        return new MemoryProbeResult(reader.ReadFacts().MemoryBytes, reader.Read(reader.ReadCpuTimes(), earlier: null).MemoryAvailableBytes);
+        return new MemoryProbeResult(
+            reader.ReadFacts().MemoryBytes,
+            reader.Read(reader.ReadCpuTimes(), earlier: null).MemoryAvailableBytes
+        );
     }
 
     /// <summary>Determines the machine's role from its data folder only.</summary>
@@ -48,7 +58,15 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
             _ = Directory.EnumerateFileSystemEntries(path).FirstOrDefault();
             var facts = new DataFolderProbeResult(path, mode, HasServer: File.Exists(Path.Combine(path, "state.db")));
             return new NodeCredentialsStore(path).Read() is { } credentials
-                ? (facts with { HasNode = true, CertificateEnd = ToUtc(credentials.Certificate.NotAfter), RenewAt = credentials.RenewAt }, credentials)
+                ? (
+                    facts with
+                    {
+                        HasNode = true,
+                        CertificateEnd = ToUtc(credentials.Certificate.NotAfter),
+                        RenewAt = credentials.RenewAt,
+                    },
+                    credentials
+                )
                 : (facts, null);
         }
         catch (InvalidDataException ex)
@@ -64,7 +82,16 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
     private static DateTimeOffset ToUtc(DateTime local) => new(local.ToUniversalTime());
 }
 
-/// <summary>What to examine on this machine: the values from the command line, else those that a server or worker here would use.</summary>
+/// <summary>
+/// What to examine on this machine: the values from the command line, else those that a server or worker here would
+/// use.
+/// </summary>
 /// <param name="Manager">The manager to contact; null uses the one in the data folder.</param>
 internal sealed record MachineProbeSettings(
-    string DataDirectory, EngineAddress Engine, Uri? Manager, IPEndPoint ApiListen, IPEndPoint TelemetryListen, IPEndPoint? DnsListen);
+    string DataDirectory,
+    EngineAddress Engine,
+    Uri? Manager,
+    IPEndPoint ApiListen,
+    IPEndPoint TelemetryListen,
+    IPEndPoint? DnsListen
+);

@@ -15,7 +15,8 @@ internal sealed record MachineProbeResult(
     MemoryProbeResult Memory,
     MtuProbeResult? Links,
     ManagerProbeResult? Manager,
-    string? TimeService);
+    string? TimeService
+);
 
 /// <summary>The machine's cgroup version and controllers.</summary>
 /// <param name="Version">1 or 2; null if none are mounted.</param>
@@ -43,7 +44,8 @@ internal sealed record DataFolderProbeResult(
     bool HasNode = false,
     string? Problem = null,
     DateTimeOffset? CertificateEnd = null,
-    DateTimeOffset? RenewAt = null);
+    DateTimeOffset? RenewAt = null
+);
 
 /// <summary>The kernel's version and networking capabilities.</summary>
 /// <param name="Release">As printed by <c>uname -r</c>.</param>
@@ -53,7 +55,13 @@ internal sealed record DataFolderProbeResult(
 /// <param name="HasIptables">Whether the command iptables is installed.</param>
 /// <param name="HasWireGuard">Whether the command wg is installed.</param>
 internal sealed record KernelProbeResult(
-    string Release, IReadOnlyDictionary<string, bool?> Features, bool ForwardsPackets, bool HasNft, bool HasIptables, bool HasWireGuard);
+    string Release,
+    IReadOnlyDictionary<string, bool?> Features,
+    bool ForwardsPackets,
+    bool HasNft,
+    bool HasIptables,
+    bool HasWireGuard
+);
 
 /// <summary>The MTUs of the machine's network link and the engine's bridge.</summary>
 /// <param name="Link">The interface of the default route.</param>
@@ -65,10 +73,20 @@ internal sealed record MtuProbeResult(string Link, int LinkMtu, string? Bridge, 
 /// <summary>The result of contacting a manager.</summary>
 /// <param name="Address">As <c>https://HOST:4000</c>.</param>
 /// <param name="Problem">Why it does not respond; null if it does.</param>
-/// <param name="IsTrusted">False if its certificate is not signed by this worker's CA. Null if this worker has no CA yet.</param>
-/// <param name="Authority">SHA-256 of the CA that it presents, if this machine has none; join tokens contain the same hash.</param>
+/// <param name="IsTrusted">
+/// False if its certificate is not signed by this worker's CA. Null if this worker has no CA yet.
+/// </param>
+/// <param name="Authority">
+/// SHA-256 of the CA that it presents, if this machine has none; join tokens contain the same hash.
+/// </param>
 /// <param name="ClockDifference">Its clock minus ours; null if it did not send its time.</param>
-internal sealed record ManagerProbeResult(string Address, string? Problem, bool? IsTrusted, string? Authority = null, TimeSpan? ClockDifference = null);
+internal sealed record ManagerProbeResult(
+    string Address,
+    string? Problem,
+    bool? IsTrusted,
+    string? Authority = null,
+    TimeSpan? ClockDifference = null
+);
 
 /// <summary>The machine's total and available memory.</summary>
 /// <param name="AvailableBytes">Memory available without swapping.</param>
@@ -79,7 +97,13 @@ internal sealed record MemoryProbeResult(long TotalBytes, long AvailableBytes);
 /// <param name="Need">How serious it is if another process uses the port.</param>
 /// <param name="Holder">Null if the port is free.</param>
 /// <param name="OtherChoice">An alternative to stopping the process.</param>
-internal sealed record PortProbeResult(string Port, string What, PortRequirementLevel Need, PortHolder? Holder, string OtherChoice);
+internal sealed record PortProbeResult(
+    string Port,
+    string What,
+    PortRequirementLevel Need,
+    PortHolder? Holder,
+    string OtherChoice
+);
 
 /// <summary>The process that is using a port.</summary>
 /// <param name="Process">Its name; null if this user may not see it.</param>

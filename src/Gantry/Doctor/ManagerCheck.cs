@@ -12,15 +12,28 @@ internal static class ManagerCheck
         yield return manager switch
         {
             { IsTrusted: false } => DoctorCheck.Fail(
-                "manager", $"The certificate of {manager.Address} does not belong to this worker's cluster.",
-                "Another server may be using that address, or someone may be intercepting the connection. Check that the address is correct. If the cluster is new, join it with a new token and an empty data directory."),
+                "manager",
+                $"The certificate of {manager.Address} does not belong to this worker's cluster.",
+                "Another server may be using that address, or someone may be intercepting the connection. Check that the address is correct. If the cluster is new, join it with a new token and an empty data directory."
+            ),
             { Problem: { } problem } => DoctorCheck.Fail(
-                "manager", problem, $"Check that gantry server is running there and that no firewall blocks TCP port {GetPort(manager.Address)}."),
+                "manager",
+                problem,
+                $"Check that gantry server is running there and that no firewall blocks TCP port {GetPort(manager.Address)}."
+            ),
             { IsTrusted: true } => DoctorCheck.Pass("manager", $"{manager.Address}, same cluster as this worker"),
-            { Authority: { } authority } => DoctorCheck.Pass("manager", $"{manager.Address} responds; its join tokens start with gantry-join-1-{authority}"),
-            _ => DoctorCheck.Warn("manager", $"{manager.Address} responds, but did not return a cluster CA.", "Check that this is the address of a Gantry server. 'gantry node token create' prints the correct address."),
+            { Authority: { } authority } => DoctorCheck.Pass(
+                "manager",
+                $"{manager.Address} responds; its join tokens start with gantry-join-1-{authority}"
+            ),
+            _ => DoctorCheck.Warn(
+                "manager",
+                $"{manager.Address} responds, but did not return a cluster CA.",
+                "Check that this is the address of a Gantry server. 'gantry node token create' prints the correct address."
+            ),
         };
     }
 
-    private static int GetPort(string address) => Uri.TryCreate(address, UriKind.Absolute, out var uri) ? uri.Port : 4000;
+    private static int GetPort(string address) =>
+        Uri.TryCreate(address, UriKind.Absolute, out var uri) ? uri.Port : 4000;
 }

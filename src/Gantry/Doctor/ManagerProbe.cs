@@ -27,30 +27,58 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
         }
         catch (TimeoutException)
         {
-            return new ManagerProbeResult(Address, $"{Address} did not respond within {RequestTimeout.TotalSeconds:0} s.", IsTrusted: null);
+            return new ManagerProbeResult(
+                Address,
+                $"{Address} did not respond within {RequestTimeout.TotalSeconds:0} s.",
+                IsTrusted: null
+            );
         }
         catch (Exception ex) when (ex is HttpRequestException or IOException)
         {
             return _isTrusted == false
                 ? new ManagerProbeResult(Address, null, IsTrusted: false)
-                : new ManagerProbeResult(Address, $"Cannot reach {Address}: {GetInnermostException(ex).Message}", IsTrusted: null);
+                : new ManagerProbeResult(
+                    Address,
+                    $"Cannot reach {Address}: {GetInnermostException(ex).Message}",
+                    IsTrusted: null
+                );
         }
     }
 
     private async Task<ManagerProbeResult> QueryAsync(CancellationToken ct)
     {
-        using var handler = new SocketsHttpHandler { UseProxy = false, UseCookies = false, AllowAutoRedirect = false, ConnectTimeout = RequestTimeout, SslOptions = CreateTlsOptions() };
+        using var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+            ConnectTimeout = RequestTimeout,
+            SslOptions = CreateTlsOptions(),
+        };
         using var client = new HttpClient(handler) { BaseAddress = manager };
-        using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/link/authority") { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/link/authority")
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
         using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
         var difference = response.Headers.Date is { } there ? there - time.GetUtcNow() : (TimeSpan?)null;
-        return new ManagerProbeResult(Address, null, known is null ? null : _isTrusted, known is null ? await ReadAuthorityAsync(response, ct) : null, difference);
+        return new ManagerProbeResult(
+            Address,
+            null,
+            known is null ? null : _isTrusted,
+            known is null ? await ReadAuthorityAsync(response, ct) : null,
+            difference
+        );
     }
 
     private SslClientAuthenticationOptions CreateTlsOptions()
     {
-        // Without a known CA the other side is not authenticated: its fingerprint is shown to the user, and nothing is sent.
-        var options = known is null ? new SslClientAuthenticationOptions() : ManagerCertificateValidator.CreateOptions(known, own: null);
+        // Without a known CA the other side is not authenticated: its fingerprint is shown to the user, and nothing is
+        // sent.
+        var options = known is null
+            ? new SslClientAuthenticationOptions()
+            : ManagerCertificateValidator.CreateOptions(known, own: null);
         var validate = options.RemoteCertificateValidationCallback;
         options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
         {
@@ -78,5 +106,6 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
         return presented is [var first, ..] ? Convert.ToHexStringLower(SHA256.HashData(first.RawData)) : null;
     }
 
-    private static Exception GetInnermostException(Exception failure) => failure.InnerException is { } inner ? GetInnermostException(inner) : failure;
+    private static Exception GetInnermostException(Exception failure) =>
+        failure.InnerException is { } inner ? GetInnermostException(inner) : failure;
 }

@@ -10,9 +10,14 @@ internal static class MemoryCheck
 
     public static DoctorCheck Evaluate(MemoryProbeResult memory)
     {
-        var found = $"{ByteSizeFormatter.Format(memory.AvailableBytes)} of {ByteSizeFormatter.Format(memory.TotalBytes)} available";
+        var found =
+            $"{ByteSizeFormatter.Format(memory.AvailableBytes)} of {ByteSizeFormatter.Format(memory.TotalBytes)} available";
         return memory.TotalBytes > 0 && memory.AvailableBytes < memory.TotalBytes * LowShare
-            ? DoctorCheck.Warn("memory", $"{found}: the kernel may soon kill processes.", "Find the tasks that use the most memory with gantry top. Set memory limits for services, or add a node.")
+            ? DoctorCheck.Warn(
+                "memory",
+                $"{found}: the kernel may soon kill processes.",
+                "Find the tasks that use the most memory with gantry top. Set memory limits for services, or add a node."
+            )
             : DoctorCheck.Pass("memory", found);
     }
 }

@@ -23,15 +23,19 @@ internal static partial class MtuProbe
     {
         if (FindDefaultLink() is not { } link || ReadMtu(link) is not { } mtu)
             return null;
-        return bridge is not null && ReadMtu(bridge) is { } inside ? new MtuProbeResult(link, mtu, bridge, inside) : new MtuProbeResult(link, mtu, null, 0);
+        return bridge is not null && ReadMtu(bridge) is { } inside
+            ? new MtuProbeResult(link, mtu, bridge, inside)
+            : new MtuProbeResult(link, mtu, null, 0);
     }
 
-    private static string? FindDefaultLink() => File.ReadLines("/proc/net/route").Skip(1)
-        .Select(l => l.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
-        .Where(w => w is [_, "00000000", _, _, _, _, _, "00000000", ..])
-        .OrderBy(w => int.Parse(w[6], CultureInfo.InvariantCulture))
-        .Select(w => w[0])
-        .FirstOrDefault();
+    private static string? FindDefaultLink() =>
+        File.ReadLines("/proc/net/route")
+            .Skip(1)
+            .Select(l => l.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+            .Where(w => w is [_, "00000000", _, _, _, _, _, "00000000", ..])
+            .OrderBy(w => int.Parse(w[6], CultureInfo.InvariantCulture))
+            .Select(w => w[0])
+            .FirstOrDefault();
 
     private static unsafe int? ReadMtu(string link)
     {

@@ -13,7 +13,11 @@ internal static partial class PortProbe
     private static readonly IPAddress UnassignedAddress = IPAddress.Parse("192.0.2.53");
 
     public static async Task<IReadOnlyList<PortProbeResult>> ReadAsync(
-        MachineProbeSettings target, DataFolderProbeResult folder, IReadOnlyList<IPAddress> gateways, CancellationToken ct)
+        MachineProbeSettings target,
+        DataFolderProbeResult folder,
+        IReadOnlyList<IPAddress> gateways,
+        CancellationToken ct
+    )
     {
         var listening = await ListeningPorts.ReadAsync(ct);
         List<PortProbeResult> ports = [];
@@ -21,25 +25,64 @@ internal static partial class PortProbe
         if (folder.HasServer || !folder.HasNode)
         {
             var need = folder.HasServer ? PortRequirementLevel.Now : PortRequirementLevel.AsServer;
-            ports.Add(new($"{api.Port}", "the control API and workers", need, FindTcpHolder(api), "set another port with --api-listen ADDR:PORT"));
-            ports.Add(new($"{telemetry.Port}", "health and metrics", need, FindTcpHolder(telemetry), "set another port with --telemetry-listen ADDR:PORT"));
+            ports.Add(
+                new(
+                    $"{api.Port}",
+                    "the control API and workers",
+                    need,
+                    FindTcpHolder(api),
+                    "set another port with --api-listen ADDR:PORT"
+                )
+            );
+            ports.Add(
+                new(
+                    $"{telemetry.Port}",
+                    "health and metrics",
+                    need,
+                    FindTcpHolder(telemetry),
+                    "set another port with --telemetry-listen ADDR:PORT"
+                )
+            );
         }
 
-        ports.Add(new(
-            $"{DnsPort}", "DNS for containers, on the addresses of this machine in the container networks", PortRequirementLevel.Now,
-            gateways.Prepend(UnassignedAddress).Select(a => FindTcpHolder(new IPEndPoint(a, DnsPort)) ?? FindUdpHolder(new IPEndPoint(a, DnsPort))).FirstOrDefault(h => h is not null),
-            "configure it to listen only on its own addresses (dnsmasq: bind-dynamic and listen-address=127.0.0.1; BIND: listen-on)"));
+        ports.Add(
+            new(
+                $"{DnsPort}",
+                "DNS for containers, on the addresses of this machine in the container networks",
+                PortRequirementLevel.Now,
+                gateways
+                    .Prepend(UnassignedAddress)
+                    .Select(a => FindTcpHolder(new IPEndPoint(a, DnsPort)) ?? FindUdpHolder(new IPEndPoint(a, DnsPort)))
+                    .FirstOrDefault(h => h is not null),
+                "configure it to listen only on its own addresses (dnsmasq: bind-dynamic and listen-address=127.0.0.1; BIND: listen-on)"
+            )
+        );
         if (target.DnsListen is { } names)
-            ports.Add(new($"{names.Port}", "DNS for processes on this machine", PortRequirementLevel.Perhaps, FindUdpHolder(names) ?? FindTcpHolder(names), "set another port with --dns-listen ADDR:PORT, or turn it off with --dns-listen off"));
+            ports.Add(
+                new(
+                    $"{names.Port}",
+                    "DNS for processes on this machine",
+                    PortRequirementLevel.Perhaps,
+                    FindUdpHolder(names) ?? FindTcpHolder(names),
+                    "set another port with --dns-listen ADDR:PORT, or turn it off with --dns-listen off"
+                )
+            );
         return ports;
 
-        PortHolder? FindTcpHolder(IPEndPoint endpoint) => ParseHolder(listening.FindHolder(endpoint.Address, endpoint.Port, PortProtocol.Tcp, []));
+        PortHolder? FindTcpHolder(IPEndPoint endpoint) =>
+            ParseHolder(listening.FindHolder(endpoint.Address, endpoint.Port, PortProtocol.Tcp, []));
 
-        PortHolder? FindUdpHolder(IPEndPoint endpoint) => ParseHolder(listening.FindHolder(endpoint.Address, endpoint.Port, PortProtocol.Udp, []));
+        PortHolder? FindUdpHolder(IPEndPoint endpoint) =>
+            ParseHolder(listening.FindHolder(endpoint.Address, endpoint.Port, PortProtocol.Udp, []));
     }
 
     private static PortHolder? ParseHolder(string? text) =>
-        text is null ? null : new PortHolder(NamedProcessRegex().Match(text) is { Success: true } match ? match.Groups[1].Value : null, text);
+        text is null
+            ? null
+            : new PortHolder(
+                NamedProcessRegex().Match(text) is { Success: true } match ? match.Groups[1].Value : null,
+                text
+            );
 
     [GeneratedRegex(@"^process (.+) \(pid \d+\) on ")]
     private static partial Regex NamedProcessRegex();

@@ -6,7 +6,9 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Doctor;
 
-/// <summary>Checks the connection from the command line to the server, nearest part first, and stops at the first problem.</summary>
+/// <summary>
+/// Checks the connection from the command line to the server, nearest part first, and stops at the first problem.
+/// </summary>
 /// <param name="machine">The role of this machine; null if it can be neither server nor worker.</param>
 internal sealed class ServerConnectionChecks(CommandContext context, DataFolderProbeResult? machine)
 {
@@ -38,7 +40,12 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
             // A worker connects to its manager by itself; its administrator may have no access to the server.
             _checks.Clear();
             if (machine is not { HasNode: true })
-                Add("server", DoctorCheckResult.Warn, "No server is running on this machine, and no other server is configured.", "Start a server with gantry server, make this machine a worker with gantry worker --join, or select a server with --host.");
+                Add(
+                    "server",
+                    DoctorCheckResult.Warn,
+                    "No server is running on this machine, and no other server is configured.",
+                    "Start a server with gantry server, make this machine a worker with gantry worker --join, or select a server with --host."
+                );
             return _checks;
         }
 
@@ -48,14 +55,17 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
         return _checks;
     }
 
-    private bool IsNobody(ApiClientConfiguration target) => machine is { HasServer: false } &&
-        target.Addresses is [ApiAddress.UnixSocketAddress { Path: ApiAddress.DefaultSocketPath }] && !File.Exists(ApiAddress.DefaultSocketPath);
+    private bool IsNobody(ApiClientConfiguration target) =>
+        machine is { HasServer: false }
+        && target.Addresses is [ApiAddress.UnixSocketAddress { Path: ApiAddress.DefaultSocketPath }]
+        && !File.Exists(ApiAddress.DefaultSocketPath);
 
     private void AddPassed(string name, string detail) => Add(name, DoctorCheckResult.Pass, detail, fix: null);
 
     private void Fail(string name, string detail, string? fix) => Add(name, DoctorCheckResult.Fail, detail, fix);
 
-    private void Add(string name, DoctorCheckResult result, string detail, string? fix) => _checks.Add(new DoctorCheck(name, DoctorCheckComponent.Server, result, detail, fix));
+    private void Add(string name, DoctorCheckResult result, string detail, string? fix) =>
+        _checks.Add(new DoctorCheck(name, DoctorCheckComponent.Server, result, detail, fix));
 
     private bool CheckContexts()
     {
@@ -63,10 +73,15 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
         try
         {
             var contexts = file.Load();
-            var open = File.Exists(file.Path) &&
-                (File.GetUnixFileMode(file.Path) & ~(UnixFileMode.UserRead | UnixFileMode.UserWrite)) != 0;
+            var open =
+                File.Exists(file.Path)
+                && (File.GetUnixFileMode(file.Path) & ~(UnixFileMode.UserRead | UnixFileMode.UserWrite)) != 0;
             if (open)
-                Fail("context file", $"{file.Path} is readable by other users and contains tokens.", $"chmod 600 {file.Path}");
+                Fail(
+                    "context file",
+                    $"{file.Path} is readable by other users and contains tokens.",
+                    $"chmod 600 {file.Path}"
+                );
             else
                 AddPassed("context file", contexts.Contexts.Count == 0 ? "not needed for the local socket" : file.Path);
             return true;
@@ -96,7 +111,11 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
     private void CheckSocket(string path)
     {
         if (!File.Exists(path))
-            Fail("socket", $"{path} does not exist.", "Start the server with gantry server, or select another with --host.");
+            Fail(
+                "socket",
+                $"{path} does not exist.",
+                "Start the server with gantry server, or select another with --host."
+            );
         else if ((File.GetUnixFileMode(path) & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) == 0)
             AddPassed("socket", path);
         else
@@ -109,12 +128,24 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
         {
             await using (var answer = await context.Api.OpenAsync(ApiRequest.Get(ApiPathBuilder.Build("system")), ct))
                 CheckClock(answer);
-            var system = await context.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, ct);
-            AddPassed("server", system.Version == ProductVersion.Text
-                ? $"{system.Version} on {system.NodeName}"
-                : $"{system.Version} on {system.NodeName}; this client is {ProductVersion.Text}");
+            var system = await context.Api.GetAsync(
+                ApiPathBuilder.Build("system"),
+                ApiJsonContext.Default.ServerStatus,
+                ct
+            );
+            AddPassed(
+                "server",
+                system.Version == ProductVersion.Text
+                    ? $"{system.Version} on {system.NodeName}"
+                    : $"{system.Version} on {system.NodeName}; this client is {ProductVersion.Text}"
+            );
             foreach (var check in system.Checks)
-                Add(check.Name, check.Problem is null ? DoctorCheckResult.Pass : DoctorCheckResult.Fail, check.Problem ?? check.Detail ?? "", fix: null);
+                Add(
+                    check.Name,
+                    check.Problem is null ? DoctorCheckResult.Pass : DoctorCheckResult.Fail,
+                    check.Problem ?? check.Detail ?? "",
+                    fix: null
+                );
             await CheckNodesAsync(ct);
         }
         catch (CliException ex)
@@ -127,18 +158,32 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
     {
         // For a server on this machine, both clocks are the same.
         if (IsElsewhere && answer.Response.Headers.Date is { } there)
-            _checks.Add(ClockCheck.Evaluate(there - context.Time.GetUtcNow(), "server") with { Name = "server clock", Part = DoctorCheckComponent.Server });
+            _checks.Add(
+                ClockCheck.Evaluate(there - context.Time.GetUtcNow(), "server") with
+                {
+                    Name = "server clock",
+                    Part = DoctorCheckComponent.Server,
+                }
+            );
     }
 
     private async Task CheckNodesAsync(CancellationToken ct)
     {
-        var nodes = await context.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct);
+        var nodes = await context.Api.GetAsync(
+            ApiPathBuilder.Build("nodes"),
+            ApiJsonContext.Default.ListResponseNodeItem,
+            ct
+        );
         foreach (var node in nodes.Items)
         {
             if (node is { State: NodeState.Ready, Problem: null })
                 AddPassed($"node {node.Name}", $"engine {node.Facts.EngineVersion}, {node.Tasks} tasks");
             else
-                Fail($"node {node.Name}", node.Problem ?? $"The state of the node is {node.State}.", $"Run gantry node inspect {node.Name} for details, and gantry doctor on that machine.");
+                Fail(
+                    $"node {node.Name}",
+                    node.Problem ?? $"The state of the node is {node.State}.",
+                    $"Run gantry node inspect {node.Name} for details, and gantry doctor on that machine."
+                );
         }
     }
 }

@@ -14,11 +14,13 @@ internal static class TimeServiceProbe
     };
 
     /// <returns>Null if no known service runs.</returns>
-    public static string? Find() => Directory.EnumerateDirectories("/proc")
-        .Where(d => char.IsAsciiDigit(Path.GetFileName(d)[0]))
-        .Select(ReadProcessName)
-        .Select(n => Services.GetValueOrDefault(n))
-        .FirstOrDefault(s => s is not null);
+    public static string? Find() =>
+        Directory
+            .EnumerateDirectories("/proc")
+            .Where(d => char.IsAsciiDigit(Path.GetFileName(d)[0]))
+            .Select(ReadProcessName)
+            .Select(n => Services.GetValueOrDefault(n))
+            .FirstOrDefault(s => s is not null);
 
     private static string ReadProcessName(string process)
     {

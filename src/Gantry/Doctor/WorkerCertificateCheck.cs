@@ -15,14 +15,18 @@ internal static class WorkerCertificateCheck
         if (end <= now)
         {
             yield return DoctorCheck.Fail(
-                "certificate", $"The node's certificate expired on {FormatDate(end)}: managers reject it.",
-                "Run gantry node token create on a manager, then start gantry worker on this machine with the printed --join and --token.");
+                "certificate",
+                $"The node's certificate expired on {FormatDate(end)}: managers reject it.",
+                "Run gantry node token create on a manager, then start gantry worker on this machine with the printed --join and --token."
+            );
         }
         else if (folder.RenewAt is { } renew && renew + LateRenewal < now)
         {
             yield return DoctorCheck.Warn(
-                "certificate", $"The node's certificate expires on {FormatDate(end)} and should have been renewed on {FormatDate(renew)}.",
-                "Check that gantry worker is running, and see its log for the reason why the certificate was not renewed.");
+                "certificate",
+                $"The node's certificate expires on {FormatDate(end)} and should have been renewed on {FormatDate(renew)}.",
+                "Check that gantry worker is running, and see its log for the reason why the certificate was not renewed."
+            );
         }
         else
         {

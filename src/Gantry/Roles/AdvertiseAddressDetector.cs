@@ -9,14 +9,20 @@ internal static class AdvertiseAddressDetector
 {
     private const string LoopbackAddress = "127.0.0.1";
 
-    /// <returns>The first IPv4 address of an interface that is up and not loopback; loopback if there is none.</returns>
+    /// <returns>
+    /// The first IPv4 address of an interface that is up and not loopback; loopback if there is none.
+    /// </returns>
     public static string Detect() =>
-        HostInterfaces.Select(i => i)
-            .Where(i => i.OperationalStatus == OperationalStatus.Up && i.NetworkInterfaceType != NetworkInterfaceType.Loopback)
+        HostInterfaces
+            .Select(i => i)
+            .Where(i =>
+                i.OperationalStatus == OperationalStatus.Up && i.NetworkInterfaceType != NetworkInterfaceType.Loopback
+            )
             .OrderByDescending(i => i.GetIPProperties().GatewayAddresses.Count)
             .ThenBy(i => i.Name, StringComparer.Ordinal)
             .SelectMany(i => i.GetIPProperties().UnicastAddresses)
             .Where(a => a.Address.AddressFamily == AddressFamily.InterNetwork)
             .Select(a => a.Address.ToString())
-            .FirstOrDefault() ?? LoopbackAddress;
+            .FirstOrDefault()
+        ?? LoopbackAddress;
 }

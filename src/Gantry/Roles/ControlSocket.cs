@@ -25,16 +25,28 @@ internal static partial class ControlSocket
         catch (SocketException ex) when (ex.SocketErrorCode == SocketError.ConnectionRefused)
         {
             if (!IsSocket(path))
-                throw new CliException(ExitCode.Error, $"{path} exists and is not a socket.", "Choose another path with --socket, or move the file away.");
+                throw new CliException(
+                    ExitCode.Error,
+                    $"{path} exists and is not a socket.",
+                    "Choose another path with --socket, or move the file away."
+                );
             File.Delete(path);
             return;
         }
         catch (SocketException ex)
         {
-            throw new CliException(ExitCode.Error, $"Cannot check whether another server uses {path}: {ex.Message}", "Check the owner of the socket, or choose another one with --socket.");
+            throw new CliException(
+                ExitCode.Error,
+                $"Cannot check whether another server uses {path}: {ex.Message}",
+                "Check the owner of the socket, or choose another one with --socket."
+            );
         }
 
-        throw new CliException(ExitCode.Error, $"Another Gantry server already listens on {path}.", "Stop that server first, or start this one with a different --socket and --data-dir.");
+        throw new CliException(
+            ExitCode.Error,
+            $"Another Gantry server already listens on {path}.",
+            "Stop that server first, or start this one with a different --socket and --data-dir."
+        );
     }
 
     /// <summary>
@@ -46,7 +58,9 @@ internal static partial class ControlSocket
     /// <summary>Gives the group gantry access, if it exists.</summary>
     public static void GrantGroupAccess(string path)
     {
-        var line = File.Exists("/etc/group") ? File.ReadLines("/etc/group").FirstOrDefault(l => l.StartsWith(Group + ":", StringComparison.Ordinal)) : null;
+        var line = File.Exists("/etc/group")
+            ? File.ReadLines("/etc/group").FirstOrDefault(l => l.StartsWith(Group + ":", StringComparison.Ordinal))
+            : null;
         if (line?.Split(':') is [_, _, var number, ..] && int.TryParse(number, out var group))
             _ = ChangeOwner(path, -1, group);
     }

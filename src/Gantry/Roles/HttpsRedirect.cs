@@ -35,7 +35,11 @@ internal static partial class HttpsRedirect
                 return true;
             }
 
-            while (!read.IsCompleted && read.Buffer.Length < MaxHeadLength && !Encoding.ASCII.GetString(read.Buffer).Contains("\r\n\r\n", StringComparison.Ordinal))
+            while (
+                !read.IsCompleted
+                && read.Buffer.Length < MaxHeadLength
+                && !Encoding.ASCII.GetString(read.Buffer).Contains("\r\n\r\n", StringComparison.Ordinal)
+            )
             {
                 input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
                 read = await input.ReadAsync(timeoutCts.Token);
@@ -43,7 +47,10 @@ internal static partial class HttpsRedirect
 
             var head = Encoding.ASCII.GetString(read.Buffer);
             input.AdvanceTo(read.Buffer.End);
-            await connection.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(BuildResponse(head)), timeoutCts.Token);
+            await connection.Transport.Output.WriteAsync(
+                Encoding.ASCII.GetBytes(BuildResponse(head)),
+                timeoutCts.Token
+            );
         }
         catch (OperationCanceledException) when (timeoutCts.IsCancellationRequested)
         {

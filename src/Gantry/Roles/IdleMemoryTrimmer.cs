@@ -20,7 +20,10 @@ internal sealed partial class IdleMemoryTrimmer(TimeProvider time) : BackgroundS
     /// </summary>
     private const double GrownFrom = 1.1;
 
-    /// <summary>Bytes allocated in one period, more than in the last. Such work may have freed much without growing, as a removal does.</summary>
+    /// <summary>
+    /// Bytes allocated in one period, more than in the last. Such work may have freed much without growing, as a
+    /// removal does.
+    /// </summary>
     private const long BurstFrom = 8 << 20;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);

@@ -11,13 +11,26 @@ namespace Gantry.Roles;
 internal static class IngressProcessRunner
 {
     /// <param name="owner">The node's data folder.</param>
-    public static async Task<int> SuperviseAsync(string folder, string owner, IPEndPoint? http, IPEndPoint? https, CancellationToken ct)
+    public static async Task<int> SuperviseAsync(
+        string folder,
+        string owner,
+        IPEndPoint? http,
+        IPEndPoint? https,
+        CancellationToken ct
+    )
     {
         NativeMethods.BeginSession();
         _ = NativeMethods.RaiseOpenFiles();
         NativeMethods.RedirectStandardStreams(Path.Combine(owner, "ingress.log"));
         using var logs = ServerLoggerFactory.Create();
-        using var supervisor = new IngressServerSupervisor(new IngressRuntimeFolder(folder), owner, http, https, TimeProvider.System, logs.CreateLogger<IngressServerSupervisor>());
+        using var supervisor = new IngressServerSupervisor(
+            new IngressRuntimeFolder(folder),
+            owner,
+            http,
+            https,
+            TimeProvider.System,
+            logs.CreateLogger<IngressServerSupervisor>()
+        );
         await supervisor.RunAsync(ct);
         return ExitCode.Ok;
     }
@@ -25,12 +38,24 @@ internal static class IngressProcessRunner
     /// <param name="owner">The node's data folder.</param>
     /// <param name="http">The descriptor of a listening socket; null: none.</param>
     /// <param name="https">As <paramref name="http"/>.</param>
-    public static async Task<int> ServeAsync(string folder, string owner, string? http, string? https, CancellationToken ct)
+    public static async Task<int> ServeAsync(
+        string folder,
+        string owner,
+        string? http,
+        string? https,
+        CancellationToken ct
+    )
     {
         using var logs = ServerLoggerFactory.CreateOnErrorStream();
         NodeProcess.Prepare(logs);
         using var finished = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        using var server = new IngressServer(new IngressRuntimeFolder(folder), owner, new IngressSocketDescriptors(ParseDescriptor(http), ParseDescriptor(https)), TimeProvider.System, logs);
+        using var server = new IngressServer(
+            new IngressRuntimeFolder(folder),
+            owner,
+            new IngressSocketDescriptors(ParseDescriptor(http), ParseDescriptor(https)),
+            TimeProvider.System,
+            logs
+        );
         var running = server.RunAsync(() => Console.Out.WriteLine(IngressServerProcess.Ready), finished.Token);
 
         // The supervisor closes standard input to stop this process; the kernel closes it if the supervisor dies.
@@ -40,5 +65,6 @@ internal static class IngressProcessRunner
         return ExitCode.Ok;
     }
 
-    private static ulong? ParseDescriptor(string? text) => text is null ? null : ulong.Parse(text, CultureInfo.InvariantCulture);
+    private static ulong? ParseDescriptor(string? text) =>
+        text is null ? null : ulong.Parse(text, CultureInfo.InvariantCulture);
 }

@@ -22,7 +22,9 @@ internal static class LocalNodeIdResolver
 
         // A power loss could leave the file of earlier versions empty. The machine is still the same node: with another
         // id, its volumes would seem to be on a node that is gone.
-        var registered = text is null ? null : state.Nodes.Where(n => n is { IsManager: true, KeyHash: null }).MinBy(n => n.CreatedAt);
+        var registered = text is null
+            ? null
+            : state.Nodes.Where(n => n is { IsManager: true, KeyHash: null }).MinBy(n => n.CreatedAt);
         var id = registered?.Id ?? IdGenerator.CreateSecure().CreateNodeId();
         DurableFile.Write(path, Encoding.ASCII.GetBytes(id.ToString()));
         return id;
@@ -37,7 +39,11 @@ internal static class LocalNodeIdResolver
         catch (FormatException ex)
         {
             throw new CliException(
-                ExitCode.Error, $"Cannot read the ID of this node in {path}: {ex.Message}", $"Empty the file with 'truncate --size 0 {path}'. The server then restores the ID from its database.", ex);
+                ExitCode.Error,
+                $"Cannot read the ID of this node in {path}: {ex.Message}",
+                $"Empty the file with 'truncate --size 0 {path}'. The server then restores the ID from its database.",
+                ex
+            );
         }
     }
 }

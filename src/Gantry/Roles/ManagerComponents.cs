@@ -15,7 +15,17 @@ namespace Gantry.Roles;
 /// <summary>Creates all parts of a manager on an open store, in the order in which they start.</summary>
 internal sealed class ManagerComponents
 {
-    public ManagerComponents(StateStore store, DataKeyCipher cipher, EventSealSigner seals, ClusterCertificateAuthority authority, Func<IReadOnlyList<string>> managers, IdGenerator ids, AcmeSettings acme, MonotonicClock time, ILoggerFactory logs)
+    public ManagerComponents(
+        StateStore store,
+        DataKeyCipher cipher,
+        EventSealSigner seals,
+        ClusterCertificateAuthority authority,
+        Func<IReadOnlyList<string>> managers,
+        IdGenerator ids,
+        AcmeSettings acme,
+        MonotonicClock time,
+        ILoggerFactory logs
+    )
     {
         Store = store;
         Ids = ids;
@@ -24,17 +34,39 @@ internal sealed class ManagerComponents
         Registration = new NodeRecordUpdater(store, time);
         var heartbeats = new NodeHeartbeatTracker(time);
         Sessions = new WorkerSessions(
-            store, Inbox, Registration, heartbeats, Usages, new PendingWorkerStreams(),
-            host => EncryptedRegistryLoginReader.Find(store.Current, host, cipher), value => cipher.Open(value), managers, authority, new ImageRelay(store, time, logs.CreateLogger<ImageRelay>()), time);
+            store,
+            Inbox,
+            Registration,
+            heartbeats,
+            Usages,
+            new PendingWorkerStreams(),
+            host => EncryptedRegistryLoginReader.Find(store.Current, host, cipher),
+            value => cipher.Open(value),
+            managers,
+            authority,
+            new ImageRelay(store, time, logs.CreateLogger<ImageRelay>()),
+            time
+        );
         var placer = new TaskPlacerCache();
         Duties =
         [
-            new ReconcileLoop(store, (tx, scope, now) => ReconcileRound.Advance(tx, scope, now, ids, time.RunsSince, placer), time, logs.CreateLogger<ReconcileLoop>()),
+            new ReconcileLoop(
+                store,
+                (tx, scope, now) => ReconcileRound.Advance(tx, scope, now, ids, time.RunsSince, placer),
+                time,
+                logs.CreateLogger<ReconcileLoop>()
+            ),
             new NodeFailureDetector(store, heartbeats, time, logs.CreateLogger<NodeFailureDetector>()),
             new ResourceUsageRecorder(store, Usages, time, logs.CreateLogger<ResourceUsageRecorder>()),
             new VolumeMoveLoop(store, Sessions.OpenAsync, time, logs.CreateLogger<VolumeMoveLoop>()),
             new CaRotationLoop(store, authority, time, logs.CreateLogger<CaRotationLoop>()),
-            new IngressCertificateRenewalLoop(store, cipher, acme, time, logs.CreateLogger<IngressCertificateRenewalLoop>()),
+            new IngressCertificateRenewalLoop(
+                store,
+                cipher,
+                acme,
+                time,
+                logs.CreateLogger<IngressCertificateRenewalLoop>()
+            ),
             new EventSealer(store, seals, time, logs.CreateLogger<EventSealer>()),
         ];
     }

@@ -8,7 +8,13 @@ namespace Gantry.Roles;
 
 /// <summary>Gets a machine's credentials for the cluster: from its data folder, or by joining with a token.</summary>
 /// <param name="manager">The manager to join; null if the data folder has it.</param>
-internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, Uri? manager, EncodedJoinToken? token, TimeProvider time, ILogger<NodeCredentialsProvider> log)
+internal sealed partial class NodeCredentialsProvider(
+    WorkerSettings settings,
+    Uri? manager,
+    EncodedJoinToken? token,
+    TimeProvider time,
+    ILogger<NodeCredentialsProvider> log
+)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
@@ -16,16 +22,32 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
     public async Task<NodeCredentials?> GetCredentialsAsync(NodeCredentialsStore folder, CancellationToken ct)
     {
         var credentials = ReadStored(folder);
-        if (credentials is not null && (token is null || (!await IsNewCaAsync(folder, credentials, ct) && !await IsShutOutAsync(folder, credentials, ct))))
+        if (
+            credentials is not null
+            && (
+                token is null
+                || (!await IsNewCaAsync(folder, credentials, ct) && !await IsShutOutAsync(folder, credentials, ct))
+            )
+        )
             return credentials;
         if (token is null || manager is null)
-            throw new CliException(ExitCode.Usage, $"{settings.DataDirectory} contains no node data. To join a cluster, start the worker with --join and --token.", "Run 'gantry node token create' on a manager to get the full command.");
+            throw new CliException(
+                ExitCode.Usage,
+                $"{settings.DataDirectory} contains no node data. To join a cluster, start the worker with --join and --token.",
+                "Run 'gantry node token create' on a manager to get the full command."
+            );
 
         while (!ct.IsCancellationRequested)
         {
             try
             {
-                return await new ClusterJoinClient(folder, time).JoinAsync(manager, token, settings.Name, settings.Advertise, ct);
+                return await new ClusterJoinClient(folder, time).JoinAsync(
+                    manager,
+                    token,
+                    settings.Name,
+                    settings.Advertise,
+                    ct
+                );
             }
             catch (WorkerConnectionException ex) when (ex.IsRefused)
             {
@@ -56,13 +78,20 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
 
     // Either the cluster's CA was replaced while this machine was off, and it joins again with its key, or the token is
     // for another cluster.
-    private async Task<bool> IsNewCaAsync(NodeCredentialsStore folder, NodeCredentials credentials, CancellationToken ct)
+    private async Task<bool> IsNewCaAsync(
+        NodeCredentialsStore folder,
+        NodeCredentials credentials,
+        CancellationToken ct
+    )
     {
         if (token is null || manager is null || folder.HasKnown(token.Authority))
             return false;
         try
         {
-            if (await new ClusterJoinClient(folder, time).FetchClusterIdAsync(manager, token, ct) == credentials.ClusterId)
+            if (
+                await new ClusterJoinClient(folder, time).FetchClusterIdAsync(manager, token, ct)
+                == credentials.ClusterId
+            )
                 return true;
         }
         catch (WorkerConnectionException ex) when (!ex.IsRefused)
@@ -76,11 +105,18 @@ internal sealed partial class NodeCredentialsProvider(WorkerSettings settings, U
         }
 
         throw new CliException(
-            ExitCode.Error, $"{settings.DataDirectory} belongs to cluster {credentials.ClusterId}, but the token is for another cluster.", "Use another --data-dir for this worker, or empty the directory.");
+            ExitCode.Error,
+            $"{settings.DataDirectory} belongs to cluster {credentials.ClusterId}, but the token is for another cluster.",
+            "Use another --data-dir for this worker, or empty the directory."
+        );
     }
 
     // Unit files keep the token of the first start, so it is used only if the cluster no longer knows the node.
-    private async Task<bool> IsShutOutAsync(NodeCredentialsStore folder, NodeCredentials credentials, CancellationToken ct)
+    private async Task<bool> IsShutOutAsync(
+        NodeCredentialsStore folder,
+        NodeCredentials credentials,
+        CancellationToken ct
+    )
     {
         try
         {

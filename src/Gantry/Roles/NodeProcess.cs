@@ -15,6 +15,9 @@ internal static partial class NodeProcess
             LogMaySwap(logs.CreateLogger(typeof(NodeProcess).FullName ?? ""));
     }
 
-    [LoggerMessage(LogLevel.Warning, "This machine has swap, and secrets in Gantry's memory may be written to it. Give the process the capability IPC_LOCK")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "This machine has swap, and secrets in Gantry's memory may be written to it. Give the process the capability IPC_LOCK"
+    )]
     private static partial void LogMaySwap(ILogger log);
 }

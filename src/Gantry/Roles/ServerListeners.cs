@@ -28,8 +28,16 @@ internal sealed class ServerListeners : IAsyncDisposable
     private bool _hasOwnPort;
 
     public ServerListeners(
-        ServerSettings settings, ManagerComponents manager, WorkerComponents worker, DataKeyCipher cipher, EncryptionKeyStore keys, ClusterCertificateAuthority authority, AdminToken token,
-        TimeProvider time, ILoggerFactory logs)
+        ServerSettings settings,
+        ManagerComponents manager,
+        WorkerComponents worker,
+        DataKeyCipher cipher,
+        EncryptionKeyStore keys,
+        ClusterCertificateAuthority authority,
+        AdminToken token,
+        TimeProvider time,
+        ILoggerFactory logs
+    )
     {
         _settings = settings;
         _cipher = cipher;
@@ -37,13 +45,39 @@ internal sealed class ServerListeners : IAsyncDisposable
         var streams = new WorkerStreamOpener(manager.Sessions.OpenAsync, manager.Ids);
         IReadOnlyList<string> managers = [settings.ManagerAddress];
         var runtimeStatus = new ServerRuntimeStatus(
-            ProductVersion.Text, "sqlite", now, () => worker.Identity.Id, _ => Task.FromResult(ServerSelfChecks.Run(manager.Store.Current, worker, cipher, settings.DataDirectory)))
+            ProductVersion.Text,
+            "sqlite",
+            now,
+            () => worker.Identity.Id,
+            _ => Task.FromResult(ServerSelfChecks.Run(manager.Store.Current, worker, cipher, settings.DataDirectory))
+        )
         {
-            PageAddress = () => _hasOwnPort ? new UriBuilder(settings.ManagerAddress) { Port = settings.UiListen?.Port ?? 0 }.Uri.ToString() : $"{settings.ManagerAddress}/",
+            PageAddress = () =>
+                _hasOwnPort
+                    ? new UriBuilder(settings.ManagerAddress) { Port = settings.UiListen?.Port ?? 0 }.Uri.ToString()
+                    : $"{settings.ManagerAddress}/",
         };
-        var api = new ControlApiDependencies(manager.Store, streams, runtimeStatus, authority, manager.Sessions, manager.Usages, () => managers, time);
-        _control = BuildApplication(logs, kestrel => ListenControl(kestrel, authority, time), services => services.AddControlApi(api, manager.Ids, keys, cipher, GetReservedPorts()).AddSingleton(manager.Events));
-        var authenticator = new RequestAuthenticator(token, _control.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(authority, manager.Store, time));
+        var api = new ControlApiDependencies(
+            manager.Store,
+            streams,
+            runtimeStatus,
+            authority,
+            manager.Sessions,
+            manager.Usages,
+            () => managers,
+            time
+        );
+        _control = BuildApplication(
+            logs,
+            kestrel => ListenControl(kestrel, authority, time),
+            services =>
+                services.AddControlApi(api, manager.Ids, keys, cipher, GetReservedPorts()).AddSingleton(manager.Events)
+        );
+        var authenticator = new RequestAuthenticator(
+            token,
+            _control.Services.GetRequiredService<CredentialOperations>(),
+            new NodeAuthenticator(authority, manager.Store, time)
+        );
         var hosts = new HostHeaderCheck([.. GetOwnNames()]);
         _control.Use(next => http => http.Request.IsHttps ? hosts.InvokeAsync(http, next) : next(http));
         _control.Use(next => http => WebUiFileServer.InvokeAsync(http, next));
@@ -54,7 +88,9 @@ internal sealed class ServerListeners : IAsyncDisposable
         // On another address it is open to all who reach it, and Prometheus may know the machine by any name.
         if (IPAddress.IsLoopback(settings.TelemetryListen.Address))
             _telemetry.Use(next => http => hosts.InvokeAsync(http, next));
-        _telemetry.MapTelemetry(manager.Store, manager.Usages, runtimeStatus, time, ct => OpenApiDocumentBuilder.WriteAsync(_control.Services, ct));
+        _telemetry.MapTelemetry(manager.Store, manager.Usages, runtimeStatus, time, ct =>
+            OpenApiDocumentBuilder.WriteAsync(_control.Services, ct)
+        );
     }
 
     public bool AreSecretsLocked => _cipher.IsLocked;
@@ -80,18 +116,24 @@ internal sealed class ServerListeners : IAsyncDisposable
         await _telemetry.DisposeAsync();
     }
 
-    private static WebApplication BuildApplication(ILoggerFactory logs, Action<KestrelServerOptions> listen, Action<IServiceCollection> services)
+    private static WebApplication BuildApplication(
+        ILoggerFactory logs,
+        Action<KestrelServerOptions> listen,
+        Action<IServiceCollection> services
+    )
     {
         // An empty builder: the others read appsettings.json from the working directory, watch that folder, and listen
         // on addresses from environment variables that may belong to another program.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(logs).AddRoutingCore();
         services(builder.Services);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            listen(kestrel);
-        });
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+            {
+                kestrel.AddServerHeader = false;
+                listen(kestrel);
+            });
         return builder.Build();
     }
 
@@ -103,7 +145,11 @@ internal sealed class ServerListeners : IAsyncDisposable
         }
         catch (IOException ex)
         {
-            throw new CliException(ExitCode.Error, $"Cannot listen on {address}: {ex.Message}", $"Stop the process that uses the address, or choose another one with {flag}.");
+            throw new CliException(
+                ExitCode.Error,
+                $"Cannot listen on {address}: {ex.Message}",
+                $"Stop the process that uses the address, or choose another one with {flag}."
+            );
         }
     }
 
@@ -138,7 +184,15 @@ internal sealed class ServerListeners : IAsyncDisposable
     }
 
     private IEnumerable<string> GetOwnNames() =>
-        ["localhost", _settings.Name, Dns.GetHostName(), .. _settings.TlsSans.Prepend(_settings.Advertise).Where(name => !IPAddress.TryParse(name, out _)).Select(name => name.TrimEnd('.'))];
+        [
+            "localhost",
+            _settings.Name,
+            Dns.GetHostName(),
+            .. _settings
+                .TlsSans.Prepend(_settings.Advertise)
+                .Where(name => !IPAddress.TryParse(name, out _))
+                .Select(name => name.TrimEnd('.')),
+        ];
 
     private IEnumerable<IPAddress> GetOwnAddresses()
     {
@@ -155,12 +209,16 @@ internal sealed class ServerListeners : IAsyncDisposable
     }
 
     private List<ServerListeningPort> GetReservedPorts() =>
-    [
-        new(_settings.ApiListen.Port, "tcp", GetHostIp(_settings.ApiListen), "the control API"),
-        .. _settings.UiListen is { } page ? [new ServerListeningPort(page.Port, "tcp", GetHostIp(page), "the web UI")] : Array.Empty<ServerListeningPort>(),
-        new(_settings.TelemetryListen.Port, "tcp", GetHostIp(_settings.TelemetryListen), "telemetry"),
-    ];
+        [
+            new(_settings.ApiListen.Port, "tcp", GetHostIp(_settings.ApiListen), "the control API"),
+            .. _settings.UiListen is { } page
+                ? [new ServerListeningPort(page.Port, "tcp", GetHostIp(page), "the web UI")]
+                : Array.Empty<ServerListeningPort>(),
+            new(_settings.TelemetryListen.Port, "tcp", GetHostIp(_settings.TelemetryListen), "telemetry"),
+        ];
 
     private static string? GetHostIp(IPEndPoint endpoint) =>
-        endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any) ? null : endpoint.Address.ToString();
+        endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any)
+            ? null
+            : endpoint.Address.ToString();
 }

@@ -12,24 +12,24 @@ internal static class ServerLoggerFactory
     public static ILoggerFactory CreateOnErrorStream() => Create(LogLevel.Trace);
 
     /// <param name="errorStreamFrom">Entries of at least this level go to standard error.</param>
-    private static ILoggerFactory Create(LogLevel errorStreamFrom) => LoggerFactory.Create(logging => logging
-        .AddSimpleConsole(console =>
-        {
-            console.SingleLine = true;
-            console.ColorBehavior = LoggerColorBehavior.Disabled;
-            console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
-            console.UseUtcTimestamp = true;
-        })
-        .AddConsole(console => console.LogToStandardErrorThreshold = errorStreamFrom)
-        .SetMinimumLevel(LogLevel.Information)
-        .AddFilter("Microsoft", LogLevel.Warning)
-
-        // This category would log every connection above the limit.
-        .AddFilter("Microsoft.AspNetCore.Server.Kestrel.Connections", LogLevel.Error)
-
-        // This category would log every request that a task did not answer.
-        .AddFilter("Yarp", LogLevel.Error)
-
-        // If a host cannot start, the exception is also thrown, and we report it in one sentence.
-        .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None));
+    private static ILoggerFactory Create(LogLevel errorStreamFrom) =>
+        LoggerFactory.Create(logging =>
+            logging
+                .AddSimpleConsole(console =>
+                {
+                    console.SingleLine = true;
+                    console.ColorBehavior = LoggerColorBehavior.Disabled;
+                    console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
+                    console.UseUtcTimestamp = true;
+                })
+                .AddConsole(console => console.LogToStandardErrorThreshold = errorStreamFrom)
+                .SetMinimumLevel(LogLevel.Information)
+                .AddFilter("Microsoft", LogLevel.Warning)
+                // This category would log every connection above the limit.
+                .AddFilter("Microsoft.AspNetCore.Server.Kestrel.Connections", LogLevel.Error)
+                // This category would log every request that a task did not answer.
+                .AddFilter("Yarp", LogLevel.Error)
+                // If a host cannot start, the exception is also thrown, and we report it in one sentence.
+                .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None)
+        );
 }

@@ -20,12 +20,15 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    /// <summary>Maximum time for a shutdown. The service manager should not have to wait, and no container depends on it.</summary>
+    /// <summary>
+    /// Maximum time for a shutdown. The service manager should not have to wait, and no container depends on it.
+    /// </summary>
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromMilliseconds(1500);
 
     public async Task<int> RunAsync(CancellationToken ct)
     {
-        // Before anything is created: a second server started by mistake must not leave another data directory and context.
+        // Before anything is created: a second server started by mistake must not leave another data directory and
+        // context.
         ControlSocket.Prepare(settings.SocketPath);
         var time = TimeProvider.System;
         using var logs = ServerLoggerFactory.Create();
@@ -43,13 +46,52 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         SaveToken(token, authority);
 
         var clock = MonotonicClock.FromSnapshot(store.Current, time);
-        var manager = new ManagerComponents(store, cipher, EventSealSigner.Open(keys), authority, () => [settings.ManagerAddress], IdGenerator.CreateSecure(), settings.Acme, clock, logs);
+        var manager = new ManagerComponents(
+            store,
+            cipher,
+            EventSealSigner.Open(keys),
+            authority,
+            () => [settings.ManagerAddress],
+            IdGenerator.CreateSecure(),
+            settings.Acme,
+            clock,
+            logs
+        );
         var clusterId = store.Current.Settings.ClusterId.ToString();
-        var identity = new WorkerIdentity(LocalNodeIdResolver.Resolve(settings.DataDirectory, store.Current), settings.Name, settings.Advertise);
-        using var worker = new WorkerComponents(settings.Worker, identity, clusterId, new InProcessManagerClient(manager.Sessions), await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct), time, logs);
+        var identity = new WorkerIdentity(
+            LocalNodeIdResolver.Resolve(settings.DataDirectory, store.Current),
+            settings.Name,
+            settings.Advertise
+        );
+        using var worker = new WorkerComponents(
+            settings.Worker,
+            identity,
+            clusterId,
+            new InProcessManagerClient(manager.Sessions),
+            await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct),
+            time,
+            logs
+        );
         await manager.Registration.AdmitOwnAsync(identity.Id, identity.Name, identity.Address, ct);
-        await using var api = new ServerListeners(settings, manager, worker, cipher, keys, authority, token, clock, logs);
-        await RunPartsAsync(manager, worker, api, new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>()), logs.CreateLogger<ServerRunner>(), ct);
+        await using var api = new ServerListeners(
+            settings,
+            manager,
+            worker,
+            cipher,
+            keys,
+            authority,
+            token,
+            clock,
+            logs
+        );
+        await RunPartsAsync(
+            manager,
+            worker,
+            api,
+            new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>()),
+            logs.CreateLogger<ServerRunner>(),
+            ct
+        );
         return ExitCode.Ok;
     }
 
@@ -57,7 +99,12 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
     {
         try
         {
-            return await StateStore.OpenAsync(new SqliteBackend(settings.StorePath), time, logs.CreateLogger<StateStore>(), ct);
+            return await StateStore.OpenAsync(
+                new SqliteBackend(settings.StorePath),
+                time,
+                logs.CreateLogger<StateStore>(),
+                ct
+            );
         }
         catch (StoreOpenException ex)
         {
@@ -72,7 +119,10 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         {
             if (keys.HasPassphrase && settings.SecretsPassphrase is null)
                 return DataKeyCipher.CreateLocked();
-            var cipher = keys.HasPassphrase ? keys.FindCipher(settings.SecretsPassphrase!) ?? throw new CryptographicException("The passphrase in --secrets-passphrase-file is wrong.") : keys.FindCipher();
+            var cipher = keys.HasPassphrase
+                ? keys.FindCipher(settings.SecretsPassphrase!)
+                    ?? throw new CryptographicException("The passphrase in --secrets-passphrase-file is wrong.")
+                : keys.FindCipher();
             DecryptionCheck.ThrowIfWrongKeys(state, cipher, keys);
             cipher ??= keys.CreateKeys();
             if (settings.SecretsPassphrase is { } passphrase && !keys.HasPassphrase)
@@ -85,7 +135,14 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         }
     }
 
-    private async Task RunPartsAsync(ManagerComponents manager, WorkerComponents worker, ServerListeners api, ServerComponentSupervisor supervisor, ILogger log, CancellationToken ct)
+    private async Task RunPartsAsync(
+        ManagerComponents manager,
+        WorkerComponents worker,
+        ServerListeners api,
+        ServerComponentSupervisor supervisor,
+        ILogger log,
+        CancellationToken ct
+    )
     {
         using var leadership = new CancellationTokenSource();
         await api.StartAsync(ct);
@@ -104,8 +161,15 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
 
         using var timeoutCts = new CancellationTokenSource(ShutdownTimeout);
         await leadership.CancelAsync();
-        List<Task> ends = [api.StopAsync(timeoutCts.Token), .. loops, .. components.Select(p => p.StopAsync(timeoutCts.Token)), .. retained];
-        await Task.WhenAll(ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        List<Task> ends =
+        [
+            api.StopAsync(timeoutCts.Token),
+            .. loops,
+            .. components.Select(p => p.StopAsync(timeoutCts.Token)),
+            .. retained,
+        ];
+        await Task.WhenAll(ends)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     private void SaveToken(AdminToken token, ClusterCertificateAuthority authority)
@@ -113,14 +177,25 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         if (token.JustMade is not { } created)
             return;
         var file = CliContextFile.FromEnvironment(environment.Variable);
-        file.Save(file.Load().WithCluster(new CliContextFileEntry(settings.Name, [settings.ManagerAddress], created, authority.CertificatePem)));
+        file.Save(
+            file.Load()
+                .WithCluster(
+                    new CliContextFileEntry(settings.Name, [settings.ManagerAddress], created, authority.CertificatePem)
+                )
+        );
         token.Save();
     }
 
-    [LoggerMessage(LogLevel.Information, "Node {Node} started: control API on {Socket} and {Endpoint}; 'gantry ui' prints the address of the web UI, with the code for its first user")]
+    [LoggerMessage(
+        LogLevel.Information,
+        "Node {Node} started: control API on {Socket} and {Endpoint}; 'gantry ui' prints the address of the web UI, with the code for its first user"
+    )]
     private static partial void LogReady(ILogger log, string node, string socket, IPEndPoint endpoint);
 
-    [LoggerMessage(LogLevel.Error, "The secrets are locked: deploys and new tasks that use secrets wait until you run 'gantry unlock'")]
+    [LoggerMessage(
+        LogLevel.Error,
+        "The secrets are locked: deploys and new tasks that use secrets wait until you run 'gantry unlock'"
+    )]
     private static partial void LogLocked(ILogger log);
 
     [LoggerMessage(LogLevel.Error, "{Problem}")]

@@ -8,17 +8,29 @@ namespace Gantry.Roles;
 /// <summary>Health checks of this server.</summary>
 internal static class ServerSelfChecks
 {
-    /// <summary>A change needs a few pages in the store's log; with less free space than this, the next one may fail.</summary>
+    /// <summary>
+    /// A change needs a few pages in the store's log; with less free space than this, the next one may fail.
+    /// </summary>
     private const long MinFreeBytes = 1 << 20;
 
-    public static IReadOnlyList<ServerSelfCheckResult> Run(Snapshot state, WorkerComponents worker, DataKeyCipher cipher, string dataDirectory) =>
-    [
-        new("data directory", FindDiskProblem(dataDirectory)),
-        new("worker", state.Find(worker.Identity.Id) is { State: not NodeState.Unknown } ? null : "The worker has not connected to the manager yet. Wait a moment."),
-        new("engine", worker.Engine.Problem),
-        new("published ports", worker.Routes.Problem),
-        new("secrets", cipher.IsLocked ? new SecretsLockedException().Message : null),
-    ];
+    public static IReadOnlyList<ServerSelfCheckResult> Run(
+        Snapshot state,
+        WorkerComponents worker,
+        DataKeyCipher cipher,
+        string dataDirectory
+    ) =>
+        [
+            new("data directory", FindDiskProblem(dataDirectory)),
+            new(
+                "worker",
+                state.Find(worker.Identity.Id) is { State: not NodeState.Unknown }
+                    ? null
+                    : "The worker has not connected to the manager yet. Wait a moment."
+            ),
+            new("engine", worker.Engine.Problem),
+            new("published ports", worker.Routes.Problem),
+            new("secrets", cipher.IsLocked ? new SecretsLockedException().Message : null),
+        ];
 
     private static string? FindDiskProblem(string dataDirectory)
     {

@@ -17,9 +17,12 @@ internal sealed record ServerSettings(
     string Advertise,
     string Name,
     IPEndPoint? DnsListen,
-    int MeshPort)
+    int MeshPort
+)
 {
-    /// <summary>Protects the keys of secrets. Null: none was given, and the secrets are locked if they have one.</summary>
+    /// <summary>
+    /// Protects the keys of secrets. Null: none was given, and the secrets are locked if they have one.
+    /// </summary>
     public string? SecretsPassphrase { get; init; }
 
     public string StorePath => Path.Combine(DataDirectory, "state.db");
@@ -37,5 +40,6 @@ internal sealed record ServerSettings(
 
     public IngressListenerSettings Ingress { get; init; } = new(null, null);
 
-    public WorkerSettings Worker => new(DataDirectory, Engine, Advertise, Name, DnsListen, MeshPort) { Ingress = Ingress };
+    public WorkerSettings Worker =>
+        new(DataDirectory, Engine, Advertise, Name, DnsListen, MeshPort) { Ingress = Ingress };
 }

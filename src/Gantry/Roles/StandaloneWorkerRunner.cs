@@ -12,7 +12,12 @@ namespace Gantry.Roles;
 
 /// <summary>Runs a worker on a machine of its own. Stopping it does not stop containers.</summary>
 /// <param name="manager">The manager to join; null if the data folder has it.</param>
-internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Uri? manager, EncodedJoinToken? token, CliEnvironment environment)
+internal sealed partial class StandaloneWorkerRunner(
+    WorkerSettings settings,
+    Uri? manager,
+    EncodedJoinToken? token,
+    CliEnvironment environment
+)
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
@@ -32,14 +37,44 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
         using var lease = await WorkerSingleInstanceLock.AcquireAsync(settings.DataDirectory, ExitTimeout, time, ct);
         var folder = new NodeCredentialsStore(settings.DataDirectory);
-        if (await new NodeCredentialsProvider(settings, manager, token, time, logs.CreateLogger<NodeCredentialsProvider>()).GetCredentialsAsync(folder, ct) is not { } credentials)
+        if (
+            await new NodeCredentialsProvider(
+                settings,
+                manager,
+                token,
+                time,
+                logs.CreateLogger<NodeCredentialsProvider>()
+            ).GetCredentialsAsync(folder, ct)
+            is not { } credentials
+        )
             return ExitCode.Ok;
 
         using var managerClient = new HttpsManagerClient(folder, credentials, time);
-        var identity = new WorkerIdentity(credentials.Id, credentials.Name, settings.Advertise) { DetectAddress = settings.IsAdvertiseDetected ? AdvertiseAddressDetector.Detect : null };
-        using var worker = new WorkerComponents(settings, identity, credentials.ClusterId, managerClient, await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct), time, logs);
-        using var renewal = new NodeCertificateRenewalLoop(managerClient, time, logs.CreateLogger<NodeCertificateRenewalLoop>());
-        await RunPartsAsync([.. worker.Parts, renewal], new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>()), credentials, log, ct);
+        var identity = new WorkerIdentity(credentials.Id, credentials.Name, settings.Advertise)
+        {
+            DetectAddress = settings.IsAdvertiseDetected ? AdvertiseAddressDetector.Detect : null,
+        };
+        using var worker = new WorkerComponents(
+            settings,
+            identity,
+            credentials.ClusterId,
+            managerClient,
+            await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct),
+            time,
+            logs
+        );
+        using var renewal = new NodeCertificateRenewalLoop(
+            managerClient,
+            time,
+            logs.CreateLogger<NodeCertificateRenewalLoop>()
+        );
+        await RunPartsAsync(
+            [.. worker.Parts, renewal],
+            new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>()),
+            credentials,
+            log,
+            ct
+        );
         await AnnounceStopAsync(managerClient, credentials.Id, log);
         return ExitCode.Ok;
     }
@@ -57,14 +92,21 @@ internal sealed partial class StandaloneWorkerRunner(WorkerSettings settings, Ur
         }
     }
 
-    private async Task RunPartsAsync(IReadOnlyList<BackgroundService> components, ServerComponentSupervisor supervisor, NodeCredentials credentials, ILogger log, CancellationToken ct)
+    private async Task RunPartsAsync(
+        IReadOnlyList<BackgroundService> components,
+        ServerComponentSupervisor supervisor,
+        NodeCredentials credentials,
+        ILogger log,
+        CancellationToken ct
+    )
     {
         using var running = new CancellationTokenSource();
         var retained = components.Select(component => supervisor.SuperviseAsync(component, running.Token)).ToList();
         LogReady(log, credentials.Name, credentials.Id, string.Join(", ", credentials.Managers));
         await SystemdNotifier.NotifyAsync("READY=1", environment.Variable);
 
-        await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await SystemdNotifier.NotifyAsync("STOPPING=1", environment.Variable);
         using var timeoutCts = new CancellationTokenSource(ShutdownTimeout);
         await running.CancelAsync();

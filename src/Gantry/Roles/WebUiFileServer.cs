@@ -13,8 +13,11 @@ internal static class WebUiFileServer
     private const string CompressedSuffix = ".br";
     private const string Index = "index.html";
 
-    /// <summary>Scripts run only from files of ours. Styles come from there too, or from those scripts, which know the nonce.</summary>
-    private const string Policy = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; img-src 'self' data:; base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
+    /// <summary>
+    /// Scripts run only from files of ours. Styles come from there too, or from those scripts, which know the nonce.
+    /// </summary>
+    private const string Policy =
+        "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; img-src 'self' data:; base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
 
     /// <summary>Stands for the nonce in <c>index.html</c>.</summary>
     private const string NonceMark = "STYLE_NONCE";
@@ -36,17 +39,24 @@ internal static class WebUiFileServer
     public static Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         var path = http.Request.Path.Value ?? "/";
-        if (http.Connection.LocalIpAddress is null || http.Request.Method != HttpMethods.Get || http.Request.Path.StartsWithSegments("/v1"))
+        if (
+            http.Connection.LocalIpAddress is null
+            || http.Request.Method != HttpMethods.Get
+            || http.Request.Path.StartsWithSegments("/v1")
+        )
             return next(http);
         if (path != $"/{Index}" && Open(path[1..]) is { } file)
             return SendAsync(http, path, file);
 
         // The names of nodes and services may have dots, as those of files do.
-        var isPage = !Path.HasExtension(path) || $"{http.Request.Headers.Accept}".Contains("text/html", StringComparison.Ordinal);
+        var isPage =
+            !Path.HasExtension(path)
+            || $"{http.Request.Headers.Accept}".Contains("text/html", StringComparison.Ordinal);
         return isPage && Open(Index) is { } index ? SendPageAsync(http, index) : next(http);
     }
 
-    private static Stream? Open(string name) => typeof(WebUiFileServer).Assembly.GetManifestResourceStream($"{Prefix}{name}{CompressedSuffix}");
+    private static Stream? Open(string name) =>
+        typeof(WebUiFileServer).Assembly.GetManifestResourceStream($"{Prefix}{name}{CompressedSuffix}");
 
     private static IHeaderDictionary AddSecurityHeaders(HttpResponse response, string policy)
     {
@@ -62,7 +72,10 @@ internal static class WebUiFileServer
         var nonce = RandomNumberGenerator.GetHexString(32);
         AddSecurityHeaders(http.Response, $"{Policy}; style-src 'self' 'nonce-{nonce}'").CacheControl = "no-cache";
         http.Response.ContentType = "text/html; charset=utf-8";
-        await http.Response.WriteAsync((await reader.ReadToEndAsync(http.RequestAborted)).Replace(NonceMark, nonce, StringComparison.Ordinal), http.RequestAborted);
+        await http.Response.WriteAsync(
+            (await reader.ReadToEndAsync(http.RequestAborted)).Replace(NonceMark, nonce, StringComparison.Ordinal),
+            http.RequestAborted
+        );
     }
 
     private static async Task SendAsync(HttpContext http, string path, Stream file)
@@ -72,7 +85,10 @@ internal static class WebUiFileServer
         headers.ETag = Tag;
 
         // Names like dotnet.native.rw4kynp763.wasm change with the content.
-        headers.CacheControl = path.StartsWith("/_framework/", StringComparison.Ordinal) && path.Count(c => c == '.') > 2 ? "max-age=31536000, immutable" : "no-cache";
+        headers.CacheControl =
+            path.StartsWith("/_framework/", StringComparison.Ordinal) && path.Count(c => c == '.') > 2
+                ? "max-age=31536000, immutable"
+                : "no-cache";
         if (http.Request.Headers.IfNoneMatch == Tag)
         {
             http.Response.StatusCode = StatusCodes.Status304NotModified;

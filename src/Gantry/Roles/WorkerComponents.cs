@@ -35,33 +35,106 @@ internal sealed class WorkerComponents : IDisposable
 
     /// <param name="meshKey">Null if WireGuard is not installed.</param>
     public WorkerComponents(
-        WorkerSettings settings, WorkerIdentity identity, string clusterId, IManagerClient managerClient, WireGuardKey? meshKey, TimeProvider time, ILoggerFactory logs)
+        WorkerSettings settings,
+        WorkerIdentity identity,
+        string clusterId,
+        IManagerClient managerClient,
+        WireGuardKey? meshKey,
+        TimeProvider time,
+        ILoggerFactory logs
+    )
     {
-        Identity = identity with { Process = IdGenerator.CreateSecure().CreateTaskId().ToString(), Mesh = meshKey?.Identity };
+        Identity = identity with
+        {
+            Process = IdGenerator.CreateSecure().CreateTaskId().ToString(),
+            Mesh = meshKey?.Identity,
+        };
         _engine = new DockerEngine(settings.Engine, time);
         var stateFiles = new WorkerStateFiles(settings.DataDirectory, time, logs.CreateLogger<WorkerStateFiles>());
-        var dns = new DnsServer(DnsSettings.Default with { Loopback = settings.DnsListen }, time, new Random(), logs.CreateLogger<DnsServer>());
-        var ports = new PortRouteReconciler(clusterId[..RandomId.ShownLength], logs.CreateLogger<PortRouteReconciler>());
+        var dns = new DnsServer(
+            DnsSettings.Default with
+            {
+                Loopback = settings.DnsListen,
+            },
+            time,
+            new Random(),
+            logs.CreateLogger<DnsServer>()
+        );
+        var ports = new PortRouteReconciler(
+            clusterId[..RandomId.ShownLength],
+            logs.CreateLogger<PortRouteReconciler>()
+        );
         var published = new PublishedBackendAddresses();
-        Routes = new ServiceDiscoveryReconciler(dns, ports, published, stateFiles.Save, time, logs.CreateLogger<ServiceDiscoveryReconciler>());
+        Routes = new ServiceDiscoveryReconciler(
+            dns,
+            ports,
+            published,
+            stateFiles.Save,
+            time,
+            logs.CreateLogger<ServiceDiscoveryReconciler>()
+        );
         var state = stateFiles.LoadRoutes();
         if (state is not null)
             Routes.Restore(state);
 
         var meshName = GetMeshInterfaceName(Identity.Id);
-        var networks = new NodeNetworkProvisioner(_engine, clusterId, UsedSubnetDetector.GetInterfaceRanges, Routes.Follow) { Entries = () => [meshName, .. InterfaceAddressReader.ListInterfaces()] };
-        var mesh = new MeshReconciler(Identity.Id, new MeshInterface(meshName, meshKey), () => Routes.Networks, () => networks.NextMade, Routes.Follow, time, logs.CreateLogger<MeshReconciler>());
+        var networks = new NodeNetworkProvisioner(
+            _engine,
+            clusterId,
+            UsedSubnetDetector.GetInterfaceRanges,
+            Routes.Follow
+        )
+        {
+            Entries = () => [meshName, .. InterfaceAddressReader.ListInterfaces()],
+        };
+        var mesh = new MeshReconciler(
+            Identity.Id,
+            new MeshInterface(meshName, meshKey),
+            () => Routes.Networks,
+            () => networks.NextMade,
+            Routes.Follow,
+            time,
+            logs.CreateLogger<MeshReconciler>()
+        );
         mesh.Restore(state?.Mesh);
         var pulled = new PulledImages(stateFiles.LoadImages(), stateFiles.Save);
-        var images = new NodeImagePuller(_engine, GetRegistryLoginAsync, new ImageTransferClient(_engine, ct => managerClient.OpenImageStreamAsync(Identity.Id, ct), settings.DataDirectory, time), pulled, time, logs.CreateLogger<NodeImagePuller>());
-        var imageCollector = new ImageGarbageCollector(_engine, pulled, HostDiskUsageReader.GetUsedShare, time, logs.CreateLogger<ImageGarbageCollector>());
+        var images = new NodeImagePuller(
+            _engine,
+            GetRegistryLoginAsync,
+            new ImageTransferClient(
+                _engine,
+                ct => managerClient.OpenImageStreamAsync(Identity.Id, ct),
+                settings.DataDirectory,
+                time
+            ),
+            pulled,
+            time,
+            logs.CreateLogger<NodeImagePuller>()
+        );
+        var imageCollector = new ImageGarbageCollector(
+            _engine,
+            pulled,
+            HostDiskUsageReader.GetUsedShare,
+            time,
+            logs.CreateLogger<ImageGarbageCollector>()
+        );
         var usageReader = new ContainerUsageReader(ProcFolder);
         var volumes = new NodeVolumeProvisioner(_engine, clusterId);
         _context = new TaskRunnerContext(
-            _engine, clusterId, images, networks, volumes,
-            new ProbeRunner(_engine, time), new TaskStatusOutbox(), new ContainerStartLimiter(StartsPerCore * Environment.ProcessorCount), Identity)
+            _engine,
+            clusterId,
+            images,
+            networks,
+            volumes,
+            new ProbeRunner(_engine, time),
+            new TaskStatusOutbox(),
+            new ContainerStartLimiter(StartsPerCore * Environment.ProcessorCount),
+            Identity
+        )
         {
-            Files = new TaskSecretFiles(TaskSecretFiles.GetFolder(Identity.Id), (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)),
+            Files = new TaskSecretFiles(TaskSecretFiles.GetFolder(Identity.Id), (kind, name, version, ct) =>
+                managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)
+            ),
             VolumeContents = new VolumeArchiver(_engine, volumes, settings.DataDirectory, time),
             Published = published,
             StartOnSeveralNetworks = dns.Starting.TrackAsync,
@@ -73,17 +146,73 @@ internal sealed class WorkerComponents : IDisposable
         var host = new HostUsageSampler(new HostUsageReader(ProcFolder), new HostIoReader(ProcFolder, "/sys"), time);
         var usage = new TaskUsageSampler(() => Tasks.Current, usageReader, time);
         var imageWatch = new NodeImageWatcher(_engine, time, logs.CreateLogger<NodeImageWatcher>());
-        var statusCollector = new NodeStatusCollector(_context, Engine, imageWatch, () => host.NodeUsage, usage.GetLoads);
-        Ingress = new IngressProcessSupervisor(settings.Ingress, new IngressRuntimeFolder($"{IngressFolders}/{Identity.Id}"), settings.DataDirectory, new IngressSecretResolver((kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)), time, logs.CreateLogger<IngressProcessSupervisor>());
-        var streamHandler = new ManagerStreamRequestHandler(managerClient, Identity, _context, Tasks, new NodeNetworkStatusReader(Routes, ports, mesh, dns, Ingress, Tasks), usage, imageCollector, time, logs.CreateLogger<ManagerStreamRequestHandler>());
+        var statusCollector = new NodeStatusCollector(
+            _context,
+            Engine,
+            imageWatch,
+            () => host.NodeUsage,
+            usage.GetLoads
+        );
+        Ingress = new IngressProcessSupervisor(
+            settings.Ingress,
+            new IngressRuntimeFolder($"{IngressFolders}/{Identity.Id}"),
+            settings.DataDirectory,
+            new IngressSecretResolver(
+                (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)
+            ),
+            time,
+            logs.CreateLogger<IngressProcessSupervisor>()
+        );
+        var streamHandler = new ManagerStreamRequestHandler(
+            managerClient,
+            Identity,
+            _context,
+            Tasks,
+            new NodeNetworkStatusReader(Routes, ports, mesh, dns, Ingress, Tasks),
+            usage,
+            imageCollector,
+            time,
+            logs.CreateLogger<ManagerStreamRequestHandler>()
+        );
         var contact = new ManagerContactTracker(time);
         Session = new WorkerSession(
-            managerClient, Identity, _context, Tasks, Routes, mesh, Ingress, imageCollector, statusCollector, streamHandler, contact, time, logs.CreateLogger<WorkerSession>());
-        Parts = [stateFiles, Tasks, Engine, dns, mesh, Routes, Ingress, host, usage, imageCollector, imageWatch, new ManagerDisconnectMonitor(contact, Tasks, time), new IdleMemoryTrimmer(time), Session];
+            managerClient,
+            Identity,
+            _context,
+            Tasks,
+            Routes,
+            mesh,
+            Ingress,
+            imageCollector,
+            statusCollector,
+            streamHandler,
+            contact,
+            time,
+            logs.CreateLogger<WorkerSession>()
+        );
+        Parts =
+        [
+            stateFiles,
+            Tasks,
+            Engine,
+            dns,
+            mesh,
+            Routes,
+            Ingress,
+            host,
+            usage,
+            imageCollector,
+            imageWatch,
+            new ManagerDisconnectMonitor(contact, Tasks, time),
+            new IdleMemoryTrimmer(time),
+            Session,
+        ];
 
         async Task<EngineRegistryAuth?> GetRegistryLoginAsync(string host, CancellationToken ct)
         {
-            return await managerClient.GetRegistryLoginAsync(Identity.Id, host, ct) is { } login ? EngineRegistryAuth.FromLogin(login) : null;
+            return await managerClient.GetRegistryLoginAsync(Identity.Id, host, ct) is { } login
+                ? EngineRegistryAuth.FromLogin(login)
+                : null;
         }
     }
 

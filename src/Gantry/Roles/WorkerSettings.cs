@@ -8,7 +8,14 @@ namespace Gantry.Roles;
 /// <param name="Advertise">Address or name at which others reach this machine.</param>
 /// <param name="Name">The preferred name of the node.</param>
 /// <param name="MeshPort">UDP port on which other nodes reach this one through WireGuard.</param>
-internal sealed record WorkerSettings(string DataDirectory, EngineAddress Engine, string Advertise, string Name, IPEndPoint? DnsListen, int MeshPort)
+internal sealed record WorkerSettings(
+    string DataDirectory,
+    EngineAddress Engine,
+    string Advertise,
+    string Name,
+    IPEndPoint? DnsListen,
+    int MeshPort
+)
 {
     public IngressListenerSettings Ingress { get; init; } = new(null, null);
 

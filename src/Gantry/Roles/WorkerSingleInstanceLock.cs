@@ -9,14 +9,24 @@ internal static class WorkerSingleInstanceLock
 
     /// <param name="timeout">How long to wait for one that is just ending.</param>
     /// <exception cref="CliException">Another process holds it.</exception>
-    public static async Task<IDisposable> AcquireAsync(string folder, TimeSpan timeout, TimeProvider time, CancellationToken ct)
+    public static async Task<IDisposable> AcquireAsync(
+        string folder,
+        TimeSpan timeout,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
         var since = time.GetTimestamp();
         while (true)
         {
             try
             {
-                return new FileStream(Path.Combine(folder, "worker.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+                return new FileStream(
+                    Path.Combine(folder, "worker.lock"),
+                    FileMode.OpenOrCreate,
+                    FileAccess.ReadWrite,
+                    FileShare.None
+                );
             }
             catch (IOException) when (time.GetElapsedTime(since) < timeout)
             {
@@ -24,7 +34,12 @@ internal static class WorkerSingleInstanceLock
             }
             catch (IOException ex)
             {
-                throw new CliException(ExitCode.Conflict, $"A worker that uses {folder} is already running.", "Stop the worker first, for example with 'systemctl stop gantry-worker'.", ex);
+                throw new CliException(
+                    ExitCode.Conflict,
+                    $"A worker that uses {folder} is already running.",
+                    "Stop the worker first, for example with 'systemctl stop gantry-worker'.",
+                    ex
+                );
             }
         }
     }

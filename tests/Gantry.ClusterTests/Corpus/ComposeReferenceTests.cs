@@ -25,11 +25,18 @@ public sealed class ComposeReferenceTests : IDisposable
         var corpus = CorpusRoot.Find();
         Assert.SkipWhen(corpus is null, "The corpus is not here: set GANTRY_CORPUS.");
         Assert.SkipUnless(
-            (await HostTool.TryRunAsync(Ct, "env", Reference, "version")).ExitCode == 0, $"{Reference} is missing: `./dev install test` needs micromamba for it.");
+            (await HostTool.TryRunAsync(Ct, "env", Reference, "version")).ExitCode == 0,
+            $"{Reference} is missing: `./dev install test` needs micromamba for it."
+        );
 
-        // The corpus has the files of each repository, but not its .git. Without one, five more files need --allow-outside.
+        // The corpus has the files of each repository, but not its .git. Without one, five more files need
+        // --allow-outside.
         await HostTool.RunAsync(Ct, "cp", "-r", Path.Combine(corpus, "files"), _copy.FullName);
-        foreach (var repository in Directory.GetDirectories(Path.Combine(_copy.FullName, "files")).SelectMany(Directory.GetDirectories))
+        foreach (
+            var repository in Directory
+                .GetDirectories(Path.Combine(_copy.FullName, "files"))
+                .SelectMany(Directory.GetDirectories)
+        )
             Directory.CreateDirectory(Path.Combine(repository, ".git"));
 
         var rejected = new ConcurrentBag<string>();
@@ -49,13 +56,24 @@ public sealed class ComposeReferenceTests : IDisposable
     {
         var path = Path.Combine(_copy.FullName, $"{entry["path"]}");
         string[] arguments = program == Reference ? ["-f", path, "config"] : ["stack", "config", "-f", path];
-        var result = await HostTool.TryRunAsync(Ct,
-        [
-            "unshare", "--net", "env", "-i", "-C", Path.GetDirectoryName(path)!, "HOME=/nonexistent",
-            .. ((string[])["PATH", "DOTNET_ROOT"]).Select(name => $"{name}={Environment.GetEnvironmentVariable(name)}"),
-            .. entry["required_vars"]!.AsArray().Select(name => $"{name}=req_{$"{name}".ToLowerInvariant()}"),
-            program, .. arguments,
-        ]);
+        var result = await HostTool.TryRunAsync(
+            Ct,
+            [
+                "unshare",
+                "--net",
+                "env",
+                "-i",
+                "-C",
+                Path.GetDirectoryName(path)!,
+                "HOME=/nonexistent",
+                .. ((string[])["PATH", "DOTNET_ROOT"]).Select(name =>
+                    $"{name}={Environment.GetEnvironmentVariable(name)}"
+                ),
+                .. entry["required_vars"]!.AsArray().Select(name => $"{name}=req_{$"{name}".ToLowerInvariant()}"),
+                program,
+                .. arguments,
+            ]
+        );
         Assert.DoesNotContain("Unexpected error", $"{result}", StringComparison.Ordinal);
         return result.ExitCode == 0;
     }

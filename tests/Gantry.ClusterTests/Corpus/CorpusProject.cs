@@ -20,15 +20,23 @@ internal sealed class CorpusProject : IDisposable
         File = Path.Combine(_folder.FullName, Path.GetFileName(composeFile));
         var dotenv = Path.Combine(_folder.FullName, ".env");
         var required = string.Concat(requiredVariables.Select(v => $"{v}=req_{v.ToLowerInvariant()}\n"));
-        System.IO.File.WriteAllText(EnvFile, required + (System.IO.File.Exists(dotenv) ? System.IO.File.ReadAllText(dotenv) : ""));
+        System.IO.File.WriteAllText(
+            EnvFile,
+            required + (System.IO.File.Exists(dotenv) ? System.IO.File.ReadAllText(dotenv) : "")
+        );
     }
 
     /// <summary>A copy of the file's folder, with the variables that the file requires.</summary>
     public static CorpusProject Create(string root, string path)
     {
         using var index = JsonDocument.Parse(System.IO.File.ReadAllText(Path.Combine(root, "index.json")));
-        var entry = index.RootElement.EnumerateArray().Single(e => e.GetProperty("path").GetString() == $"files/{path}");
-        return new CorpusProject(Path.Combine(root, "files", path), [.. entry.GetProperty("required_vars").EnumerateArray().Select(v => v.GetString()!)]);
+        var entry = index
+            .RootElement.EnumerateArray()
+            .Single(e => e.GetProperty("path").GetString() == $"files/{path}");
+        return new CorpusProject(
+            Path.Combine(root, "files", path),
+            [.. entry.GetProperty("required_vars").EnumerateArray().Select(v => v.GetString()!)]
+        );
     }
 
     public string Folder => _folder.FullName;

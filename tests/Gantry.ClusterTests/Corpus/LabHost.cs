@@ -20,7 +20,10 @@ public sealed class LabHost : IAsyncLifetime
         var ct = TestContext.Current.CancellationToken;
         _network = await HostNamespace.CreateAsync(ct);
         _engine = await OwnEngine.StartAsync(ct, host: _network);
-        _server = await ServerProcess.StartAsync(new ServerPlace(_engine.Engine, _engine.SocketPath) { Host = _network, EngineGoesToo = true }, ct);
+        _server = await ServerProcess.StartAsync(
+            new ServerPlace(_engine.Engine, _engine.SocketPath) { Host = _network, EngineGoesToo = true },
+            ct
+        );
     }
 
     public async ValueTask DisposeAsync()

@@ -10,9 +10,10 @@ namespace Gantry.ClusterTests.Corpus;
 
 /// <summary>
 /// Images for other people's stacks where no registry answers. The rule: every image that a file names, but for busybox
-/// itself, is one and the same. It is busybox, and each program that an entrypoint or a health check of the file names is a
-/// stub there; of those that a script under <c>entrypoint: [sh, -c]</c> names, the ones that busybox lacks. As the service's own process the stub runs until it is asked to stop, or, when it is to migrate something,
-/// ends well at once; as a health check it says what such checks look for and ends well. Nothing in the file is changed.
+/// itself, is one and the same. It is busybox, and each program that an entrypoint or a health check of the file names
+/// is a stub there; of those that a script under <c>entrypoint: [sh, -c]</c> names, the ones that busybox lacks. As the
+/// service's own process the stub runs until it is asked to stop, or, when it is to migrate something, ends well at
+/// once; as a health check it says what such checks look for and ends well. Nothing in the file is changed.
 /// </summary>
 internal static partial class StandIns
 {
@@ -37,7 +38,12 @@ internal static partial class StandIns
         await using var tar = await TarAsync(stack, ct);
         var name = $"stand-in-{stack.Name}";
         await engine.Engine.Images.ImportAsync(tar, name, "1", [$"ENTRYPOINT [\"/{StubPath}\"]"], ct);
-        foreach (var image in stack.Services.Select(s => s.Container.Image).Where(i => !i.StartsWith("busybox", StringComparison.Ordinal)).Distinct())
+        foreach (
+            var image in stack
+                .Services.Select(s => s.Container.Image)
+                .Where(i => !i.StartsWith("busybox", StringComparison.Ordinal))
+                .Distinct()
+        )
             await engine.DockerAsync(ct, "tag", $"{name}:1", image);
     }
 
@@ -58,9 +64,15 @@ internal static partial class StandIns
             }
 
             using var script = new MemoryStream(Encoding.ASCII.GetBytes(Stub));
-            await writer.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, StubPath) { Mode = Executable, DataStream = script }, ct);
+            await writer.WriteEntryAsync(
+                new PaxTarEntry(TarEntryType.RegularFile, StubPath) { Mode = Executable, DataStream = script },
+                ct
+            );
             foreach (var path in stubs.Union(scripted).Where(p => p is not ("bin/sh" or "bin/grep" or "bin/test")))
-                await writer.WriteEntryAsync(new PaxTarEntry(TarEntryType.SymbolicLink, path) { LinkName = $"/{StubPath}" }, ct);
+                await writer.WriteEntryAsync(
+                    new PaxTarEntry(TarEntryType.SymbolicLink, path) { LinkName = $"/{StubPath}" },
+                    ct
+                );
         }
 
         tar.Position = 0;
@@ -84,9 +96,13 @@ internal static partial class StandIns
 
     // Words of the shell's own among them do no harm: it never looks for a file of their name.
     private static IEnumerable<string> GetScriptCommands(ServiceSpec service) =>
-        (service.Container.Entrypoint ?? []).Concat(service.Container.Command ?? []).ToList() is ["sh" or "/bin/sh", "-c", var script, ..] ? FirstWords(script) : [];
+        (service.Container.Entrypoint ?? []).Concat(service.Container.Command ?? []).ToList()
+            is ["sh" or "/bin/sh", "-c", var script, ..]
+            ? FirstWords(script)
+            : [];
 
-    private static IEnumerable<string> FirstWords(string script) => FirstWord().Matches(script).Select(m => m.Groups[1].Value);
+    private static IEnumerable<string> FirstWords(string script) =>
+        FirstWord().Matches(script).Select(m => m.Groups[1].Value);
 
     // What a shell starts: the word at the beginning of a line, and after each ; | and &.
     [GeneratedRegex(@"(?:^|[;|&(\n])\s*([a-z/][\w./-]*)")]

@@ -10,7 +10,10 @@ using Gantry.Tests.Compose;
 
 namespace Gantry.ClusterTests.Corpus;
 
-/// <summary>Stacks that other people wrote, as they are: deployed, healthy in the order that they ask for, and gone without a trace.</summary>
+/// <summary>
+/// Stacks that other people wrote, as they are: deployed, healthy in the order that they ask for, and gone without a
+/// trace.
+/// </summary>
 public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -35,21 +38,47 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         await StandIns.MakeAsync(host.Engine, stack, Ct);
         var before = await TracesAsync();
 
-        (await GantryAsync("deploy", stack.Name, "-f", project.File, "--yes", "--resolve-image", "never", "--timeout", "5m", "--env-file", project.EnvFile)).Expect(0);
+        (
+            await GantryAsync(
+                "deploy",
+                stack.Name,
+                "-f",
+                project.File,
+                "--yes",
+                "--resolve-image",
+                "never",
+                "--timeout",
+                "5m",
+                "--env-file",
+                project.EnvFile
+            )
+        ).Expect(0);
 
         foreach (var service in stack.Services)
             await AssertOrderAsync(stack, service);
         var during = await TracesAsync();
-        Assert.All(["containers", "networks", "rules", "mounts", "lists", "records"], kind => Assert.NotEqual(before[kind], during[kind]));
+        Assert.All(["containers", "networks", "rules", "mounts", "lists", "records"], kind =>
+            Assert.NotEqual(before[kind], during[kind])
+        );
         (await GantryAsync("stack", "rm", stack.Name, "--volumes", "--yes")).Expect(0);
-        await Eventually.HoldsAsync(async _ => DescribeChanges(before, await TracesAsync()).Length == 0, Eventually.WaitTimeout, async () => $"all is as before. {DescribeChanges(before, await TracesAsync())}", Ct);
+        await Eventually.HoldsAsync(
+            async _ => DescribeChanges(before, await TracesAsync()).Length == 0,
+            Eventually.WaitTimeout,
+            async () => $"all is as before. {DescribeChanges(before, await TracesAsync())}",
+            Ct
+        );
     }
 
     private async Task<StackSpec> ReadAsync(CorpusProject project)
     {
         var name = RandomStack.Named("known");
-        var config = (await GantryAsync("stack", "config", "-f", project.File, name, "--env-file", project.EnvFile)).Expect(0).Output;
-        var bundle = new Bundle([new BundleFile("compose.yaml", config)], [], new Dictionary<string, string>(), []) { ProjectDirectory = project.Folder };
+        var config = (await GantryAsync("stack", "config", "-f", project.File, name, "--env-file", project.EnvFile))
+            .Expect(0)
+            .Output;
+        var bundle = new Bundle([new BundleFile("compose.yaml", config)], [], new Dictionary<string, string>(), [])
+        {
+            ProjectDirectory = project.Folder,
+        };
         return Assert.IsType<ComposeReadResult.ValidStack>(ComposeReader.Read(name, bundle)).Stack;
     }
 
@@ -63,7 +92,10 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
             foreach (var other in await InspectAsync(stack.Name, dependency.Service))
             {
                 var met = await FindMetAtAsync(dependency.Condition, other);
-                Assert.True(met <= started, $"{service.Name} started at {started:O}, before {dependency.Service} was {dependency.Condition} at {met:O}.");
+                Assert.True(
+                    met <= started,
+                    $"{service.Name} started at {started:O}, before {dependency.Service} was {dependency.Condition} at {met:O}."
+                );
             }
         }
 
@@ -78,12 +110,18 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
             return Time(container, "FinishedAt");
 
         // A real image may bring a check that the file does not name; its stand-in has none.
-        if (condition is not DependencyCondition.Healthy || !container.GetProperty("State").TryGetProperty("Health", out var health))
+        if (
+            condition is not DependencyCondition.Healthy
+            || !container.GetProperty("State").TryGetProperty("Health", out var health)
+        )
             return Time(container, "StartedAt");
 
         // The worker runs the check before the engine does, so the engine's log lacks the first pass.
         const string ReadTime = $"busybox stat -c %y {StandIns.CheckedFile} 2>/dev/null; true";
-        if (await DockerAsync("exec", container.GetProperty("Id").GetString()!, "sh", "-c", ReadTime) is { Length: > 0 } passed)
+        if (
+            await DockerAsync("exec", container.GetProperty("Id").GetString()!, "sh", "-c", ReadTime) is
+            { Length: > 0 } passed
+        )
             return DateTimeOffset.Parse(passed, CultureInfo.InvariantCulture);
 
         // The check uses only programs of busybox.
@@ -92,20 +130,32 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
 
     private async Task<IReadOnlyList<JsonElement>> InspectAsync(string stack, string service)
     {
-        var ids = await DockerAsync("ps", "-aq", "--filter", $"label=dev.gantry.stack={stack}", "--filter", $"label=dev.gantry.service={service}");
+        var ids = await DockerAsync(
+            "ps",
+            "-aq",
+            "--filter",
+            $"label=dev.gantry.stack={stack}",
+            "--filter",
+            $"label=dev.gantry.service={service}"
+        );
         Assert.NotEqual("", ids);
         using var states = JsonDocument.Parse(await DockerAsync(["inspect", .. ids.Split('\n')]));
         return [.. states.RootElement.EnumerateArray().Select(c => c.Clone())];
     }
 
     private static DateTimeOffset Time(JsonElement container, string member) =>
-        DateTimeOffset.Parse(container.GetProperty("State").GetProperty(member).GetString()!, CultureInfo.InvariantCulture);
+        DateTimeOffset.Parse(
+            container.GetProperty("State").GetProperty(member).GetString()!,
+            CultureInfo.InvariantCulture
+        );
 
     // On the engine, in the kernel, and in our own data, which keeps what happened but nothing that is.
     private async Task<Dictionary<string, string>> TracesAsync()
     {
         string[] places = [host.Engine.Folder, host.Server.Folder];
-        var mounts = (await File.ReadAllLinesAsync(host.Engine.MountsPath, Ct)).Select(l => l.Split(' ')[1]).Where(m => places.Any(p => m.StartsWith(p, StringComparison.Ordinal)));
+        var mounts = (await File.ReadAllLinesAsync(host.Engine.MountsPath, Ct))
+            .Select(l => l.Split(' ')[1])
+            .Where(m => places.Any(p => m.StartsWith(p, StringComparison.Ordinal)));
         return new()
         {
             ["containers"] = await DockerAsync("ps", "-aq", "--no-trunc"),
@@ -116,12 +166,23 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
             ["mounts"] = string.Join('\n', mounts.Order(StringComparer.Ordinal)),
             ["lists"] = await ListsAsync(),
             ["records"] = Records(),
-            ["files"] = string.Join('\n', Directory.EnumerateFiles(host.Server.DataDirectory, "*", SearchOption.AllDirectories).Where(f => Path.GetExtension(f) is not (".log" or ".sealed")).Order(StringComparer.Ordinal)),
+            ["files"] = string.Join(
+                '\n',
+                Directory
+                    .EnumerateFiles(host.Server.DataDirectory, "*", SearchOption.AllDirectories)
+                    .Where(f => Path.GetExtension(f) is not (".log" or ".sealed"))
+                    .Order(StringComparer.Ordinal)
+            ),
         };
     }
 
     private static string DescribeChanges(Dictionary<string, string> before, Dictionary<string, string> current) =>
-        string.Join('\n', before.Where(b => current[b.Key] != b.Value).Select(b => $"--- {b.Key} were\n{b.Value}\n--- and are\n{current[b.Key]}"));
+        string.Join(
+            '\n',
+            before
+                .Where(b => current[b.Key] != b.Value)
+                .Select(b => $"--- {b.Key} were\n{b.Value}\n--- and are\n{current[b.Key]}")
+        );
 
     private async Task<string> ListsAsync()
     {
@@ -143,7 +204,11 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         var counts = new List<string>();
         while (rows.Step())
         {
-            if ((StoredObjectKind)rows.GetInt64(0) is not (StoredObjectKind.Deployment or StoredObjectKind.EventSeal) and var kind)
+            if (
+                (StoredObjectKind)rows.GetInt64(0)
+                is not (StoredObjectKind.Deployment or StoredObjectKind.EventSeal)
+                    and var kind
+            )
                 counts.Add($"{rows.GetInt64(1)} {kind}");
         }
 

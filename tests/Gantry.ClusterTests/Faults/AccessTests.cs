@@ -17,11 +17,15 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
         Assert.Equal(HttpStatusCode.OK, await GetStatusAsync("/v1/system", Bearer(Token)));
 
     [Fact]
-    public async Task No_token_is_refused() => Assert.Equal(HttpStatusCode.Unauthorized, await GetStatusAsync("/v1/system", null));
+    public async Task No_token_is_refused() =>
+        Assert.Equal(HttpStatusCode.Unauthorized, await GetStatusAsync("/v1/system", null));
 
     [Fact]
     public async Task A_wrong_token_is_refused() =>
-        Assert.Equal(HttpStatusCode.Unauthorized, await GetStatusAsync("/v1/system", Bearer(new string([.. Token.Reverse()]))));
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await GetStatusAsync("/v1/system", Bearer(new string([.. Token.Reverse()])))
+        );
 
     [Theory]
     [InlineData("token")]
@@ -36,7 +40,9 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
     [Fact]
     public void Whoever_may_not_read_the_files_of_root_cannot_read_keys_state_or_token()
     {
-        var files = Directory.EnumerateFiles(_server.DataDirectory, "*", SearchOption.AllDirectories).Append(_server.ConfigPath);
+        var files = Directory
+            .EnumerateFiles(_server.DataDirectory, "*", SearchOption.AllDirectories)
+            .Append(_server.ConfigPath);
 
         Assert.Equal(UnixFileMode.None, File.GetUnixFileMode(_server.DataDirectory) & OfOthers);
         Assert.All(files, f => Assert.Equal(UnixFileMode.None, File.GetUnixFileMode(f) & OfOthers));
@@ -49,11 +55,19 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
         var ct = TestContext.Current.CancellationToken;
         var admin = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" };
         (await admin.RunAsync(ct, "user", "create", "ci", "--role", "viewer", "--no-password")).Expect(0);
-        var token = (await admin.RunAsync(ct, "token", "create", "for-this-test", "--user", "ci")).Expect(0).Output.Trim();
+        var token = (await admin.RunAsync(ct, "token", "create", "for-this-test", "--user", "ci"))
+            .Expect(0)
+            .Output.Trim();
         Assert.Equal(HttpStatusCode.OK, await GetStatusAsync("/v1/system", Bearer(token)));
 
-        Assert.Equal(0, (await HostTool.TryRunAsync(ct, "grep", "-rlaF", "for-this-test", _server.DataDirectory)).ExitCode);
-        Assert.Equal(1, (await HostTool.TryRunAsync(ct, "grep", "-rlaF", token.Split('-')[^1], _server.DataDirectory)).ExitCode);
+        Assert.Equal(
+            0,
+            (await HostTool.TryRunAsync(ct, "grep", "-rlaF", "for-this-test", _server.DataDirectory)).ExitCode
+        );
+        Assert.Equal(
+            1,
+            (await HostTool.TryRunAsync(ct, "grep", "-rlaF", token.Split('-')[^1], _server.DataDirectory)).ExitCode
+        );
         Assert.DoesNotContain(token.Split('-')[^1], _server.Log, StringComparison.Ordinal);
     }
 
@@ -61,9 +75,14 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
     [Fact]
     public async Task A_body_of_100_MiB_is_refused()
     {
-        var status = await HostTool.RunAsync(TestContext.Current.CancellationToken, "sh", "-c", $"""
+        var status = await HostTool.RunAsync(
+            TestContext.Current.CancellationToken,
+            "sh",
+            "-c",
+            $"""
             head -c 100M /dev/zero | tr '\0' ' ' | curl -s -o /dev/null -w '%{"{http_code}"}' --unix-socket {_server.SocketPath} -T - -H 'Content-Type: application/json' http://localhost/v1/stacks/large || true
-            """);
+            """
+        );
 
         Assert.Equal("413", status);
     }
@@ -78,19 +97,47 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
         (await admin.RunAsync(ct, "token", "create", "first\r\nforged-name\u001b[2K", "--user", "eve")).Expect(0);
         var compose = Path.Combine(_server.Folder, "idle.yaml");
         await File.WriteAllTextAsync(compose, "services: {web: {image: 'busybox:1.36', deploy: {replicas: 0}}}", ct);
-        (await admin.RunAsync(ct, "deploy", "noted", "-f", compose, "--yes", "--message", "first\r\nforged-message\u001b[2K")).Expect(0);
+        (
+            await admin.RunAsync(
+                ct,
+                "deploy",
+                "noted",
+                "-f",
+                compose,
+                "--yes",
+                "--message",
+                "first\r\nforged-message\u001b[2K"
+            )
+        ).Expect(0);
 
-        foreach (var format in (string[][])[[], ["-o", "json"]])
+        foreach (
+            var format in (string[][])
+                [
+                    [],
+                    ["-o", "json"],
+                ]
+        )
         {
-            var displayText = (await admin.RunAsync(ct, ["events", "--since", "1h", "--until", "0s", .. format])).Expect(0).Output;
-            Assert.All(["forged-name", "forged-message"], text => Assert.Contains(text, displayText, StringComparison.Ordinal));
+            var displayText = (await admin.RunAsync(ct, ["events", "--since", "1h", "--until", "0s", .. format]))
+                .Expect(0)
+                .Output;
+            Assert.All(["forged-name", "forged-message"], text =>
+                Assert.Contains(text, displayText, StringComparison.Ordinal)
+            );
             Assert.DoesNotContain(displayText, c => c is '\r' or '\u001b');
-            Assert.All(displayText.Split('\n').Where(l => l.Contains("forged", StringComparison.Ordinal)), line => Assert.Contains("first", line, StringComparison.Ordinal));
+            Assert.All(displayText.Split('\n').Where(l => l.Contains("forged", StringComparison.Ordinal)), line =>
+                Assert.Contains("first", line, StringComparison.Ordinal)
+            );
         }
     }
 
-    private const UnixFileMode OfOthers = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute
-        | UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute;
+    private const UnixFileMode OfOthers =
+        UnixFileMode.OtherRead
+        | UnixFileMode.OtherWrite
+        | UnixFileMode.OtherExecute
+        | UnixFileMode.GroupRead
+        | UnixFileMode.GroupWrite
+        | UnixFileMode.GroupExecute;
 
     private string Token => Context.Token ?? throw new InvalidOperationException("The context file holds no token.");
 

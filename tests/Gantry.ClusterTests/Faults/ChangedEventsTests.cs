@@ -20,7 +20,11 @@ public sealed class ChangedEventsTests(LocalEngine engine)
             (await GantryAsync(server, "user", "create", user, "--role", "viewer", "--no-password")).Expect(0);
         await server.TerminateAsync(Ct);
         await server.StartAgainAsync(Ct);
-        Assert.StartsWith("All ", (await GantryAsync(server, "event", "verify")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "All ",
+            (await GantryAsync(server, "event", "verify")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         await server.TerminateAsync(Ct);
 
         SqliteLibraryLoader.EnsureLoaded();

@@ -14,15 +14,29 @@ public sealed class ConcurrentDeployTests(SharedServer shared) : IClassFixture<S
         var stack = RandomStack.Named("race");
         const int Clients = 12;
 
-        var answers = await Task.WhenAll(Enumerable.Range(1, Clients).Select(n => _server.Api.TryDeployAsync(stack, Composes.Sleeper(tag: $"{n}"), ct)));
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "race is in service", ct);
+        var answers = await Task.WhenAll(
+            Enumerable
+                .Range(1, Clients)
+                .Select(n => _server.Api.TryDeployAsync(stack, Composes.Sleeper(tag: $"{n}"), ct))
+        );
+        await _server.UntilAsync(
+            token => _server.IsInServiceAsync(stack, token),
+            Eventually.WaitTimeout,
+            "race is in service",
+            ct
+        );
 
         Assert.All(answers, a => Assert.True(a.IsAccepted, ServerApi.Describe(a.Problem)));
-        var deployments = await Task.WhenAll(answers.Select(a => _server.Api.DeploymentAsync(a.Change!.DeploymentId!.Value, ct)));
+        var deployments = await Task.WhenAll(
+            answers.Select(a => _server.Api.DeploymentAsync(a.Change!.DeploymentId!.Value, ct))
+        );
         Assert.Equal(Enumerable.Range(1, Clients), deployments.Select(d => d.ToRevision).Order());
         var last = deployments.Select((d, n) => (d.ToRevision, Tag: n + 1)).MaxBy(d => d.ToRevision);
         Assert.Equal(Clients, (await _server.Api.StacksAsync(ct)).Items.Single(s => s.Name == stack).Revision);
-        var running = await _server.Cluster.InspectAsync((await _server.Cluster.RunningAsync(stack, ct)).Single().Id, ct);
+        var running = await _server.Cluster.InspectAsync(
+            (await _server.Cluster.RunningAsync(stack, ct)).Single().Id,
+            ct
+        );
         Assert.Contains($"TAG={last.Tag}", running.Config.Env ?? []);
     }
 
@@ -35,7 +49,11 @@ public sealed class ConcurrentDeployTests(SharedServer shared) : IClassFixture<S
 
         var seen = await _server.Api.TagAsync(stack, ct);
 
-        var answers = await Task.WhenAll(Enumerable.Range(1, 50).Select(n => _server.Api.TryDeployAsync(stack, Composes.Sleeper(tag: $"{n}"), ct, seen)));
+        var answers = await Task.WhenAll(
+            Enumerable
+                .Range(1, 50)
+                .Select(n => _server.Api.TryDeployAsync(stack, Composes.Sleeper(tag: $"{n}"), ct, seen))
+        );
 
         Assert.Single(answers, a => a.IsAccepted);
         Assert.All(answers.Where(a => !a.IsAccepted), a => Assert.Equal(HttpStatusCode.PreconditionFailed, a.Status));

@@ -13,8 +13,11 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public void Owner_and_group_may_open_it_and_nobody_else() => Assert.Equal(
-        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite, File.GetUnixFileMode(_server.SocketPath));
+    public void Owner_and_group_may_open_it_and_nobody_else() =>
+        Assert.Equal(
+            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite,
+            File.GetUnixFileMode(_server.SocketPath)
+        );
 
     [Fact]
     public async Task What_a_killed_server_left_is_replaced()
@@ -43,7 +46,9 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
     [Fact]
     public async Task A_second_server_on_the_same_data_is_refused_and_the_first_goes_on()
     {
-        var rejected = (await SecondAsync(_server.DataDirectory, Path.Combine(_server.Folder, "another"))).Expect(StoreRefused);
+        var rejected = (await SecondAsync(_server.DataDirectory, Path.Combine(_server.Folder, "another"))).Expect(
+            StoreRefused
+        );
 
         Assert.Contains("is in use by another process", rejected.Errors, StringComparison.Ordinal);
         Assert.Contains("--data-dir", rejected.Errors, StringComparison.Ordinal);
@@ -62,6 +67,19 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
         Assert.Equal("mine", await File.ReadAllTextAsync(file, Ct));
     }
 
-    private Task<CommandOutcome> SecondAsync(string data, string socket) => new GantryCommand(_server.Folder).RunAsync(
-        Ct, "server", "--data-dir", data, "--socket", socket, "--api-listen", $"127.0.0.1:{Ports.Free()}", "--telemetry-listen", $"127.0.0.1:{Ports.Free()}", "--dns-listen", "off");
+    private Task<CommandOutcome> SecondAsync(string data, string socket) =>
+        new GantryCommand(_server.Folder).RunAsync(
+            Ct,
+            "server",
+            "--data-dir",
+            data,
+            "--socket",
+            socket,
+            "--api-listen",
+            $"127.0.0.1:{Ports.Free()}",
+            "--telemetry-listen",
+            $"127.0.0.1:{Ports.Free()}",
+            "--dns-listen",
+            "off"
+        );
 }

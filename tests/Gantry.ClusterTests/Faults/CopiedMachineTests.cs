@@ -5,7 +5,9 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>A machine is made from the image of one that is a node already: its data folder has that node's key.</summary>
+/// <summary>
+/// A machine is made from the image of one that is a node already: its data folder has that node's key.
+/// </summary>
 public sealed class CopiedMachineTests
 {
     private static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
@@ -23,7 +25,12 @@ public sealed class CopiedMachineTests
 
         copy.StartAgain();
         var rejection = $"{first.Machine.Address} is connected, so {copy.Machine.Address} was rejected";
-        await Eventually.HoldsAsync(_ => Task.FromResult(copy.Log.Contains(rejection, StringComparison.Ordinal)), Within, () => cluster.StoryAsync("the copy is refused"), ct);
+        await Eventually.HoldsAsync(
+            _ => Task.FromResult(copy.Log.Contains(rejection, StringComparison.Ordinal)),
+            Within,
+            () => cluster.StoryAsync("the copy is refused"),
+            ct
+        );
 
         Assert.DoesNotContain("Connection to the manager lost", first.Log, StringComparison.Ordinal);
         await copy.KillAsync(ct);
@@ -31,7 +38,13 @@ public sealed class CopiedMachineTests
         File.Delete(Path.Combine(copy.DataDirectory, "node.json"));
         copy.StartWith(await cluster.TokenAsync(uses: 1, ct));
         await Eventually.HoldsAsync(
-            async token => await cluster.NodesAsync(token) is { } nodes && nodes.GetValueOrDefault($"{copy.Machine.Name}-2") == NodeState.Ready && nodes[first.Machine.Name] == NodeState.Ready,
-            Within, () => cluster.StoryAsync("both are nodes"), ct);
+            async token =>
+                await cluster.NodesAsync(token) is { } nodes
+                && nodes.GetValueOrDefault($"{copy.Machine.Name}-2") == NodeState.Ready
+                && nodes[first.Machine.Name] == NodeState.Ready,
+            Within,
+            () => cluster.StoryAsync("both are nodes"),
+            ct
+        );
     }
 }

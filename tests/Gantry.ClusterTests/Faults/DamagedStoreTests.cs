@@ -56,7 +56,18 @@ public sealed class DamagedStoreTests(LocalEngine engine)
     {
         var ct = TestContext.Current.CancellationToken;
         await using var server = await ServerProcess.StartAsync(engine, ct);
-        (await new GantryCommand(server.Folder).RunAsync(ct, "--host", $"unix://{server.SocketPath}", "secret", "set", "key", "--generate", "8")).Expect(0);
+        (
+            await new GantryCommand(server.Folder).RunAsync(
+                ct,
+                "--host",
+                $"unix://{server.SocketPath}",
+                "secret",
+                "set",
+                "key",
+                "--generate",
+                "8"
+            )
+        ).Expect(0);
         await server.TerminateAsync(ct);
         var path = Path.Combine(server.DataDirectory, "keys", key);
         if (key == "master.key")
@@ -73,7 +84,8 @@ public sealed class DamagedStoreTests(LocalEngine engine)
         Assert.Equal(bytes, await BytesAsync(server.DataDirectory, ct));
     }
 
-    // SQLite keeps user_version in four bytes of the header. source: https://www.sqlite.org/fileformat.html#user_version_number
+    // SQLite keeps user_version in four bytes of the header. source:
+    // https://www.sqlite.org/fileformat.html#user_version_number
     private static async Task RaiseSchemaAsync(string path, CancellationToken ct)
     {
         var content = await File.ReadAllBytesAsync(path, ct);
@@ -94,7 +106,9 @@ public sealed class DamagedStoreTests(LocalEngine engine)
     {
         var files = new List<string>();
         foreach (var path in Directory.EnumerateFiles(folder, "state.db*").Order(StringComparer.Ordinal))
-            files.Add($"{Path.GetFileName(path)} {Convert.ToHexString(SHA256.HashData(await File.ReadAllBytesAsync(path, ct)))}");
+            files.Add(
+                $"{Path.GetFileName(path)} {Convert.ToHexString(SHA256.HashData(await File.ReadAllBytesAsync(path, ct)))}"
+            );
         return files;
     }
 }

@@ -14,18 +14,30 @@ public sealed class EngineRestartTests
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("restarted");
         await using var engine = await OwnEngine.StartAsync(ct);
-        await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.SocketPath) { EngineGoesToo = true }, ct);
+        await using var server = await ServerProcess.StartAsync(
+            new ServerPlace(engine.Engine, engine.SocketPath) { EngineGoesToo = true },
+            ct
+        );
         await server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 4), ct);
         var before = await server.Cluster.RunningAsync(stack, ct);
 
         await engine.StopAsync(ct);
         await server.UntilAsync(
-            async token => (await server.Api.NodesAsync(token)).Items.Single().State == NodeState.EngineDown, BackTimeout, "the engine is missed", ct);
+            async token => (await server.Api.NodesAsync(token)).Items.Single().State == NodeState.EngineDown,
+            BackTimeout,
+            "the engine is missed",
+            ct
+        );
         await engine.StartAgainAsync(ct);
         await using var sampler = new InvariantSampler(server.Cluster);
         await server.UntilAsync(
-            async token => await server.IsInServiceAsync(stack, token) && (await server.Cluster.RunningAsync(stack, token)).Count == 4,
-            BackTimeout, "all four run again", ct);
+            async token =>
+                await server.IsInServiceAsync(stack, token)
+                && (await server.Cluster.RunningAsync(stack, token)).Count == 4,
+            BackTimeout,
+            "all four run again",
+            ct
+        );
 
         var after = await server.Cluster.RunningAsync(stack, ct);
         Assert.Equal(before.Select(c => c.Slot), after.Select(c => c.Slot));

@@ -36,7 +36,10 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         await UntilNodeIsAsync(NodeState.EngineDown, ct);
 
         var response = await _server.Api.DeployAsync(duringStack, Composes.Sleeper(), ct);
-        Assert.Equal(DeploymentState.Running, (await _server.Api.DeploymentAsync(response.DeploymentId!.Value, ct)).State);
+        Assert.Equal(
+            DeploymentState.Running,
+            (await _server.Api.DeploymentAsync(response.DeploymentId!.Value, ct)).State
+        );
         _proxy.ComeUp();
 
         var ended = await _server.WaitForDeploymentAsync(response.DeploymentId.Value, Eventually.WaitTimeout, ct);
@@ -75,7 +78,10 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         _proxy.Resume();
 
         await UntilNodeIsAsync(NodeState.Ready, ct);
-        Assert.Equal(DeploymentState.Succeeded, (await _server.WaitForDeploymentAsync(response.DeploymentId!.Value, Eventually.WaitTimeout, ct)).State);
+        Assert.Equal(
+            DeploymentState.Succeeded,
+            (await _server.WaitForDeploymentAsync(response.DeploymentId!.Value, Eventually.WaitTimeout, ct)).State
+        );
         Assert.Equal(before, await _server.Cluster.StartsAsync(hungStack, ct));
     }
 
@@ -96,8 +102,13 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         }
 
         await _server.UntilAsync(
-            async token => (await _server.Cluster.RunningAsync(stack, token)) is { Count: 3 } running && !running.Any(r => victims.Any(v => v.Id == r.Id)),
-            Eventually.WaitTimeout, "all three are replaced", ct);
+            async token =>
+                (await _server.Cluster.RunningAsync(stack, token)) is { Count: 3 } running
+                && !running.Any(r => victims.Any(v => v.Id == r.Id)),
+            Eventually.WaitTimeout,
+            "all three are replaced",
+            ct
+        );
     }
 
     [Theory]
@@ -113,7 +124,11 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         await using var sampler = new InvariantSampler(_server.Cluster);
 
         var compose = Composes.Shell(
-            "echo run >> /out/runs; exec sleep 3600", "stop_signal: SIGKILL", $"volumes: ['{folder}:/out']", $"deploy: {{replicas: {Replicas}}}");
+            "echo run >> /out/runs; exec sleep 3600",
+            "stop_signal: SIGKILL",
+            $"volumes: ['{folder}:/out']",
+            $"deploy: {{replicas: {Replicas}}}"
+        );
         await _server.DeployAndWaitAsync(stack, compose, ct);
 
         Assert.Equal(Replicas, _proxy.Lost);
@@ -122,6 +137,11 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         await sampler.AssertHeldAsync();
     }
 
-    private Task<TimeSpan> UntilNodeIsAsync(NodeState state, CancellationToken ct) => _server.UntilAsync(
-        async token => (await _server.Api.NodesAsync(token)).Items.SingleOrDefault()?.State == state, Eventually.WaitTimeout, $"the node is {state}", ct);
+    private Task<TimeSpan> UntilNodeIsAsync(NodeState state, CancellationToken ct) =>
+        _server.UntilAsync(
+            async token => (await _server.Api.NodesAsync(token)).Items.SingleOrDefault()?.State == state,
+            Eventually.WaitTimeout,
+            $"the node is {state}",
+            ct
+        );
 }

@@ -18,18 +18,33 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         using var foreign = new TcpListener(IPAddress.Loopback, 0);
         foreign.Start();
         var port = ((IPEndPoint)foreign.LocalEndpoint).Port;
-        var reason = $"port {port}/tcp of node here is in use by process Gantry.ClusterT (pid {Environment.ProcessId}) on 127.0.0.1:{port}";
+        var reason =
+            $"port {port}/tcp of node here is in use by process Gantry.ClusterT (pid {Environment.ProcessId}) on 127.0.0.1:{port}";
 
-        var id = Assert.NotNull((await _server.Api.DeployAsync(stack, Composes.Web(port, replicas: 1), ct)).DeploymentId);
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "its task serves", ct);
+        var id = Assert.NotNull(
+            (await _server.Api.DeployAsync(stack, Composes.Web(port, replicas: 1), ct)).DeploymentId
+        );
+        await _server.UntilAsync(
+            token => _server.IsInServiceAsync(stack, token),
+            Eventually.WaitTimeout,
+            "its task serves",
+            ct
+        );
         await _server.UntilAsync(
             async token => (await _server.Api.DeploymentAsync(id, token)).Services.Any(s => s.Blocked == reason),
-            Eventually.WaitTimeout, reason, ct);
+            Eventually.WaitTimeout,
+            reason,
+            ct
+        );
 
         Assert.Equal(DeploymentState.Running, (await _server.Api.DeploymentAsync(id, ct)).State);
-        Assert.Equal(("updating", reason), (await _server.Api.ServicesAsync(stack, ct)) is [var service] ? (service.State, service.Blocked) : default);
-        Assert.Contains(
-            (await _server.Api.SystemAsync(ct)).Checks, c => c.Name == "published ports" && c.Problem?.Contains($"{port}/tcp", StringComparison.Ordinal) == true);
+        Assert.Equal(
+            ("updating", reason),
+            (await _server.Api.ServicesAsync(stack, ct)) is [var service] ? (service.State, service.Blocked) : default
+        );
+        Assert.Contains((await _server.Api.SystemAsync(ct)).Checks, c =>
+            c.Name == "published ports" && c.Problem?.Contains($"{port}/tcp", StringComparison.Ordinal) == true
+        );
         await AssertReachesAsync(foreign, port, ct);
 
         foreign.Stop();
@@ -58,7 +73,10 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         await _server.DeployAndWaitAsync(RandomStack.Named("later"), Composes.Web(Ports.Free(), replicas: 1), ct);
         await caller.UntilAnsweredAsync(3, ct);
 
-        Assert.True(caller.Failures.Count == 0, string.Join("\n", caller.Failures) + await _server.StoryAsync("no failures"));
+        Assert.True(
+            caller.Failures.Count == 0,
+            string.Join("\n", caller.Failures) + await _server.StoryAsync("no failures")
+        );
         Assert.False(foreign.Pending());
     }
 
@@ -67,6 +85,9 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, port, ct);
         using var accepted = await foreign.AcceptTcpClientAsync(ct);
-        Assert.Equal(((IPEndPoint?)client.Client.LocalEndPoint)?.Port, ((IPEndPoint?)accepted.Client.RemoteEndPoint)?.Port);
+        Assert.Equal(
+            ((IPEndPoint?)client.Client.LocalEndPoint)?.Port,
+            ((IPEndPoint?)accepted.Client.RemoteEndPoint)?.Port
+        );
     }
 }

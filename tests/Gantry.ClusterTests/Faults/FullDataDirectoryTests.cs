@@ -16,7 +16,12 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
         var stack = RandomStack.Named("stays");
         await using var disk = await SmallDisk.MountAsync(8, ct);
         await using var server = await ServerProcess.StartAsync(
-            new ServerPlace(engine.Engine, engine.Address.SocketPath) { DataDirectory = Path.Combine(disk.Folder, "data") }, ct);
+            new ServerPlace(engine.Engine, engine.Address.SocketPath)
+            {
+                DataDirectory = Path.Combine(disk.Folder, "data"),
+            },
+            ct
+        );
         await server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
         var before = await server.Cluster.RunningAsync(stack, ct);
 
@@ -27,7 +32,9 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
         Assert.Equal("store_full", rejected.Problem?.Code);
         Assert.Contains("Free some disk space", rejected.Problem?.Detail, StringComparison.Ordinal);
 
-        Assert.Contains((await server.Api.SystemAsync(ct)).Checks, c => c.Problem?.Contains("changes are rejected", StringComparison.Ordinal) == true);
+        Assert.Contains((await server.Api.SystemAsync(ct)).Checks, c =>
+            c.Problem?.Contains("changes are rejected", StringComparison.Ordinal) == true
+        );
 
         // One dies meanwhile: the others go on, reads too, and so does the server.
         await server.Cluster.KillAsync(before[0].Id, ct);
@@ -37,8 +44,13 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
 
         disk.Free();
         await server.UntilAsync(
-            async token => await server.IsInServiceAsync(stack, token) && (await server.Cluster.RunningAsync(stack, token)).Count == 2,
-            Eventually.WaitTimeout, "the one that died is replaced", ct);
+            async token =>
+                await server.IsInServiceAsync(stack, token)
+                && (await server.Cluster.RunningAsync(stack, token)).Count == 2,
+            Eventually.WaitTimeout,
+            "the one that died is replaced",
+            ct
+        );
         await server.DeployAndWaitAsync(RandomStack.Named("later"), Composes.Sleeper(), ct);
         Assert.Contains(before[1], await server.Cluster.RunningAsync(stack, ct));
         Assert.All((await server.Api.SystemAsync(ct)).Checks, c => Assert.Null(c.Problem));

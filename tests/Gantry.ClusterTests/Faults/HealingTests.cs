@@ -24,9 +24,13 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
         await _server.Cluster.KillAsync(victim.Id, ct);
 
         await _server.UntilAsync(
-            async token => (await _server.Api.TasksAsync(stack, all: false, token)) is { Count: 3 } tasks
+            async token =>
+                (await _server.Api.TasksAsync(stack, all: false, token)) is { Count: 3 } tasks
                 && tasks.All(t => t.InService && t.Id.ToString() != victim.TaskId),
-            Eventually.WaitTimeout, "the killed replica is replaced", ct);
+            Eventually.WaitTimeout,
+            "the killed replica is replaced",
+            ct
+        );
     }
 
     [Fact]
@@ -40,11 +44,19 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
         await _server.Cluster.RemoveAsync(victim.Id, ct);
 
         await _server.UntilAsync(
-            async token => (await _server.Cluster.RunningAsync(stack, token)) is [var next] && next.TaskId != victim.TaskId,
-            Eventually.WaitTimeout, "another task runs", ct);
+            async token =>
+                (await _server.Cluster.RunningAsync(stack, token)) is [var next] && next.TaskId != victim.TaskId,
+            Eventually.WaitTimeout,
+            "another task runs",
+            ct
+        );
 
         // It was killed before it was removed, and which of both was seen first is chance.
-        var gone = await _server.TaskAsync(stack, t => t.Id.ToString() == victim.TaskId && t.Observed.IsContainerGone, ct);
+        var gone = await _server.TaskAsync(
+            stack,
+            t => t.Id.ToString() == victim.TaskId && t.Observed.IsContainerGone,
+            ct
+        );
         Assert.Equal("failed", gone.State);
     }
 
@@ -56,14 +68,28 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
         await _server.Api.DeployAsync(stack, Composes.Shell("exit 7"), ct);
 
         var (runs, _) = await Eventually.FindAsync(
-            async token => (await _server.Api.TasksAsync(stack, all: true, token)).Where(t => t.Observed.FinishedAt is not null).OrderBy(t => t.CreatedAt).ToList() is { Count: >= 4 } ended
-                ? ended
-                : null,
-            Eventually.WaitTimeout, () => _server.StoryAsync("it was started four times"), ct);
+            async token =>
+                (await _server.Api.TasksAsync(stack, all: true, token))
+                    .Where(t => t.Observed.FinishedAt is not null)
+                    .OrderBy(t => t.CreatedAt)
+                    .ToList()
+                    is { Count: >= 4 } ended
+                    ? ended
+                    : null,
+            Eventually.WaitTimeout,
+            () => _server.StoryAsync("it was started four times"),
+            ct
+        );
 
         Assert.All(runs, run => Assert.Equal(7, run.Observed.ExitCode));
-        var pauses = runs.Zip(runs.Skip(1), (ended, next) => (next.Observed.StartedAt - ended.Observed.FinishedAt)!.Value.TotalSeconds).ToList();
-        Assert.True(pauses is [>= 0.95, >= 1.95, >= 3.95, ..], $"It paused {string.Join(", ", pauses.Select(p => $"{p:0.00}"))} s.");
+        var pauses = runs.Zip(runs.Skip(1), (ended, next) =>
+                (next.Observed.StartedAt - ended.Observed.FinishedAt)!.Value.TotalSeconds
+            )
+            .ToList();
+        Assert.True(
+            pauses is [>= 0.95, >= 1.95, >= 3.95, ..],
+            $"It paused {string.Join(", ", pauses.Select(p => $"{p:0.00}"))} s."
+        );
     }
 
     [Fact]
@@ -71,7 +97,11 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("greedy");
-        await _server.Api.DeployAsync(stack, Composes.Shell("exec tail /dev/zero", "deploy: {resources: {limits: {memory: 16M}}}"), ct);
+        await _server.Api.DeployAsync(
+            stack,
+            Composes.Shell("exec tail /dev/zero", "deploy: {resources: {limits: {memory: 16M}}}"),
+            ct
+        );
 
         var task = await _server.TaskAsync(stack, t => t.State == "failed", ct);
 
@@ -90,7 +120,11 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
         var before = await _server.Cluster.StartsAsync(stack, ct);
         const string Image = "127.0.0.1:9/nobody/has-this:1";
 
-        var ended = await _server.DeployAndSeeAsync(stack, Composes.Sleeper(replicas: 2).Replace("busybox:1.36", Image, StringComparison.Ordinal), ct);
+        var ended = await _server.DeployAndSeeAsync(
+            stack,
+            Composes.Sleeper(replicas: 2).Replace("busybox:1.36", Image, StringComparison.Ordinal),
+            ct
+        );
 
         Assert.Equal(DeploymentState.Failed, ended.State);
         Assert.Contains(Image, ended.Reason, StringComparison.Ordinal);
@@ -108,12 +142,18 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
         var compose = Composes.Shell(
             "mkdir -p /www && hostname > /www/index.html && exec httpd -f -p 80 -h /www",
             "stop_signal: SIGKILL",
-            $"ports: [{{mode: host, target: 80, published: {port}, host_ip: 127.0.0.1}}]");
+            $"ports: [{{mode: host, target: 80, published: {port}, host_ip: 127.0.0.1}}]"
+        );
 
         var response = await _server.Api.DeployAsync(stack, compose, ct);
         var rejected = await _server.TaskAsync(stack, t => t.State == "failed", ct);
         foreign.Stop();
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "the port is taken once it is free", ct);
+        await _server.UntilAsync(
+            token => _server.IsInServiceAsync(stack, token),
+            Eventually.WaitTimeout,
+            "the port is taken once it is free",
+            ct
+        );
         await using var caller = new PortCaller(port);
         await caller.UntilAnsweredAsync(1, ct);
 

@@ -23,17 +23,41 @@ public sealed class ImagePressureTests
         await using var engine = await OwnEngine.StartAsync(ct, dataRoot: disk.Folder);
         var pulled = new PulledImages([], _ => { });
         var images = new NodeImagePuller(
-            engine.Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login),
-            new ImageTransferClient(engine.Engine, _ => throw new WorkerConnectionException("There is no manager."), Path.GetTempPath(), TimeProvider.System), pulled, TimeProvider.System, NullLogger<NodeImagePuller>.Instance);
+            engine.Engine,
+            (_, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login),
+            new ImageTransferClient(
+                engine.Engine,
+                _ => throw new WorkerConnectionException("There is no manager."),
+                Path.GetTempPath(),
+                TimeProvider.System
+            ),
+            pulled,
+            TimeProvider.System,
+            NullLogger<NodeImagePuller>.Instance
+        );
         using var imageCollector = new ImageGarbageCollector(
-            engine.Engine, pulled, HostDiskUsageReader.GetUsedShare, TimeProvider.System, NullLogger<ImageGarbageCollector>.Instance);
+            engine.Engine,
+            pulled,
+            HostDiskUsageReader.GetUsedShare,
+            TimeProvider.System,
+            NullLogger<ImageGarbageCollector>.Instance
+        );
         foreach (var name in (string[])["running", "named", "unused"])
         {
             await registry.PushAsync($"team/{name}", "v1", ct, ballastBytes: 6 * Mebibyte);
             await images.EnsureAsync(Image(registry, name), new ContainerSpec(name), _ => { }, ct);
         }
 
-        await engine.Engine.Containers.CreateAsync("uses-it", new CreateContainerRequest { Image = Image(registry, "running"), HostConfig = new() { NetworkMode = "none" } }, platform: null, ct);
+        await engine.Engine.Containers.CreateAsync(
+            "uses-it",
+            new CreateContainerRequest
+            {
+                Image = Image(registry, "running"),
+                HostConfig = new() { NetworkMode = "none" },
+            },
+            platform: null,
+            ct
+        );
         imageCollector.SetRetainedImages([Image(registry, "named")]);
 
         await imageCollector.CollectAsync(ct);
@@ -47,10 +71,16 @@ public sealed class ImagePressureTests
 
     private static string Image(LocalRegistry registry, string name) => $"{registry.Host}/team/{name}:v1";
 
-    private static async Task<IReadOnlyList<string>> PresentAsync(OwnEngine engine, LocalRegistry registry, CancellationToken ct) =>
-    [
-        .. (await engine.Engine.Images.ListAsync(EngineObjectFilter.None, ct)).SelectMany(i => i.RepoTags)
-            .Where(t => t.StartsWith(registry.Host, StringComparison.Ordinal))
-            .Select(t => t.Split('/')[^1].Split(':')[0]).Order(StringComparer.Ordinal),
-    ];
+    private static async Task<IReadOnlyList<string>> PresentAsync(
+        OwnEngine engine,
+        LocalRegistry registry,
+        CancellationToken ct
+    ) =>
+        [
+            .. (await engine.Engine.Images.ListAsync(EngineObjectFilter.None, ct))
+                .SelectMany(i => i.RepoTags)
+                .Where(t => t.StartsWith(registry.Host, StringComparison.Ordinal))
+                .Select(t => t.Split('/')[^1].Split(':')[0])
+                .Order(StringComparer.Ordinal),
+        ];
 }

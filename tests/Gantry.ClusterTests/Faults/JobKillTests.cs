@@ -2,7 +2,9 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary><c>kill -9</c> of the server while a job runs: each completion has one run, and the job still ends.</summary>
+/// <summary>
+/// <c>kill -9</c> of the server while a job runs: each completion has one run, and the job still ends.
+/// </summary>
 public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;
@@ -32,10 +34,20 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
 
         await _server.Api.DeployAsync(stack, compose, ct);
         await _server.UntilAsync(
-            async token => (await _server.Api.GetTextAsync($"/v1/services/{stack}_count/runs", token)).Contains("\"succeeded\":3", StringComparison.Ordinal),
-            TimeSpan.FromSeconds(30), "the job has completed", ct);
+            async token =>
+                (await _server.Api.GetTextAsync($"/v1/services/{stack}_count/runs", token)).Contains(
+                    "\"succeeded\":3",
+                    StringComparison.Ordinal
+                ),
+            TimeSpan.FromSeconds(30),
+            "the job has completed",
+            ct
+        );
 
-        Assert.Equal(["1", "2", "3"], (await File.ReadAllLinesAsync(Path.Combine(notes.FullName, "ran"), ct)).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["1", "2", "3"],
+            (await File.ReadAllLinesAsync(Path.Combine(notes.FullName, "ran"), ct)).Order(StringComparer.Ordinal)
+        );
     }
 
     /// <summary>Thirty kills with <c>./dev test-long</c>, else five.</summary>
@@ -49,7 +61,9 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
         var completions = 2 * kills;
         var stack = RandomStack.Named("jobs");
         var notes = Directory.CreateDirectory(Path.Combine(_server.Folder, stack));
-        await _server.Api.DeployAsync(stack, $$$"""
+        await _server.Api.DeployAsync(
+            stack,
+            $$$"""
             services:
               count:
                 image: busybox:1.36
@@ -62,7 +76,9 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
                 command: ["sh", "-c", "echo tick >> /notes/tick; sleep 1"]
                 volumes: ["{{{notes.FullName}}}:/notes"]
                 x-gantry: {cron: {schedule: "* * * * *", history: 9}}
-            """, ct);
+            """,
+            ct
+        );
 
         for (var kill = 0; kill < kills; kill++)
         {
@@ -72,10 +88,29 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
         }
 
         await _server.UntilAsync(
-            async token => await _server.Api.RunsAsync($"{stack}_count", token) is [{ HasFinished: true }] && (await _server.Api.RunsAsync($"{stack}_tick", token)).Any(r => r.HasFinished),
-            TimeSpan.FromMinutes(3), "the job is done, and the schedule was due", ct);
-        (await new GantryCommand(notes.FullName).RunAsync(ct, "--host", $"unix://{_server.SocketPath}", "cron", "suspend", $"{stack}_tick")).Expect(0);
-        await _server.UntilAsync(async token => (await _server.Api.RunsAsync($"{stack}_tick", token)).All(r => r.HasFinished), Eventually.WaitTimeout, "no run is under way", ct);
+            async token =>
+                await _server.Api.RunsAsync($"{stack}_count", token) is [{ HasFinished: true }]
+                && (await _server.Api.RunsAsync($"{stack}_tick", token)).Any(r => r.HasFinished),
+            TimeSpan.FromMinutes(3),
+            "the job is done, and the schedule was due",
+            ct
+        );
+        (
+            await new GantryCommand(notes.FullName).RunAsync(
+                ct,
+                "--host",
+                $"unix://{_server.SocketPath}",
+                "cron",
+                "suspend",
+                $"{stack}_tick"
+            )
+        ).Expect(0);
+        await _server.UntilAsync(
+            async token => (await _server.Api.RunsAsync($"{stack}_tick", token)).All(r => r.HasFinished),
+            Eventually.WaitTimeout,
+            "no run is under way",
+            ct
+        );
 
         var counted = await File.ReadAllLinesAsync(Path.Combine(notes.FullName, "count"), ct);
         Assert.Equal(Enumerable.Range(1, completions), counted.Select(int.Parse).Order());

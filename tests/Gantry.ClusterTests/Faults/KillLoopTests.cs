@@ -4,8 +4,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>
-/// <c>kill -9</c> of the server under a stream of deploys, each inside a named step: no acknowledged change is lost, no slot
-/// runs twice, what nobody changed is not restarted, nothing stays behind.
+/// <c>kill -9</c> of the server under a stream of deploys, each inside a named step: no acknowledged change is lost, no
+/// slot runs twice, what nobody changed is not restarted, nothing stays behind.
 /// </summary>
 public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : IClassFixture<SharedServer>
 {
@@ -15,7 +15,9 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
 
     private readonly ServerProcess _server = shared.Process;
 
-    /// <summary>Eleven steps, each with the counts of times that it is passed before it kills: fifty kills in all.</summary>
+    /// <summary>
+    /// Eleven steps, each with the counts of times that it is passed before it kills: fifty kills in all.
+    /// </summary>
     private static readonly (string Step, int[] Hits)[] All =
     [
         ("store.before-commit", [5, 1, 2, 11, 23]),
@@ -31,7 +33,8 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         ("worker.before-report", [3, 1, 8, 13, 21]),
     ];
 
-    public static TheoryData<string> Failpoints => [.. All.SelectMany(s => Chosen(s.Hits).Select(hit => $"{s.Step}:{hit}"))];
+    public static TheoryData<string> Failpoints =>
+        [.. All.SelectMany(s => Chosen(s.Hits).Select(hit => $"{s.Step}:{hit}"))];
 
     [Theory]
     [MemberData(nameof(Failpoints))]
@@ -42,11 +45,17 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         // What a failed case has left must not fail this one.
         await AssertNothingStaysAsync(ct);
         await _server.Api.DeployAsync(Steady, Composes.Sleeper(replicas: 2), ct);
-        await _server.UntilAsync(token => _server.IsInServiceAsync(Steady, token), Eventually.WaitTimeout, "steady is in service", ct);
+        await _server.UntilAsync(
+            token => _server.IsInServiceAsync(Steady, token),
+            Eventually.WaitTimeout,
+            "steady is in service",
+            ct
+        );
         var clock = await _server.Cluster.StartsAsync(Steady, ct);
         await using var foreign = await ForeignThings.MakeAsync(engine, ct);
-        await using var sampler = new InvariantSampler(
-            _server.Cluster, async token => [.. await _server.Cluster.StartsAsync(Steady, token), .. await foreign.ListAsync(token)]);
+        await using var sampler = new InvariantSampler(_server.Cluster, async token =>
+            [.. await _server.Cluster.StartsAsync(Steady, token), .. await foreign.ListAsync(token)]
+        );
         var stream = new DeployStream(_server.Api);
 
         await _server.TerminateAsync(ct);
@@ -54,7 +63,12 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         await stream.RunUntilAsync(() => _server.HasExited, ct);
         await _server.StartAgainAsync(ct);
 
-        await _server.UntilAsync(token => stream.IsKeptAsync(_server, token), Eventually.WaitTimeout, $"after {failpoint} all is as acknowledged: {stream.Words}", ct);
+        await _server.UntilAsync(
+            token => stream.IsKeptAsync(_server, token),
+            Eventually.WaitTimeout,
+            $"after {failpoint} all is as acknowledged: {stream.Words}",
+            ct
+        );
         Assert.Equal(clock, await _server.Cluster.StartsAsync(Steady, ct));
         await AssertNothingStaysAsync(ct);
         await sampler.AssertHeldAsync();
@@ -67,9 +81,13 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         foreach (var stack in (await _server.Api.StacksAsync(ct)).Items.Where(s => s.Name != Steady))
             await _server.Api.TryRemoveAsync(stack.Name, ct);
         await _server.UntilAsync(
-            async token => (await _server.Cluster.ContainersAsync(token)).All(c => c.Stack == Steady)
+            async token =>
+                (await _server.Cluster.ContainersAsync(token)).All(c => c.Stack == Steady)
                 && (await _server.Cluster.NetworksAsync(token)).All(n => n == $"{Steady}_default")
                 && (await _server.Api.StacksAsync(token)).Items.All(s => s.Name == Steady),
-            OrphansGoneTimeout, "nothing of the removed stacks is left", ct);
+            OrphansGoneTimeout,
+            "nothing of the removed stacks is left",
+            ct
+        );
     }
 }

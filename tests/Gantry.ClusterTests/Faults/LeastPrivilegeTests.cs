@@ -18,16 +18,59 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
     [Fact]
     public async Task With_the_capabilities_of_its_unit_and_any_umask_the_server_works_and_its_files_are_private()
     {
-        var allowed = (await File.ReadAllLinesAsync(UnitFile(), Ct)).Single(l => l.StartsWith("CapabilityBoundingSet=", StringComparison.Ordinal)).Split('=')[1].Split(' ');
-        string[] restricted = ["sh", "-c", $"umask 0; exec setpriv --no-new-privs --bounding-set -all,{string.Join(',', allowed.Select(c => $"+{c[4..].ToLowerInvariant()}"))} \"$@\"", "sh"];
-        await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.Address.SocketPath) { Tracer = restricted }, Ct);
+        var allowed = (await File.ReadAllLinesAsync(UnitFile(), Ct))
+            .Single(l => l.StartsWith("CapabilityBoundingSet=", StringComparison.Ordinal))
+            .Split('=')[1]
+            .Split(' ');
+        string[] restricted =
+        [
+            "sh",
+            "-c",
+            $"umask 0; exec setpriv --no-new-privs --bounding-set -all,{string.Join(',', allowed.Select(c => $"+{c[4..].ToLowerInvariant()}"))} \"$@\"",
+            "sh",
+        ];
+        await using var server = await ServerProcess.StartAsync(
+            new ServerPlace(engine.Engine, engine.Address.SocketPath) { Tracer = restricted },
+            Ct
+        );
         var stack = RandomStack.Named("least");
 
-        await server.DeployAndWaitAsync(stack, $"services: {{web: {{{Web}, configs: [c], ports: ['8080']}}}}\nconfigs: {{c: {{content: text}}}}", Ct);
+        await server.DeployAndWaitAsync(
+            stack,
+            $"services: {{web: {{{Web}, configs: [c], ports: ['8080']}}}}\nconfigs: {{c: {{content: text}}}}",
+            Ct
+        );
 
-        Assert.Equal("text", (await GetAdmin(server).RunAsync(Ct, "exec", $"{stack}_web", "cat", "/c")).Expect(0).Output);
+        Assert.Equal(
+            "text",
+            (await GetAdmin(server).RunAsync(Ct, "exec", $"{stack}_web", "cat", "/c")).Expect(0).Output
+        );
         Assert.Empty(allowed.Intersect(["CAP_SYS_MODULE", "CAP_SYS_RAWIO", "CAP_SETUID", "CAP_MKNOD"]));
-        Assert.Equal("", await HostTool.RunAsync(Ct, "find", server.DataDirectory, server.ConfigPath, "-xdev", "-path", "*/files/*", "-prune", "-o", "(", "-type", "f", "-o", "-type", "d", ")", "-perm", "/077", "-printf", "%m %p\\n"));
+        Assert.Equal(
+            "",
+            await HostTool.RunAsync(
+                Ct,
+                "find",
+                server.DataDirectory,
+                server.ConfigPath,
+                "-xdev",
+                "-path",
+                "*/files/*",
+                "-prune",
+                "-o",
+                "(",
+                "-type",
+                "f",
+                "-o",
+                "-type",
+                "d",
+                ")",
+                "-perm",
+                "/077",
+                "-printf",
+                "%m %p\\n"
+            )
+        );
     }
 
     /// <summary>S51.</summary>
@@ -36,7 +79,11 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
         var (admin, deployer, stack) = (GetAdmin(server), await server.DeployerAsync(Ct), RandomStack.Named("root"));
-        await server.DeployAndWaitAsync(stack, $"services: {{web: {{{Web}, user: '1000', security_opt: [no-new-privileges]}}, old: {{{Web}}}}}", Ct);
+        await server.DeployAndWaitAsync(
+            stack,
+            $"services: {{web: {{{Web}, user: '1000', security_opt: [no-new-privileges]}}, old: {{{Web}}}}}",
+            Ct
+        );
         string[] asRoot = ["exec", "--user", "0", $"{stack}_web", "id", "-u"];
         Assert.Equal("0\n", (await deployer.RunAsync(Ct, asRoot)).Expect(0).Output);
 
@@ -44,9 +91,26 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
 
         Assert.Equal("1000\n", (await deployer.RunAsync(Ct, "exec", $"{stack}_web", "id", "-u")).Expect(0).Output);
         var denied = await deployer.RunAsync(Ct, asRoot);
-        Assert.True(denied is { ExitCode: not 0, Output: "" } && denied.Errors.Contains("--allow-add 'user=root'", StringComparison.Ordinal), denied.Output + denied.Errors);
-        await server.UntilAsync(async ct => (await server.Api.GetTextAsync("/v1/events?type=request.refused", ct)).Contains("/exec", StringComparison.Ordinal), Eventually.WaitTimeout, "the attempt is on record", Ct);
-        Assert.Contains("--allow-add 'user=root'", (await deployer.RunAsync(Ct, "exec", $"{stack}_old", "id", "-u")).Errors, StringComparison.Ordinal);
+        Assert.True(
+            denied is { ExitCode: not 0, Output: "" }
+                && denied.Errors.Contains("--allow-add 'user=root'", StringComparison.Ordinal),
+            denied.Output + denied.Errors
+        );
+        await server.UntilAsync(
+            async ct =>
+                (await server.Api.GetTextAsync("/v1/events?type=request.refused", ct)).Contains(
+                    "/exec",
+                    StringComparison.Ordinal
+                ),
+            Eventually.WaitTimeout,
+            "the attempt is on record",
+            Ct
+        );
+        Assert.Contains(
+            "--allow-add 'user=root'",
+            (await deployer.RunAsync(Ct, "exec", $"{stack}_old", "id", "-u")).Errors,
+            StringComparison.Ordinal
+        );
         Assert.Equal("0\n", (await admin.RunAsync(Ct, asRoot)).Expect(0).Output);
     }
 
@@ -60,22 +124,54 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         var before = await foreign.ListAsync(Ct);
         var (container, volume, network) = foreign.Names;
         var stack = RandomStack.Named("takes");
-        using var http = new HttpClient(UnixSocketHttp.HandlerFor(server.SocketPath)) { BaseAddress = new Uri("http://gantry") };
-        var paths = JsonNode.Parse(await HostTool.RunAsync(Ct, "curl", "-sf", "--noproxy", "*", $"{server.Telemetry}openapi/v1.json"))!["paths"]!.AsObject();
+        using var http = new HttpClient(UnixSocketHttp.HandlerFor(server.SocketPath))
+        {
+            BaseAddress = new Uri("http://gantry"),
+        };
+        var paths = JsonNode.Parse(
+            await HostTool.RunAsync(Ct, "curl", "-sf", "--noproxy", "*", $"{server.Telemetry}openapi/v1.json")
+        )!["paths"]!.AsObject();
 
-        await server.DeployAndWaitAsync(stack, $"services: {{web: {{{Web}, volumes: ['v:/v']}}}}\nvolumes: {{v: {{name: {volume}}}}}", Ct);
-        await server.Api.DeployAsync(stack, $"services: {{web: {{{Web}, container_name: {container}, networks: [n]}}}}\nnetworks: {{n: {{name: {network}}}}}", Ct);
-        await server.UntilAsync(async ct => (await server.Api.TasksAsync(stack, all: true, ct)).Any(t => t.State == "failed"), Eventually.WaitTimeout, "the node refuses the network", Ct);
+        await server.DeployAndWaitAsync(
+            stack,
+            $"services: {{web: {{{Web}, volumes: ['v:/v']}}}}\nvolumes: {{v: {{name: {volume}}}}}",
+            Ct
+        );
+        await server.Api.DeployAsync(
+            stack,
+            $"services: {{web: {{{Web}, container_name: {container}, networks: [n]}}}}\nnetworks: {{n: {{name: {network}}}}}",
+            Ct
+        );
+        await server.UntilAsync(
+            async ct => (await server.Api.TasksAsync(stack, all: true, ct)).Any(t => t.State == "failed"),
+            Eventually.WaitTimeout,
+            "the node refuses the network",
+            Ct
+        );
         (await GetAdmin(server).RunAsync(Ct, "stack", "rm", stack, "--volumes", "--yes")).Expect(0);
-        foreach (var (path, method, query, name) in
-            from path in paths
+        foreach (
+            var (path, method, query, name) in from path in paths
             where path.Key.Contains('{', StringComparison.Ordinal)
             from operation in path.Value!.AsObject()
-            let flags = operation.Value!["parameters"]?.AsArray().Select(p => $"{p!["name"]}").Intersect(["force", "volumes"]) ?? []
+            let flags = operation
+                .Value!["parameters"]
+                ?.AsArray()
+                .Select(p => $"{p!["name"]}")
+                .Intersect(["force", "volumes"])
+                ?? []
             from name in (string[])[container, foreign.Id, volume, network]
-            select (path.Key, new HttpMethod(operation.Key.ToUpperInvariant()), string.Join('&', flags.Select(f => $"{f}=true")), name))
+            select (
+                path.Key,
+                new HttpMethod(operation.Key.ToUpperInvariant()),
+                string.Join('&', flags.Select(f => $"{f}=true")),
+                name
+            )
+        )
         {
-            using var request = new HttpRequestMessage(method, $"{Parameter().Replace(path, name)}?{query}") { Content = method == HttpMethod.Get ? null : new StringContent("{}", Encoding.UTF8, "application/json") };
+            using var request = new HttpRequestMessage(method, $"{Parameter().Replace(path, name)}?{query}")
+            {
+                Content = method == HttpMethod.Get ? null : new StringContent("{}", Encoding.UTF8, "application/json"),
+            };
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Ct);
             Assert.True((int)response.StatusCode < 500, $"{method} {request.RequestUri}: {response.StatusCode}");
         }
@@ -83,9 +179,11 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         Assert.Equal(before, await foreign.ListAsync(Ct));
     }
 
-    private static GantryCommand GetAdmin(ServerProcess server) => new(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
+    private static GantryCommand GetAdmin(ServerProcess server) =>
+        new(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
 
-    private static string UnitFile([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..", "packaging", "systemd", "gantry.service");
+    private static string UnitFile([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..", "packaging", "systemd", "gantry.service");
 
     [GeneratedRegex(@"\{\w+\}")]
     private static partial Regex Parameter();

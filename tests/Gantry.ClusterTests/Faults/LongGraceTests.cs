@@ -13,15 +13,32 @@ public sealed class LongGraceTests(LocalEngine engine)
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("patient");
         await using var server = await ServerProcess.StartAsync(engine, ct);
-        await server.DeployAndWaitAsync(stack, Composes.Shell("trap 'echo asked > /asked' TERM; while true; do sleep 0.1; done", $"stop_grace_period: {Grace.TotalSeconds}s"), ct);
+        await server.DeployAndWaitAsync(
+            stack,
+            Composes.Shell(
+                "trap 'echo asked > /asked' TERM; while true; do sleep 0.1; done",
+                $"stop_grace_period: {Grace.TotalSeconds}s"
+            ),
+            ct
+        );
         var container = (await server.Cluster.RunningAsync(stack, ct)).Single();
 
         var requested = TimeProvider.System.GetUtcNow();
         await server.Api.ScaleAsync($"{stack}_main", 0, ct);
-        await server.UntilAsync(token => HasBeenAskedAsync(container.Id, token), Eventually.WaitTimeout, "the stop signal has come", ct);
+        await server.UntilAsync(
+            token => HasBeenAskedAsync(container.Id, token),
+            Eventually.WaitTimeout,
+            "the stop signal has come",
+            ct
+        );
         await server.KillAsync(ct);
         await server.StartAgainAsync(ct);
-        await server.UntilAsync(async token => !(await server.Cluster.InspectAsync(container.Id, token)).State.Running, Eventually.WaitTimeout, "it ends", ct);
+        await server.UntilAsync(
+            async token => !(await server.Cluster.InspectAsync(container.Id, token)).State.Running,
+            Eventually.WaitTimeout,
+            "it ends",
+            ct
+        );
 
         var elapsed = (await server.Cluster.InspectAsync(container.Id, ct)).State.FinishedAt - requested;
         Assert.True(elapsed > Grace - TimeSpan.FromSeconds(0.5), $"It was killed after {elapsed.TotalSeconds:0.0} s.");

@@ -6,44 +6,56 @@ namespace Gantry.ClusterTests.Faults;
 public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]
-    public Task A_worker_that_dies_alone_is_replaced_and_takes_over_or_stops_what_runs_when_it_is_back() => cluster.EachAsync(async (run, ct) =>
-    {
-        await run.BreakAsync(containersDie: false, () => run.Victim.KillAsync(ct), ct);
-        await run.UntilReplacedAsync(ct);
-        await FaultRun.PassAsync(run.Between(0, 3), ct);
+    public Task A_worker_that_dies_alone_is_replaced_and_takes_over_or_stops_what_runs_when_it_is_back() =>
+        cluster.EachAsync(
+            async (run, ct) =>
+            {
+                await run.BreakAsync(containersDie: false, () => run.Victim.KillAsync(ct), ct);
+                await run.UntilReplacedAsync(ct);
+                await FaultRun.PassAsync(run.Between(0, 3), ct);
 
-        run.Victim.StartAgain();
-        await run.SettleAsync(ct);
-    });
-
-    [Fact]
-    public Task A_worker_that_is_started_again_soon_moves_nothing() => cluster.EachAsync(async (run, ct) =>
-    {
-        await run.BreakQuietlyAsync(() => run.Victim.KillAsync(ct), ct);
-        await FaultRun.PassAsync(run.Between(0, 3), ct);
-
-        run.Victim.StartAgain();
-        await run.SettleAsync(ct);
-    });
+                run.Victim.StartAgain();
+                await run.SettleAsync(ct);
+            }
+        );
 
     [Fact]
-    public Task A_server_that_dies_stops_nothing_and_moves_nothing_when_it_is_back() => cluster.EachAsync(async (run, ct) =>
-    {
-        await run.BreakQuietlyAsync(() => run.Cluster.Server.KillAsync(ct), ct);
-        await FaultRun.PassAsync(run.Between(1, 15), ct);
+    public Task A_worker_that_is_started_again_soon_moves_nothing() =>
+        cluster.EachAsync(
+            async (run, ct) =>
+            {
+                await run.BreakQuietlyAsync(() => run.Victim.KillAsync(ct), ct);
+                await FaultRun.PassAsync(run.Between(0, 3), ct);
 
-        await run.Cluster.Server.StartAgainAsync(ct);
-        await run.SettleAsync(ct);
-    });
+                run.Victim.StartAgain();
+                await run.SettleAsync(ct);
+            }
+        );
+
+    [Fact]
+    public Task A_server_that_dies_stops_nothing_and_moves_nothing_when_it_is_back() =>
+        cluster.EachAsync(
+            async (run, ct) =>
+            {
+                await run.BreakQuietlyAsync(() => run.Cluster.Server.KillAsync(ct), ct);
+                await FaultRun.PassAsync(run.Between(1, 15), ct);
+
+                await run.Cluster.Server.StartAgainAsync(ct);
+                await run.SettleAsync(ct);
+            }
+        );
 
     // It hears nobody, as if all had died at once, and must not act on that.
     [Fact]
-    public Task A_server_that_is_cut_off_from_all_others_stops_nothing_and_moves_nothing() => cluster.EachAsync(async (run, ct) =>
-    {
-        await run.BreakQuietlyAsync(() => run.Cluster.ServerMachine.CutAsync(ct), ct);
-        await FaultRun.PassAsync(run.Between(20, 25), ct);
+    public Task A_server_that_is_cut_off_from_all_others_stops_nothing_and_moves_nothing() =>
+        cluster.EachAsync(
+            async (run, ct) =>
+            {
+                await run.BreakQuietlyAsync(() => run.Cluster.ServerMachine.CutAsync(ct), ct);
+                await FaultRun.PassAsync(run.Between(20, 25), ct);
 
-        await run.Cluster.ServerMachine.HealAsync(ct);
-        await run.SettleAsync(ct);
-    });
+                await run.Cluster.ServerMachine.HealAsync(ct);
+                await run.SettleAsync(ct);
+            }
+        );
 }

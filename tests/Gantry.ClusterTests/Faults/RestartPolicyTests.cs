@@ -2,7 +2,9 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>What counts as a failure and what users see of it, with the health and the exit codes that a real engine reports.</summary>
+/// <summary>
+/// What counts as a failure and what users see of it, with the health and the exit codes that a real engine reports.
+/// </summary>
 public sealed class RestartPolicyTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -16,7 +18,12 @@ public sealed class RestartPolicyTests(SharedServer shared) : IClassFixture<Shar
     public async Task A_healthy_service_that_was_stopped_starts_again(string restart, int cycles)
     {
         await using var project = new StackProject(Server, "stopped");
-        var compose = Composes.Shell("exec sleep 3600", "init: true", $"restart: '{restart}'", "healthcheck: {test: 'true', interval: 1s, timeout: 30s}");
+        var compose = Composes.Shell(
+            "exec sleep 3600",
+            "init: true",
+            $"restart: '{restart}'",
+            "healthcheck: {test: 'true', interval: 1s, timeout: 30s}"
+        );
         (await project.DeployAsync(compose)).Expect(0);
 
         for (var cycle = 0; cycle < cycles; cycle++)
@@ -32,15 +39,31 @@ public sealed class RestartPolicyTests(SharedServer shared) : IClassFixture<Shar
     public async Task A_service_that_is_killed_for_memory_again_and_again_is_shown_as_a_crash_loop()
     {
         await using var project = new StackProject(Server, "looping");
-        var compose = Composes.Shell("sleep 3; exec tail /dev/zero", "init: true", "deploy: {resources: {limits: {memory: 16M}}}");
+        var compose = Composes.Shell(
+            "sleep 3; exec tail /dev/zero",
+            "init: true",
+            "deploy: {resources: {limits: {memory: 16M}}}"
+        );
         (await project.DeployAsync(compose, "--detach")).Expect(0);
         using var http = new HttpClient();
 
         await Server.UntilAsync(
-            async ct => (await http.GetStringAsync(new Uri(Server.Telemetry, "/metrics"), ct)).Contains("gantry_tasks{state=\"crash loop\"} 1", StringComparison.Ordinal),
-            Eventually.WaitTimeout, "the metrics count a crash loop", Ct);
+            async ct =>
+                (await http.GetStringAsync(new Uri(Server.Telemetry, "/metrics"), ct)).Contains(
+                    "gantry_tasks{state=\"crash loop\"} 1",
+                    StringComparison.Ordinal
+                ),
+            Eventually.WaitTimeout,
+            "the metrics count a crash loop",
+            Ct
+        );
 
-        string[][] commands = [["ps", project.Name], ["stack", "ls"], ["explain", $"{project.Name}_main"]];
+        string[][] commands =
+        [
+            ["ps", project.Name],
+            ["stack", "ls"],
+            ["explain", $"{project.Name}_main"],
+        ];
         foreach (var command in commands)
             Assert.Contains("crash loop", (await project.RunAsync(command)).Output, StringComparison.OrdinalIgnoreCase);
     }

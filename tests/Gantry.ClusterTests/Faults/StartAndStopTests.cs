@@ -34,14 +34,28 @@ public sealed class StartAndStopTests(LocalEngine engine)
             var port = Ports.Free();
             await File.WriteAllTextAsync(
                 Path.Combine(folder.FullName, "appsettings.json"),
-                """{"Kestrel":{"Limits":{"MaxRequestBodySize":1},"Endpoints":{"Plain":{"Url":"http://127.0.0.1:PORT"}}}}""".Replace("PORT", $"{port}", StringComparison.Ordinal), ct);
+                """{"Kestrel":{"Limits":{"MaxRequestBodySize":1},"Endpoints":{"Plain":{"Url":"http://127.0.0.1:PORT"}}}}""".Replace(
+                    "PORT",
+                    $"{port}",
+                    StringComparison.Ordinal
+                ),
+                ct
+            );
             await using var server = await ServerProcess.StartAsync(
-                new ServerPlace(engine.Engine, engine.Address.SocketPath) { WorkingDirectory = folder.FullName }, ct);
+                new ServerPlace(engine.Engine, engine.Address.SocketPath) { WorkingDirectory = folder.FullName },
+                ct
+            );
 
-            await server.DeployAndWaitAsync(RandomStack.Named("web"), Composes.Shell("sleep 3600", "stop_signal: SIGKILL"), ct);
+            await server.DeployAndWaitAsync(
+                RandomStack.Named("web"),
+                Composes.Shell("sleep 3600", "stop_signal: SIGKILL"),
+                ct
+            );
 
             using var caller = new System.Net.Sockets.TcpClient();
-            await Assert.ThrowsAsync<System.Net.Sockets.SocketException>(() => caller.ConnectAsync("127.0.0.1", port, ct).AsTask());
+            await Assert.ThrowsAsync<System.Net.Sockets.SocketException>(() =>
+                caller.ConnectAsync("127.0.0.1", port, ct).AsTask()
+            );
         }
         finally
         {
@@ -55,7 +69,11 @@ public sealed class StartAndStopTests(LocalEngine engine)
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("held");
         await using var server = await ServerProcess.StartAsync(engine, ct);
-        await server.DeployAndWaitAsync(stack, Composes.Shell("while true; do echo line; sleep 0.1; done", "stop_signal: SIGKILL"), ct);
+        await server.DeployAndWaitAsync(
+            stack,
+            Composes.Shell("while true; do echo line; sleep 0.1; done", "stop_signal: SIGKILL"),
+            ct
+        );
         using var watch = await server.Api.OpenAsync("/v1/tasks?watch=true", ct);
         using var logs = await server.Api.OpenAsync($"/v1/services/{stack}_main/logs?follow=true", ct);
         using var lines = new StreamReader(await logs.Content.ReadAsStreamAsync(ct));
@@ -83,11 +101,19 @@ public sealed class StartAndStopTests(LocalEngine engine)
         await server.KillAsync(ct);
         await caller.UntilAnsweredAsync(10, ct);
         await server.StartAgainAsync(ct);
-        await server.UntilAsync(token => server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "web runs after the restart", ct);
+        await server.UntilAsync(
+            token => server.IsInServiceAsync(stack, token),
+            Eventually.WaitTimeout,
+            "web runs after the restart",
+            ct
+        );
         await caller.UntilAnsweredAsync(20, ct);
 
         Assert.Equal(before, await server.Cluster.StartsAsync(stack, ct));
-        Assert.True(caller.Failures.Count == 0, await server.StoryAsync($"The published port failed: {string.Join("; ", caller.Failures)}"));
+        Assert.True(
+            caller.Failures.Count == 0,
+            await server.StoryAsync($"The published port failed: {string.Join("; ", caller.Failures)}")
+        );
     }
 
     [Fact]
@@ -98,17 +124,35 @@ public sealed class StartAndStopTests(LocalEngine engine)
         await using var server = await ServerProcess.StartAsync(engine, ct);
         await server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
         var asker = (await server.Cluster.RunningAsync(stack, ct))[0];
-        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.WaitTimeout, "the name 'main' resolves at first", ct);
+        await server.UntilAsync(
+            token => ResolvesAsync(asker.Id, token),
+            Eventually.WaitTimeout,
+            "the name 'main' resolves at first",
+            ct
+        );
 
         await server.KillAsync(ct);
         await server.StartAgainAsync(ct);
 
-        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.WaitTimeout, "the name 'main' resolves again", ct);
+        await server.UntilAsync(
+            token => ResolvesAsync(asker.Id, token),
+            Eventually.WaitTimeout,
+            "the name 'main' resolves again",
+            ct
+        );
     }
 
     private static async Task<bool> ResolvesAsync(string container, CancellationToken ct)
     {
-        var (exitCode, _, _) = await HostTool.TryRunAsync(ct, "docker", "exec", container, "nslookup", "-type=a", "main");
+        var (exitCode, _, _) = await HostTool.TryRunAsync(
+            ct,
+            "docker",
+            "exec",
+            container,
+            "nslookup",
+            "-type=a",
+            "main"
+        );
         return exitCode == 0;
     }
 }

@@ -38,11 +38,18 @@ public sealed class StopAfterTests
         await machine.CutAsync(ct);
         var after = await Eventually.HoldsAsync(
             _ => Task.FromResult(!ServicesOn(machine).Contains("leaves")),
-            Eventually.WaitTimeout, () => cluster.StoryAsync($"{machine.Name} has stopped what is to stop after {StopsAfter}"), ct);
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync($"{machine.Name} has stopped what is to stop after {StopsAfter}"),
+            ct
+        );
         Assert.True(after >= StopsAfter - Tolerance, $"It stopped after {after} already.");
 
         await Eventually.HoldsAsync(
-            async token => (await cluster.NodesAsync(token))?[machine.Name] == NodeState.Down, Eventually.WaitTimeout, () => cluster.StoryAsync($"{machine.Name} is down"), ct);
+            async token => (await cluster.NodesAsync(token))?[machine.Name] == NodeState.Down,
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync($"{machine.Name} is down"),
+            ct
+        );
         Assert.Equal(["stays"], ServicesOn(machine));
         Assert.Equal(["leaves", "stays"], ServicesOn(cluster.ServerMachine));
     }

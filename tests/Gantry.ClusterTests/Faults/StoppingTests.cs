@@ -16,7 +16,11 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("tidy");
-        await _server.DeployAndWaitAsync(stack, Composes.Shell("trap 'sleep 2; exit 0' TERM; while true; do sleep 0.1; done", "stop_grace_period: 8s"), ct);
+        await _server.DeployAndWaitAsync(
+            stack,
+            Composes.Shell("trap 'sleep 2; exit 0' TERM; while true; do sleep 0.1; done", "stop_grace_period: 8s"),
+            ct
+        );
 
         var (elapsed, task) = await StopAsync(stack, ct);
 
@@ -31,8 +35,13 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("deaf");
 
-        // Longer than the default of 10 s, so that a lower bound shows that the setting applies, however slow the machine is.
-        await _server.DeployAndWaitAsync(stack, Composes.Shell("trap '' TERM; while true; do sleep 0.1; done", "stop_grace_period: 12s"), ct);
+        // Longer than the default of 10 s, so that a lower bound shows that the setting applies, however slow the
+        // machine is.
+        await _server.DeployAndWaitAsync(
+            stack,
+            Composes.Shell("trap '' TERM; while true; do sleep 0.1; done", "stop_grace_period: 12s"),
+            ct
+        );
 
         var (elapsed, task) = await StopAsync(stack, ct);
 
@@ -50,7 +59,10 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
         var tasks = (await _server.Api.TasksAsync(stack, all: true, ct)).ToDictionary(t => t.Service);
         var started = tasks.ToDictionary(t => t.Key, t => t.Value.Observed.StartedAt!.Value);
         Assert.True(started["afterstart"] >= started["base"], "afterstart waits until base has started");
-        Assert.True(started["afterhealth"] >= started["base"] + TimeSpan.FromSeconds(2), "afterhealth waits until base is healthy");
+        Assert.True(
+            started["afterhealth"] >= started["base"] + TimeSpan.FromSeconds(2),
+            "afterhealth waits until base is healthy"
+        );
         Assert.True(started["afterjob"] >= tasks["job"].Observed.FinishedAt, "afterjob waits until job has completed");
         Assert.Equal("complete", tasks["job"].State);
     }

@@ -26,7 +26,10 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
     /// <summary>How many the server said yes to.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Ends the writing; fails unless the store has what was acknowledged last, or what was asked for after it without an answer.</summary>
+    /// <summary>
+    /// Ends the writing; fails unless the store has what was acknowledged last, or what was asked for after it without
+    /// an answer.
+    /// </summary>
     public async Task AssertKeptAsync(CancellationToken ct)
     {
         await _end.CancelAsync();
@@ -38,10 +41,18 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
         await Eventually.HoldsAsync(
             async token =>
             {
-                retained = (await _api.ServicesAsync(_stack, token)).Select(s => s.Spec.Container.Environment.GetValueOrDefault("TAG")).SingleOrDefault();
+                retained = (await _api.ServicesAsync(_stack, token))
+                    .Select(s => s.Spec.Container.Environment.GetValueOrDefault("TAG"))
+                    .SingleOrDefault();
                 return retained is not null && _possible.Contains(retained);
             },
-            Eventually.WaitTimeout, () => Task.FromResult($"after {Count} acknowledged changes it is {string.Join(" or ", _possible)} that must be kept, not {retained ?? "nothing"}"), ct);
+            Eventually.WaitTimeout,
+            () =>
+                Task.FromResult(
+                    $"after {Count} acknowledged changes it is {string.Join(" or ", _possible)} that must be kept, not {retained ?? "nothing"}"
+                ),
+            ct
+        );
         await _api.TryRemoveAsync(_stack, ct);
     }
 

@@ -16,7 +16,11 @@ public sealed class CrossNodeRequestTests(VolumeCluster lab) : IClassFixture<Vol
     [Fact]
     public async Task Traefik_labels_guard_a_route_with_an_auth_service_and_close_what_they_cannot_guard()
     {
-        await lab.ApplyAsync(0, "deploy", _stack, """
+        await lab.ApplyAsync(
+            0,
+            "deploy",
+            _stack,
+            """
             services:
               auth:
                 image: busybox:1.36
@@ -36,7 +40,8 @@ public sealed class CrossNodeRequestTests(VolumeCluster lab) : IClassFixture<Vol
                     traefik.http.routers.adm.rule: Host(`guard.test`) && PathPrefix(`/hosts`)
                     traefik.http.routers.adm.middlewares: admins@file
                     traefik.http.services.web.loadBalancer.server.port: "80"
-            """);
+            """
+        );
 
         await lab.WaitAsync(async () => await GetStatusAsync("hostname", "ana:open") == "200", "the user is let in");
         Assert.Equal("401", await GetStatusAsync("hostname", "ana:wrong"));
@@ -48,7 +53,11 @@ public sealed class CrossNodeRequestTests(VolumeCluster lab) : IClassFixture<Vol
     [Fact]
     public async Task The_kernel_keeps_the_translation_of_a_half_closed_connection()
     {
-        await lab.ApplyAsync(0, "deploy", _stack, """
+        await lab.ApplyAsync(
+            0,
+            "deploy",
+            _stack,
+            """
             services:
               srv: {image: busybox:1.36, stop_signal: SIGKILL, command: nc -ll -p 7001 -e sleep 9999}
               cli:
@@ -56,18 +65,46 @@ public sealed class CrossNodeRequestTests(VolumeCluster lab) : IClassFixture<Vol
                 stop_signal: SIGKILL
                 command: sh -c 'while :; do echo | nc srv 7001; usleep 99999; done'
                 deploy: {placement: {constraints: [node.hostname == m2]}}
-            """);
+            """
+        );
 
         var entry = Match.Empty;
         await lab.WaitAsync(
-            async () => (entry = Regex.Match(await RunOnAsync("m2", "cat", "/proc/net/nf_conntrack"), @"(\d+) CLOSE_WAIT .* dport=7001")).Success,
-            "the client has closed its half");
+            async () =>
+                (
+                    entry = Regex.Match(
+                        await RunOnAsync("m2", "cat", "/proc/net/nf_conntrack"),
+                        @"(\d+) CLOSE_WAIT .* dport=7001"
+                    )
+                ).Success,
+            "the client has closed its half"
+        );
 
-        Assert.True(TimeSpan.FromSeconds(int.Parse(entry.Groups[1].Value, CultureInfo.InvariantCulture)) > TimeSpan.FromDays(1), entry.Value);
+        Assert.True(
+            TimeSpan.FromSeconds(int.Parse(entry.Groups[1].Value, CultureInfo.InvariantCulture)) > TimeSpan.FromDays(1),
+            entry.Value
+        );
     }
 
-    private Task<string> GetStatusAsync(string path, string login) => RunOnAsync(
-        "m3", "curl", "-s", "-m", "30", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}", "-u", login, "-H", "Host: guard.test", $"http://127.0.0.1/{path}");
+    private Task<string> GetStatusAsync(string path, string login) =>
+        RunOnAsync(
+            "m3",
+            "curl",
+            "-s",
+            "-m",
+            "30",
+            "--noproxy",
+            "*",
+            "-o",
+            "/dev/null",
+            "-w",
+            "%{http_code}",
+            "-u",
+            login,
+            "-H",
+            "Host: guard.test",
+            $"http://127.0.0.1/{path}"
+        );
 
     private async Task<string> RunOnAsync(string machine, params string[] command) =>
         (await HostTool.TryRunAsync(Ct, [.. lab.GetMachine(machine).Network.Enter, .. command])).Output;

@@ -4,10 +4,13 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>A client that connects anew for each request reaches a single database as long as its container runs.</summary>
+/// <summary>
+/// A client that connects anew for each request reaches a single database as long as its container runs.
+/// </summary>
 public sealed class DatabaseReachabilityTests
 {
-    // The engine would run the first health check after an hour. The database listens only once the client has resolved it.
+    // The engine would run the first health check after an hour. The database listens only once the client has resolved
+    // it.
     private const string Compose = """
         services:
           db:
@@ -26,7 +29,8 @@ public sealed class DatabaseReachabilityTests
         volumes: {data: }
         """;
 
-    private const string Requests = "while :; do wget -q -O /dev/null http://db/go 2>>/failed && echo >>/answered; sleep 0.05; done";
+    private const string Requests =
+        "while :; do wget -q -O /dev/null http://db/go 2>>/failed && echo >>/answered; sleep 0.05; done";
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -36,18 +40,33 @@ public sealed class DatabaseReachabilityTests
         await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
         var worker = cluster.Workers[0];
         await cluster.Server.Api.DeployAsync("shop", Compose, Ct);
-        await WaitAsync(async () => (await cluster.GantryAsync(Ct, "exec", "shop_client", "nslookup", "-type=a", "db")).ExitCode == 0, "the name resolves");
+        await WaitAsync(
+            async () =>
+                (await cluster.GantryAsync(Ct, "exec", "shop_client", "nslookup", "-type=a", "db")).ExitCode == 0,
+            "the name resolves"
+        );
         await RunAsync("exec", "shop_db", "touch", "/data/go");
-        await WaitAsync(async () => (await cluster.GantryAsync(Ct, "exec", "shop_client", "wget", "-qO-", "http://db/go")).ExitCode == 0, "the database serves");
+        await WaitAsync(
+            async () =>
+                (await cluster.GantryAsync(Ct, "exec", "shop_client", "wget", "-qO-", "http://db/go")).ExitCode == 0,
+            "the database serves"
+        );
         await RunAsync("exec", "-d", "shop_client", "sh", "-c", Requests);
 
         await RunAsync("volume", "backup", "shop_data", "--pause");
         await AssertReachableAsync();
 
         await worker.TerminateAsync(Ct);
-        await WaitAsync(async () => (await cluster.Server.Api.NodeEventsAsync(Ct)).Any(e => e.Event.Type == EventType.NodeWorkerStopped), "the worker has said that it stops");
+        await WaitAsync(
+            async () =>
+                (await cluster.Server.Api.NodeEventsAsync(Ct)).Any(e => e.Event.Type == EventType.NodeWorkerStopped),
+            "the worker has said that it stops"
+        );
         await AssertReachableAsync();
-        await WaitAsync(async () => (await cluster.NodesAsync(Ct))?[worker.Machine.Name] == NodeState.Down, "the node is down");
+        await WaitAsync(
+            async () => (await cluster.NodesAsync(Ct))?[worker.Machine.Name] == NodeState.Down,
+            "the node is down"
+        );
         await AssertReachableAsync();
 
         worker.StartAgain();
@@ -56,7 +75,13 @@ public sealed class DatabaseReachabilityTests
 
         async Task AssertReachableAsync()
         {
-            await RunAsync("exec", "shop_client", "sh", "-c", ": >/answered; until [ -s /failed ] || [ $(wc -l </answered) -ge 10 ]; do sleep 0.1; done");
+            await RunAsync(
+                "exec",
+                "shop_client",
+                "sh",
+                "-c",
+                ": >/answered; until [ -s /failed ] || [ $(wc -l </answered) -ge 10 ]; do sleep 0.1; done"
+            );
             var failures = await RunAsync("exec", "shop_client", "cat", "/failed");
             Assert.True(failures.Length == 0, await cluster.StoryAsync($"Requests failed:\n{failures}"));
         }

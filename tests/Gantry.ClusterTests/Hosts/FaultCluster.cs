@@ -5,8 +5,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// A cluster of four for the faults of a class, one after the other, and what somebody else has on its machines. One on which a
-/// test failed is not used again.
+/// A cluster of four for the faults of a class, one after the other, and what somebody else has on its machines. One on
+/// which a test failed is not used again.
 /// </summary>
 public sealed class FaultCluster : IAsyncLifetime
 {
@@ -21,8 +21,14 @@ public sealed class FaultCluster : IAsyncLifetime
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Makes the fault with each seed, once all has stayed right after the one before.</summary>
-    /// <param name="atLeast">How many seeds it takes to see all that the test tells; a long run has all of them.</param>
-    internal async Task EachAsync(Func<FaultRun, CancellationToken, Task> fault, int atLeast = 1, [CallerMemberName] string test = "")
+    /// <param name="atLeast">
+    /// How many seeds it takes to see all that the test tells; a long run has all of them.
+    /// </param>
+    internal async Task EachAsync(
+        Func<FaultRun, CancellationToken, Task> fault,
+        int atLeast = 1,
+        [CallerMemberName] string test = ""
+    )
     {
         var ct = TestContext.Current.CancellationToken;
         var under = "Before the first fault";
@@ -63,7 +69,10 @@ public sealed class FaultCluster : IAsyncLifetime
     {
         var cluster = await LabCluster.StartAsync(Workers, ct);
         foreach (var machine in cluster.Lab.Machines)
-            _foreign[machine] = await ForeignThings.MakeAsync(new EngineScope(machine.Engine.Engine, RandomStack.Named("foreign")), ct);
+            _foreign[machine] = await ForeignThings.MakeAsync(
+                new EngineScope(machine.Engine.Engine, RandomStack.Named("foreign")),
+                ct
+            );
         return cluster;
     }
 }

@@ -6,13 +6,19 @@ using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>One fault after the other on one cluster: a spread stack, a worker that the seed picks, everything that is watched meanwhile, and what must be so in the end.</summary>
+/// <summary>
+/// One fault after the other on one cluster: a spread stack, a worker that the seed picks, everything that is watched
+/// meanwhile, and what must be so in the end.
+/// </summary>
 internal sealed class FaultRun : IAsyncDisposable
 {
     // One a machine. Those of a victim go where the victim before was, all to one engine.
     private const int Replicas = 4;
 
-    /// <summary>A volume without a name. Below <c>/tmp</c> it goes with its container, and does not keep the replica on its node.</summary>
+    /// <summary>
+    /// A volume without a name. Below <c>/tmp</c> it goes with its container, and does not keep the replica on its
+    /// node.
+    /// </summary>
     private const string Scratch = "\n    volumes: [/tmp/scratch]";
 
     private static readonly TimeSpan OrphansGoneTimeout = TimeSpan.FromSeconds(60);
@@ -52,7 +58,11 @@ internal sealed class FaultRun : IAsyncDisposable
 
     private AcknowledgedWrites Writes => _writes ?? throw new InvalidOperationException("The fault has not begun.");
 
-    public static async Task<FaultRun> PrepareAsync(LabCluster cluster, IReadOnlyDictionary<LabMachine, ForeignThings> foreign, CancellationToken ct)
+    public static async Task<FaultRun> PrepareAsync(
+        LabCluster cluster,
+        IReadOnlyDictionary<LabMachine, ForeignThings> foreign,
+        CancellationToken ct
+    )
     {
         var run = new FaultRun(cluster, foreign);
         try
@@ -68,7 +78,9 @@ internal sealed class FaultRun : IAsyncDisposable
     }
 
     /// <summary>Ends the watch over the fault before.</summary>
-    /// <param name="choice">Follows from the seed; those of a test are next to each other, and each has another victim.</param>
+    /// <param name="choice">
+    /// Follows from the seed; those of a test are next to each other, and each has another victim.
+    /// </param>
     public async Task BeginAsync(int seed, int choice)
     {
         if (_sampler is { } before)
@@ -83,19 +95,27 @@ internal sealed class FaultRun : IAsyncDisposable
     }
 
     /// <summary>Chosen by the seed.</summary>
-    public TimeSpan Between(double seconds, double max) => TimeSpan.FromSeconds(seconds + (_random.NextDouble() * (max - seconds)));
+    public TimeSpan Between(double seconds, double max) =>
+        TimeSpan.FromSeconds(seconds + (_random.NextDouble() * (max - seconds)));
 
     public static Task PassAsync(TimeSpan time, CancellationToken ct) => Task.Delay(time, TimeProvider.System, ct);
 
     /// <summary>From now on all is watched, and after a moment of the seed's choice the fault is made.</summary>
-    /// <param name="containersDie">Whether what runs on the victim dies at once; else it may run twice once it is replaced, until the victim is back.</param>
+    /// <param name="containersDie">
+    /// Whether what runs on the victim dies at once; else it may run twice once it is replaced, until the victim is
+    /// back.
+    /// </param>
     public async Task BreakAsync(bool containersDie, Func<Task> fault, CancellationToken ct)
     {
         _lost = [.. Machine.Engine.Running().Where(c => c.Stack == _stack).Select(c => c.Slot)];
         Assert.True(_lost.Count > 0, $"Nothing runs on {Machine.Name}.");
         if (containersDie)
             _disturbed.Add(Machine.Name);
-        _staying = [.. Cluster.Lab.Machines.Where(m => m != Machine).SelectMany(Staying), .. containersDie ? [] : new[] { _foreign[Machine].Id }];
+        _staying =
+        [
+            .. Cluster.Lab.Machines.Where(m => m != Machine).SelectMany(Staying),
+            .. containersDie ? [] : new[] { _foreign[Machine].Id },
+        ];
         await WatchAndWaitAsync(ct);
 
         Sampler.AtMost = containersDie ? 1 : 2;
@@ -117,14 +137,28 @@ internal sealed class FaultRun : IAsyncDisposable
     {
         await Eventually.HoldsAsync(
             _ => Task.FromResult(Elsewhere() is var slots && _lost.All(slots.Contains)),
-            Eventually.WaitTimeout, () => Cluster.StoryAsync($"{string.Join(", ", _lost.Except(Elsewhere()))} of {Machine.Name} run on others"), ct);
-        TestContext.Current.SendDiagnosticMessage($"{TestContext.Current.TestMethod?.MethodName}: replaced after {Seconds(Elapsed)} s");
+            Eventually.WaitTimeout,
+            () => Cluster.StoryAsync($"{string.Join(", ", _lost.Except(Elsewhere()))} of {Machine.Name} run on others"),
+            ct
+        );
+        TestContext.Current.SendDiagnosticMessage(
+            $"{TestContext.Current.TestMethod?.MethodName}: replaced after {Seconds(Elapsed)} s"
+        );
 
-        HashSet<string> Elsewhere() => [.. Cluster.Lab.Machines.Where(m => m != Machine).SelectMany(m => m.Engine.Running()).Select(c => c.Slot)];
+        HashSet<string> Elsewhere() =>
+            [.. Cluster.Lab.Machines.Where(m => m != Machine).SelectMany(m => m.Engine.Running()).Select(c => c.Slot)];
     }
 
-    public Task<TimeSpan> UntilNodeAsync(Predicate<NodeState> state, string claim, CancellationToken ct) => Eventually.HoldsAsync(
-        async token => await Cluster.NodesAsync(token) is { } nodes && nodes.TryGetValue(Machine.Name, out var now) && state(now), Eventually.WaitTimeout, () => Cluster.StoryAsync(claim), ct);
+    public Task<TimeSpan> UntilNodeAsync(Predicate<NodeState> state, string claim, CancellationToken ct) =>
+        Eventually.HoldsAsync(
+            async token =>
+                await Cluster.NodesAsync(token) is { } nodes
+                && nodes.TryGetValue(Machine.Name, out var now)
+                && state(now),
+            Eventually.WaitTimeout,
+            () => Cluster.StoryAsync(claim),
+            ct
+        );
 
     /// <summary>The fault is over: everything must be right soon.</summary>
     public async Task SettleAsync(CancellationToken ct)
@@ -132,8 +166,13 @@ internal sealed class FaultRun : IAsyncDisposable
         _healedAt = TimeProvider.System.GetTimestamp();
         await Eventually.HoldsAsync(
             async token => Running().SequenceEqual(_slots) && await IsAsStoredAsync(token),
-            Eventually.WaitTimeout, () => Cluster.StoryAsync($"every slot runs once, where the server says"), ct);
-        TestContext.Current.SendDiagnosticMessage($"{TestContext.Current.TestMethod?.MethodName}: right {Seconds(TimeProvider.System.GetElapsedTime(_healedAt))} s after the healing");
+            Eventually.WaitTimeout,
+            () => Cluster.StoryAsync($"every slot runs once, where the server says"),
+            ct
+        );
+        TestContext.Current.SendDiagnosticMessage(
+            $"{TestContext.Current.TestMethod?.MethodName}: right {Seconds(TimeProvider.System.GetElapsedTime(_healedAt))} s after the healing"
+        );
         Sampler.AtMost = 1;
         Sampler.Needed = _slots;
         await Cluster.UntilReadyAsync(Eventually.WaitTimeout, ct);
@@ -155,13 +194,23 @@ internal sealed class FaultRun : IAsyncDisposable
         await Writes.AssertKeptAsync(ct);
         await _once.AssertRanOnceAsync(ct);
         await AssertForeignAsync(ct);
-        await Eventually.HoldsAsync(HasNoOrphansAsync, OrphansGoneTimeout, () => Cluster.StoryAsync("no engine has anything of the cluster that the server does not know"), ct);
+        await Eventually.HoldsAsync(
+            HasNoOrphansAsync,
+            OrphansGoneTimeout,
+            () => Cluster.StoryAsync("no engine has anything of the cluster that the server does not know"),
+            ct
+        );
     }
 
-    /// <summary>Fails when a slot was begun anew more often since the fault. A successor that stood down before it began is none.</summary>
+    /// <summary>
+    /// Fails when a slot was begun anew more often since the fault. A successor that stood down before it began is
+    /// none.
+    /// </summary>
     public async Task AssertNewRunsOfASlotAsync(int atMost, CancellationToken ct)
     {
-        var begun = (await Cluster.Server.Api.TasksAsync(_stack, all: true, ct)).Where(t => t.Observed.StartedAt > _begunAt);
+        var begun = (await Cluster.Server.Api.TasksAsync(_stack, all: true, ct)).Where(t =>
+            t.Observed.StartedAt > _begunAt
+        );
         var max = begun.GroupBy(t => t.Slot).Select(g => g.Count()).DefaultIfEmpty().Max();
         Assert.True(max <= atMost, await Cluster.StoryAsync($"A slot of {_stack} was begun anew {max} times."));
     }
@@ -171,7 +220,12 @@ internal sealed class FaultRun : IAsyncDisposable
     {
         foreach (var stack in new[] { _stack, _once.Stack })
             Assert.True((await Cluster.Server.Api.TryRemoveAsync(stack, ct)).IsAccepted);
-        await Eventually.HoldsAsync(_ => Task.FromResult(Cluster.Running().Count == 0), Eventually.WaitTimeout, () => Cluster.StoryAsync("the stacks are gone"), ct);
+        await Eventually.HoldsAsync(
+            _ => Task.FromResult(Cluster.Running().Count == 0),
+            Eventually.WaitTimeout,
+            () => Cluster.StoryAsync("the stacks are gone"),
+            ct
+        );
     }
 
     public async ValueTask DisposeAsync()
@@ -190,7 +244,10 @@ internal sealed class FaultRun : IAsyncDisposable
         // One that was lost several times gets new tasks later and later.
         await Eventually.HoldsAsync(
             async token => (await Cluster.Server.Api.NodesAsync(token)).Items.All(n => n.Problem is null),
-            ForgivenTimeout, () => Cluster.StoryAsync("all nodes take tasks"), ct);
+            ForgivenTimeout,
+            () => Cluster.StoryAsync("all nodes take tasks"),
+            ct
+        );
         await Cluster.Server.DeployAndWaitAsync(_stack, Composes.Sleeper(Replicas) + Scratch, ct);
         foreach (var (machine, things) in _foreign)
         {
@@ -217,9 +274,12 @@ internal sealed class FaultRun : IAsyncDisposable
 
     // All but what ends by itself.
     private IEnumerable<string> Staying(LabMachine machine) =>
-        machine.Engine.RunningIds().Except(machine.Engine.Running().Where(c => c.Stack == _once.Stack).Select(c => c.Id));
+        machine
+            .Engine.RunningIds()
+            .Except(machine.Engine.Running().Where(c => c.Stack == _once.Stack).Select(c => c.Id));
 
-    private IEnumerable<string> Running() => Cluster.Running().Where(c => c.Stack == _stack).Select(c => c.Slot).Order(StringComparer.Ordinal);
+    private IEnumerable<string> Running() =>
+        Cluster.Running().Where(c => c.Stack == _stack).Select(c => c.Slot).Order(StringComparer.Ordinal);
 
     // What ran at the fault on machines that have none, ours and foreign, by the ids that the engines gave.
     private Task<IReadOnlyList<string>> StayingAsync(CancellationToken ct)
@@ -244,9 +304,14 @@ internal sealed class FaultRun : IAsyncDisposable
     {
         try
         {
-            var stored = (await Cluster.Server.Api.TasksAsync(_stack, all: false, ct)).Where(t => t.InService).Select(t => $"{t.Id} on {t.Node}");
-            var running = Cluster.Lab.Machines.SelectMany(m => m.Engine.Running().Where(c => c.Stack == _stack).Select(c => $"{c.TaskId} on {m.Name}"));
-            return stored.Order(StringComparer.Ordinal).SequenceEqual(running.Order(StringComparer.Ordinal)) && await Cluster.Server.IsInServiceAsync(_stack, ct);
+            var stored = (await Cluster.Server.Api.TasksAsync(_stack, all: false, ct))
+                .Where(t => t.InService)
+                .Select(t => $"{t.Id} on {t.Node}");
+            var running = Cluster.Lab.Machines.SelectMany(m =>
+                m.Engine.Running().Where(c => c.Stack == _stack).Select(c => $"{c.TaskId} on {m.Name}")
+            );
+            return stored.Order(StringComparer.Ordinal).SequenceEqual(running.Order(StringComparer.Ordinal))
+                && await Cluster.Server.IsInServiceAsync(_stack, ct);
         }
         catch (HttpRequestException)
         {
@@ -259,7 +324,10 @@ internal sealed class FaultRun : IAsyncDisposable
         foreach (var (machine, things) in _foreign)
         {
             if (_disturbed.Contains(machine.Name))
-                Assert.Equal(_foreignBefore[machine].Select(line => line.Split(" started at ")[0]), await things.PresentAsync(ct));
+                Assert.Equal(
+                    _foreignBefore[machine].Select(line => line.Split(" started at ")[0]),
+                    await things.PresentAsync(ct)
+                );
             else
                 Assert.Equal(_foreignBefore[machine], await things.ListAsync(ct));
         }
@@ -271,11 +339,24 @@ internal sealed class FaultRun : IAsyncDisposable
         var stacks = (await Cluster.Server.Api.StacksAsync(ct)).Items.Select(s => s.Name).ToHashSet();
         foreach (var machine in Cluster.Lab.Machines)
         {
-            var containers = await machine.Engine.Engine.Containers.ListAsync(EngineObjectFilter.FromLabel(GantryObjectLabels.Task), all: true, ct);
-            var networks = await machine.Engine.Engine.Networks.ListAsync(EngineObjectFilter.FromLabel(GantryObjectLabels.Cluster), ct);
-            if (!containers.All(c => tasks.Contains(c.Labels[GantryObjectLabels.Task])) || !networks.All(n => stacks.Contains(n.Labels?[GantryObjectLabels.Stack] ?? "")))
+            var containers = await machine.Engine.Engine.Containers.ListAsync(
+                EngineObjectFilter.FromLabel(GantryObjectLabels.Task),
+                all: true,
+                ct
+            );
+            var networks = await machine.Engine.Engine.Networks.ListAsync(
+                EngineObjectFilter.FromLabel(GantryObjectLabels.Cluster),
+                ct
+            );
+            if (
+                !containers.All(c => tasks.Contains(c.Labels[GantryObjectLabels.Task]))
+                || !networks.All(n => stacks.Contains(n.Labels?[GantryObjectLabels.Stack] ?? ""))
+            )
                 return false;
-            var unused = await machine.Engine.Engine.Volumes.ListAsync(EngineObjectFilter.None.With("dangling", "true"), ct);
+            var unused = await machine.Engine.Engine.Volumes.ListAsync(
+                EngineObjectFilter.None.With("dangling", "true"),
+                ct
+            );
             if (!unused.All(_foreign[machine].Has))
                 return false;
         }

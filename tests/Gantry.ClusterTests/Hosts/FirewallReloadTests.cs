@@ -2,7 +2,10 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>Debian's firewall begins with <c>flush ruleset</c>, and the engine puts its rules back only when it restarts (moby#12294).</summary>
+/// <summary>
+/// Debian's firewall begins with <c>flush ruleset</c>, and the engine puts its rules back only when it restarts
+/// (moby#12294).
+/// </summary>
 public sealed class FirewallReloadTests
 {
     private const string Compose = """
@@ -25,15 +28,47 @@ public sealed class FirewallReloadTests
         await cluster.Server.DeployAndWaitAsync(stack, Compose, ct);
         var web = await ExecInServiceAsync("web", "hostname -i");
 
-        await machine.Network.RunAsync(ct, "sh", "-c", "iptables -P FORWARD ACCEPT; iptables -F; iptables -t nat -F; nft flush ruleset");
+        await machine.Network.RunAsync(
+            ct,
+            "sh",
+            "-c",
+            "iptables -P FORWARD ACCEPT; iptables -F; iptables -t nat -F; nft flush ruleset"
+        );
 
-        await Eventually.HoldsAsync(async _ => await ReachesAsync("web", LabSwitch.GetAddress(254)), Eventually.WaitTimeout, () => cluster.StoryAsync("a container reaches a neighbour of its node"), ct);
-        Assert.Contains("root", await cluster.Lab.Switch.RunAsync(ct, "busybox", "wget", "-q", "-O", "-", $"http://{machine.Address}:8080/passwd"), StringComparison.Ordinal);
+        await Eventually.HoldsAsync(
+            async _ => await ReachesAsync("web", LabSwitch.GetAddress(254)),
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync("a container reaches a neighbour of its node"),
+            ct
+        );
+        Assert.Contains(
+            "root",
+            await cluster.Lab.Switch.RunAsync(
+                ct,
+                "busybox",
+                "wget",
+                "-q",
+                "-O",
+                "-",
+                $"http://{machine.Address}:8080/passwd"
+            ),
+            StringComparison.Ordinal
+        );
         Assert.False(await ReachesAsync("stranger", web));
 
-        async Task<bool> ReachesAsync(string service, string address) => await ExecInServiceAsync(service, $"ping -c 1 -W 1 {address} >/dev/null && echo yes || true") == "yes";
+        async Task<bool> ReachesAsync(string service, string address) =>
+            await ExecInServiceAsync(service, $"ping -c 1 -W 1 {address} >/dev/null && echo yes || true") == "yes";
 
         async Task<string> ExecInServiceAsync(string service, string script) =>
-            (await machine.Engine.DockerAsync(ct, "exec", machine.Engine.Running().Single(c => c.Slot == $"{stack}_{service}.1").Name, "sh", "-c", script)).Trim();
+            (
+                await machine.Engine.DockerAsync(
+                    ct,
+                    "exec",
+                    machine.Engine.Running().Single(c => c.Slot == $"{stack}_{service}.1").Name,
+                    "sh",
+                    "-c",
+                    script
+                )
+            ).Trim();
     }
 }

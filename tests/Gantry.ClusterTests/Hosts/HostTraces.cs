@@ -6,22 +6,31 @@ namespace Gantry.ClusterTests.Hosts;
 internal static class HostTraces
 {
     public static IReadOnlyList<string> All() =>
-    [
-        .. Named("/run/netns"),
-        .. Named(Path.GetTempPath()),
-        .. Directory.GetDirectories("/sys/fs/cgroup").Prepend("/sys/fs/cgroup").SelectMany(Named),
-        .. File.ReadLines("/proc/mounts").Where(IsOurs),
-        .. Processes(),
-    ];
+        [
+            .. Named("/run/netns"),
+            .. Named(Path.GetTempPath()),
+            .. Directory.GetDirectories("/sys/fs/cgroup").Prepend("/sys/fs/cgroup").SelectMany(Named),
+            .. File.ReadLines("/proc/mounts").Where(IsOurs),
+            .. Processes(),
+        ];
 
-    private static IEnumerable<string> Named(string folder) => Directory.GetFileSystemEntries(folder, $"{HostNamespace.Prefix}*").Order(StringComparer.Ordinal);
+    private static IEnumerable<string> Named(string folder) =>
+        Directory.GetFileSystemEntries(folder, $"{HostNamespace.Prefix}*").Order(StringComparer.Ordinal);
 
     private static IEnumerable<string> Processes()
     {
-        foreach (var process in Directory.GetDirectories("/proc").Where(d => char.IsAsciiDigit(Path.GetFileName(d)[0])).Order(StringComparer.Ordinal))
+        foreach (
+            var process in Directory
+                .GetDirectories("/proc")
+                .Where(d => char.IsAsciiDigit(Path.GetFileName(d)[0]))
+                .Order(StringComparer.Ordinal)
+        )
         {
             // One without words has ended, and waits for whoever inherited it.
-            if (Read(Path.Combine(process, "cmdline")) is { Length: > 0 } message && (IsOurs(message) || IsOurs(Read(Path.Combine(process, "cgroup")))))
+            if (
+                Read(Path.Combine(process, "cmdline")) is { Length: > 0 } message
+                && (IsOurs(message) || IsOurs(Read(Path.Combine(process, "cgroup"))))
+            )
                 yield return $"{process} {message.Replace('\0', ' ')}";
         }
     }

@@ -2,12 +2,18 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>Networks with <c>enable_ipv6</c> span machines as others do. <c>./dev test-engines</c> runs it on newer engines, too.</summary>
+/// <summary>
+/// Networks with <c>enable_ipv6</c> span machines as others do. <c>./dev test-engines</c> runs it on newer engines,
+/// too.
+/// </summary>
 public sealed class Ipv6Tests
 {
     private const string Fixed = "fd00:6::10";
 
-    /// <summary>One network with a subnet from the file, one without, and an internal one; the page says who answers, and to whom.</summary>
+    /// <summary>
+    /// One network with a subnet from the file, one without, and an internal one; the page says who answers, and to
+    /// whom.
+    /// </summary>
     private const string Compose = """
         x-base: &base {image: "busybox:1.36", stop_signal: SIGKILL, command: sleep infinity, deploy: {mode: global}}
         x-web: &web
@@ -32,7 +38,9 @@ public sealed class Ipv6Tests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    /// <summary>for-linux#973, moby#47125: containers on different nodes of a swarm get the same IPv6 address.</summary>
+    /// <summary>
+    /// for-linux#973, moby#47125: containers on different nodes of a swarm get the same IPv6 address.
+    /// </summary>
     [Fact]
     public async Task Containers_on_two_machines_have_addresses_of_their_own_and_reach_only_their_networks()
     {
@@ -45,28 +53,66 @@ public sealed class Ipv6Tests
         foreach (var machine in machines)
         {
             var targets = replicas.Append(Fixed).Concat(await GetAddressesAsync(machine, "web"));
-            Assert.All(await Task.WhenAll(targets.Select(a => RequestAsync(machine, "stranger", a))), answer => Assert.Equal("", answer));
+            Assert.All(await Task.WhenAll(targets.Select(a => RequestAsync(machine, "stranger", a))), answer =>
+                Assert.Equal("", answer)
+            );
             Assert.Equal("", await ShellAsync(machine, "db", "ping -6 -c 1 -W 1 fd00:6::1 | grep 'bytes from'"));
             Assert.NotEqual("", await ShellAsync(machine, "client", "ping -6 -c 1 -W 5 fd00:6::1 | grep 'bytes from'"));
         }
 
         // On the container's own machine, the engine answers this.
-        Assert.Contains($"1.fixed.{_stack}.gantry.internal", await ShellAsync(machines[0], "client", $"nslookup {Fixed}"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"1.fixed.{_stack}.gantry.internal",
+            await ShellAsync(machines[0], "client", $"nslookup {Fixed}"),
+            StringComparison.Ordinal
+        );
 
         // What others change is put right again.
-        await machines[1].Network.RunAsync(Ct, "sh", "-c", "nft delete table ip6 $(nft list tables ip6 | grep -o 'gantry_.*'); ip -6 neigh flush proxy; ip -6 route flush root fd00:6::/112 dev $(ip -br link | grep -o '^gantry[a-z0-9]*')");
+        await machines[1]
+            .Network.RunAsync(
+                Ct,
+                "sh",
+                "-c",
+                "nft delete table ip6 $(nft list tables ip6 | grep -o 'gantry_.*'); ip -6 neigh flush proxy; ip -6 route flush root fd00:6::/112 dev $(ip -br link | grep -o '^gantry[a-z0-9]*')"
+            );
         await UntilAllIsReachedAsync(cluster);
 
         (await cluster.GantryAsync(Ct, "cluster", "update", "--mesh", "off")).Expect(0);
         await Eventually.HoldsAsync(
-            async ct => !(await machines[1].Network.RunAsync(ct, "ip", "-br", "link")).Contains("gantry", StringComparison.Ordinal), Eventually.WaitTimeout, () => cluster.StoryAsync("WireGuard is gone"), Ct);
+            async ct =>
+                !(await machines[1].Network.RunAsync(ct, "ip", "-br", "link")).Contains(
+                    "gantry",
+                    StringComparison.Ordinal
+                ),
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync("WireGuard is gone"),
+            Ct
+        );
         await UntilAllIsReachedAsync(cluster);
         (await cluster.GantryAsync(Ct, "network", "check")).Expect(0);
 
         var worker = cluster.Workers[0];
         await worker.KillAsync(Ct);
-        await worker.Machine.Network.RunAsync(Ct, GantryBinary.Worker, "worker", "uninstall", "--data-dir", worker.DataDirectory, "--engine", $"unix://{worker.Machine.Engine.SocketPath}", "--yes");
-        Assert.Equal("", await worker.Machine.Network.RunAsync(Ct, "sh", "-c", "(nft list ruleset; ip6tables -S; ip address; ip route; ip -6 route) 2>&1 | grep -E 'gantry|fd00:6|fe80::6761|10\\.128\\.' || true"));
+        await worker.Machine.Network.RunAsync(
+            Ct,
+            GantryBinary.Worker,
+            "worker",
+            "uninstall",
+            "--data-dir",
+            worker.DataDirectory,
+            "--engine",
+            $"unix://{worker.Machine.Engine.SocketPath}",
+            "--yes"
+        );
+        Assert.Equal(
+            "",
+            await worker.Machine.Network.RunAsync(
+                Ct,
+                "sh",
+                "-c",
+                "(nft list ruleset; ip6tables -S; ip address; ip route; ip -6 route) 2>&1 | grep -E 'gantry|fd00:6|fe80::6761|10\\.128\\.' || true"
+            )
+        );
     }
 
     private async Task UntilAllIsReachedAsync(LabCluster cluster)
@@ -75,27 +121,53 @@ public sealed class Ipv6Tests
         foreach (var machine in cluster.Lab.Machines)
         {
             foreach (var service in (string[])["web", "db"])
-                await Eventually.HoldsAsync(async _ => (problem = await GetProblemAsync(machine, service)) is null, Eventually.WaitTimeout, () => cluster.StoryAsync($"{machine.Name}: {problem}"), Ct);
+                await Eventually.HoldsAsync(
+                    async _ => (problem = await GetProblemAsync(machine, service)) is null,
+                    Eventually.WaitTimeout,
+                    () => cluster.StoryAsync($"{machine.Name}: {problem}"),
+                    Ct
+                );
             Assert.Equal([Fixed], await GetAddressesAsync(machine, "tasks.fixed"));
-            await Eventually.HoldsAsync(async _ => await RequestAsync(machine, "client", Fixed) != "", Eventually.WaitTimeout, () => cluster.StoryAsync($"{machine.Name} reaches {Fixed}"), Ct);
+            await Eventually.HoldsAsync(
+                async _ => await RequestAsync(machine, "client", Fixed) != "",
+                Eventually.WaitTimeout,
+                () => cluster.StoryAsync($"{machine.Name} reaches {Fixed}"),
+                Ct
+            );
         }
     }
 
     /// <returns>Null if the client reaches both replicas, by their addresses and by that of the service.</returns>
     private async Task<string?> GetProblemAsync(LabMachine machine, string service)
     {
-        var (replicas, ofAll) = (await GetAddressesAsync(machine, $"tasks.{service}"), await GetAddressesAsync(machine, service));
+        var (replicas, ofAll) = (
+            await GetAddressesAsync(machine, $"tasks.{service}"),
+            await GetAddressesAsync(machine, service)
+        );
         if (replicas.Count != 2 || ofAll.Count != 1 || replicas.Contains(ofAll[0]))
             return $"{service} is {string.Join(' ', ofAll)}, its replicas are {string.Join(' ', replicas)}";
-        var direct = (await Task.WhenAll(replicas.Select(a => RequestAsync(machine, "client", a)))).Select(a => a.Split(' ')).ToList();
+        var direct = (await Task.WhenAll(replicas.Select(a => RequestAsync(machine, "client", a))))
+            .Select(a => a.Split(' '))
+            .ToList();
         if (direct.Exists(a => a.Length != 2) || direct[0][0] == direct[1][0] || direct[0][1] != direct[1][1])
             return $"two replicas of {service} must see the same caller: {string.Join("; ", direct.Select(a => string.Join(' ', a)))}";
-        string[] inTurn = [await RequestAsync(machine, "client", ofAll[0]), await RequestAsync(machine, "client", ofAll[0])];
-        return inTurn.Select(a => a.Split(' ')[0]).ToHashSet().SetEquals(direct.Select(a => a[0])) ? null : $"{ofAll[0]} led to {string.Join("; ", inTurn)}";
+        string[] inTurn =
+        [
+            await RequestAsync(machine, "client", ofAll[0]),
+            await RequestAsync(machine, "client", ofAll[0]),
+        ];
+        return inTurn.Select(a => a.Split(' ')[0]).ToHashSet().SetEquals(direct.Select(a => a[0]))
+            ? null
+            : $"{ofAll[0]} led to {string.Join("; ", inTurn)}";
     }
 
     private async Task<IReadOnlyList<string>> GetAddressesAsync(LabMachine machine, string name) =>
-        [.. (await ShellAsync(machine, "client", $"nslookup -type=aaaa {name} | sed 1,3d | grep ^Address")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split(' ')[^1]).Distinct()];
+        [
+            .. (await ShellAsync(machine, "client", $"nslookup -type=aaaa {name} | sed 1,3d | grep ^Address"))
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(l => l.Split(' ')[^1])
+                .Distinct(),
+        ];
 
     /// <returns>The replica's host name and the address that it saw; empty if nobody answers.</returns>
     private Task<string> RequestAsync(LabMachine machine, string service, string address) =>
@@ -103,7 +175,9 @@ public sealed class Ipv6Tests
 
     private async Task<string> ShellAsync(LabMachine machine, string service, string script)
     {
-        var container = machine.Engine.Running().Single(c => c.Name.StartsWith($"{_stack}-{service}", StringComparison.Ordinal));
+        var container = machine
+            .Engine.Running()
+            .Single(c => c.Name.StartsWith($"{_stack}-{service}", StringComparison.Ordinal));
         return (await machine.Engine.DockerAsync(Ct, "exec", container.Name, "sh", "-c", $"{script} || true")).Trim();
     }
 }

@@ -2,7 +2,10 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>Several machines on one switch, each with an engine that has busybox. Labs run beside each other; with disposal every trace goes.</summary>
+/// <summary>
+/// Several machines on one switch, each with an engine that has busybox. Labs run beside each other; with disposal
+/// every trace goes.
+/// </summary>
 internal sealed class Lab : IAsyncDisposable
 {
     private Lab(LabSwitch @switch, IReadOnlyList<LabMachine> machines)
@@ -22,10 +25,13 @@ internal sealed class Lab : IAsyncDisposable
         List<Task<LabMachine>> starting = [];
         try
         {
-            // Saved and loaded, not made anew in each: an image without a registry is known by its id, the same on every machine.
+            // Saved and loaded, not made anew in each: an image without a registry is known by its id, the same on
+            // every machine.
             var images = Path.Combine(folder.FullName, "images.tar");
             await HostTool.RunAsync(ct, "docker", "save", "-o", images, LocalEngine.Busybox);
-            starting.AddRange(Enumerable.Range(1, machines).Select(number => LabMachine.StartAsync(number, @switch, images, ct)));
+            starting.AddRange(
+                Enumerable.Range(1, machines).Select(number => LabMachine.StartAsync(number, @switch, images, ct))
+            );
             return new Lab(@switch, await Task.WhenAll(starting));
         }
         catch

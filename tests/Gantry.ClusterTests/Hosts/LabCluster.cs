@@ -6,7 +6,9 @@ using Gantry.Worker.Tasks;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>A server and workers that joined it by token, each on a machine of its own; the server's is the first.</summary>
+/// <summary>
+/// A server and workers that joined it by token, each on a machine of its own; the server's is the first.
+/// </summary>
 internal sealed class LabCluster : IAsyncDisposable
 {
     private const int Port = 4000;
@@ -32,7 +34,12 @@ internal sealed class LabCluster : IAsyncDisposable
 
     /// <param name="spares">Machines with an engine that are no nodes, after the others.</param>
     /// <param name="variables">The environment of the server.</param>
-    public static async Task<LabCluster> StartAsync(int workers, CancellationToken ct, int spares = 0, IReadOnlyDictionary<string, string>? variables = null)
+    public static async Task<LabCluster> StartAsync(
+        int workers,
+        CancellationToken ct,
+        int spares = 0,
+        IReadOnlyDictionary<string, string>? variables = null
+    )
     {
         var cluster = new LabCluster(await Lab.StartAsync(workers + 1 + spares, ct), workers + 1);
         try
@@ -52,9 +59,16 @@ internal sealed class LabCluster : IAsyncDisposable
 
     /// <summary>Waits until every node is ready, the server's own too.</summary>
     /// <returns>How long that took.</returns>
-    public Task<TimeSpan> UntilReadyAsync(TimeSpan timeout, CancellationToken ct) => Eventually.HoldsAsync(
-        async token => await NodesAsync(token) is { } nodes && nodes.Count == _nodes && nodes.All(n => n.Value == NodeState.Ready),
-        timeout, () => StoryAsync($"all {_nodes} nodes are ready"), ct);
+    public Task<TimeSpan> UntilReadyAsync(TimeSpan timeout, CancellationToken ct) =>
+        Eventually.HoldsAsync(
+            async token =>
+                await NodesAsync(token) is { } nodes
+                && nodes.Count == _nodes
+                && nodes.All(n => n.Value == NodeState.Ready),
+            timeout,
+            () => StoryAsync($"all {_nodes} nodes are ready"),
+            ct
+        );
 
     /// <returns>By name; null while the server does not answer.</returns>
     public async Task<IReadOnlyDictionary<string, NodeState>?> NodesAsync(CancellationToken ct)
@@ -83,10 +97,17 @@ internal sealed class LabCluster : IAsyncDisposable
         try
         {
             story.Add("--- events of nodes");
-            story.AddRange((await Server.Api.NodeEventsAsync(timeoutCts.Token)).Select(e => $"{e.Event.At:HH:mm:ss} {e.Event.Message}"));
+            story.AddRange(
+                (await Server.Api.NodeEventsAsync(timeoutCts.Token)).Select(e =>
+                    $"{e.Event.At:HH:mm:ss} {e.Event.Message}"
+                )
+            );
             story.Add("--- tasks");
-            story.AddRange((await Server.Api.TasksAsync(null, all: true, timeoutCts.Token))
-                .Select(t => $"{t.Name} {t.Id} on {t.Node} desired {t.Desired} {t.State} at {t.Observed.At:HH:mm:ss} {t.Observed.Message}"));
+            story.AddRange(
+                (await Server.Api.TasksAsync(null, all: true, timeoutCts.Token)).Select(t =>
+                    $"{t.Name} {t.Id} on {t.Node} desired {t.Desired} {t.State} at {t.Observed.At:HH:mm:ss} {t.Observed.Message}"
+                )
+            );
         }
         catch (Exception ex) when (ex is HttpRequestException or OperationCanceledException)
         {
@@ -106,12 +127,20 @@ internal sealed class LabCluster : IAsyncDisposable
     /// <summary>A new token that lets machines join.</summary>
     public async Task<string> TokenAsync(int uses, CancellationToken ct)
     {
-        var created = await GantryAsync(ct, "node", "token", "create", "-q", "--uses", uses.ToString(CultureInfo.InvariantCulture));
+        var created = await GantryAsync(
+            ct,
+            "node",
+            "token",
+            "create",
+            "-q",
+            "--uses",
+            uses.ToString(CultureInfo.InvariantCulture)
+        );
         return created.Expect(0).Output.Trim();
     }
 
-    // The engines of a lab have mount namespaces of their own. Where /run is not a shared mount, they see the file system
-    // for a worker's secrets only if it was mounted before they started.
+    // The engines of a lab have mount namespaces of their own. Where /run is not a shared mount, they see the file
+    // system for a worker's secrets only if it was mounted before they started.
     public async Task MountSecretFoldersAsync(CancellationToken ct)
     {
         foreach (var node in (await Server.Api.NodesAsync(ct)).Items)
@@ -121,11 +150,13 @@ internal sealed class LabCluster : IAsyncDisposable
             await HostTool.RunAsync(ct, "mount", "-t", "ramfs", "-o", "mode=0700", "gantry-files", folder);
         }
 
-        await Task.WhenAll(Lab.Machines.Select(async machine =>
-        {
-            await machine.KillEngineAsync(ct);
-            await machine.BootEngineAsync(ct);
-        }));
+        await Task.WhenAll(
+            Lab.Machines.Select(async machine =>
+            {
+                await machine.KillEngineAsync(ct);
+                await machine.BootEngineAsync(ct);
+            })
+        );
         await UntilReadyAsync(3 * Eventually.WaitTimeout, ct);
     }
 
@@ -155,7 +186,8 @@ internal sealed class LabCluster : IAsyncDisposable
                 HasWebUi = true,
                 Variables = variables,
             },
-            ct);
+            ct
+        );
     }
 
     private async Task JoinAsync(CancellationToken ct)
@@ -164,6 +196,10 @@ internal sealed class LabCluster : IAsyncDisposable
 
         // A token for each, as provisioning tools use them: then the joins have no object in common.
         var tokens = await Task.WhenAll(machines.Select(_ => TokenAsync(uses: 1, ct)));
-        _workers.AddRange(machines.Zip(tokens, (m, token) => new WorkerProcess(m, new Uri($"https://{ServerMachine.Address}:{Port}"), token)));
+        _workers.AddRange(
+            machines.Zip(tokens, (m, token) =>
+                new WorkerProcess(m, new Uri($"https://{ServerMachine.Address}:{Port}"), token)
+            )
+        );
     }
 }

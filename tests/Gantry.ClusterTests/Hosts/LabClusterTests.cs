@@ -19,7 +19,8 @@ public sealed class LabClusterTests
         await using var sampler = new InvariantSampler(
             _ => Task.FromResult(cluster.Running()),
             _ => Task.FromResult<IReadOnlyList<string>>([]),
-            async token => cluster.Server.HasExited ? null : (await cluster.Server.TrySystemAsync(token))?.Revision);
+            async token => cluster.Server.HasExited ? null : (await cluster.Server.TrySystemAsync(token))?.Revision
+        );
 
         await cluster.ServerMachine.PowerOffAsync(ct);
         Assert.True(cluster.Server.HasExited);
@@ -28,7 +29,11 @@ public sealed class LabClusterTests
         await cluster.Server.StartAgainAsync(ct);
 
         await cluster.Server.UntilAsync(
-            async token => cluster.Running() is { Count: 3 } && await cluster.Server.IsInServiceAsync(stack, token), BackTimeout, "all three run again", ct);
+            async token => cluster.Running() is { Count: 3 } && await cluster.Server.IsInServiceAsync(stack, token),
+            BackTimeout,
+            "all three run again",
+            ct
+        );
         Assert.Empty(cluster.Running().Select(c => c.TaskId).Intersect(before.Select(c => c.TaskId)));
         await sampler.AssertHeldAsync();
     }

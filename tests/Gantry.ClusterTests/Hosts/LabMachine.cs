@@ -2,7 +2,10 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>A machine of a lab: its own network with a cable to the switch, and its own engine. Files, clock and hostname are those of this machine.</summary>
+/// <summary>
+/// A machine of a lab: its own network with a cable to the switch, and its own engine. Files, clock and hostname are
+/// those of this machine.
+/// </summary>
 internal sealed class LabMachine : IAsyncDisposable
 {
     private static readonly TimeSpan MaxEnd = TimeSpan.FromSeconds(60);
@@ -36,7 +39,12 @@ internal sealed class LabMachine : IAsyncDisposable
         try
         {
             await @switch.PlugInAsync(number, network, ct);
-            return new LabMachine(number, @switch, network, await OwnEngine.StartAsync(ct, host: network, images: images));
+            return new LabMachine(
+                number,
+                @switch,
+                network,
+                await OwnEngine.StartAsync(ct, host: network, images: images)
+            );
         }
         catch
         {
@@ -64,7 +72,10 @@ internal sealed class LabMachine : IAsyncDisposable
         await _switch.UnplugAsync(Number, ct);
     }
 
-    /// <summary>With an empty network and no packet rule, and an engine on the data of before. What else ran here is for others to start.</summary>
+    /// <summary>
+    /// With an empty network and no packet rule, and an engine on the data of before. What else ran here is for others
+    /// to start.
+    /// </summary>
     public async Task PowerOnAsync(CancellationToken ct)
     {
         await Network.RenewAsync(ct);
@@ -73,7 +84,9 @@ internal sealed class LabMachine : IAsyncDisposable
         await Engine.StartAgainAsync(ct);
     }
 
-    /// <summary>Takes back whatever was done to it: cable, packet rules, an engine that hangs, is dead, or is off.</summary>
+    /// <summary>
+    /// Takes back whatever was done to it: cable, packet rules, an engine that hangs, is dead, or is off.
+    /// </summary>
     public async Task MendAsync(CancellationToken ct)
     {
         if (!_isOn)
@@ -110,5 +123,8 @@ internal sealed class LabMachine : IAsyncDisposable
 
     // Before anything else is decided of a packet: what goes on to a container never passes INPUT.
     private async Task RuleAsync(string description, LabMachine other, CancellationToken ct) =>
-        await Network.RunAsync(ct, ["iptables", "-w", "-t", "raw", description, "PREROUTING", "-s", other.Address, "-j", "DROP"]);
+        await Network.RunAsync(
+            ct,
+            ["iptables", "-w", "-t", "raw", description, "PREROUTING", "-s", other.Address, "-j", "DROP"]
+        );
 }

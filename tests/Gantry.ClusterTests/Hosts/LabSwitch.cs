@@ -5,7 +5,10 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>What the machines of a lab are plugged into. It is in a network of its own, so labs have the same addresses and never meet.</summary>
+/// <summary>
+/// What the machines of a lab are plugged into. It is in a network of its own, so labs have the same addresses and
+/// never meet.
+/// </summary>
 internal sealed partial class LabSwitch : IAsyncDisposable
 {
     public const string Subnet = "10.99.0.0/24";
@@ -27,8 +30,9 @@ internal sealed partial class LabSwitch : IAsyncDisposable
         var network = await HostNamespace.CreateAsync(ct);
         try
         {
-            // Browsers run here. A link-local IPv6 address becomes valid a second or two after its interface, and Chromium
-            // then aborts all requests with ERR_NETWORK_CHANGED. A fast machine is loading the page by that time.
+            // Browsers run here. A link-local IPv6 address becomes valid a second or two after its interface, and
+            // Chromium then aborts all requests with ERR_NETWORK_CHANGED. A fast machine is loading the page by that
+            // time.
             await network.RunAsync(ct, "sysctl", "-qew", "net.ipv6.conf.default.addr_gen_mode=1");
             await IpAsync(network, ct, "link", "add", Bridge, "type", "bridge");
             await IpAsync(network, ct, "address", "add", $"{Gateway}/24", "dev", Bridge);
@@ -44,8 +48,24 @@ internal sealed partial class LabSwitch : IAsyncDisposable
 
     public async Task PlugInAsync(int number, HostNamespace host, CancellationToken ct)
     {
-        // Its address on the wire stays the same over a reboot, as a real card's: the others remember it, and would talk past it.
-        await IpAsync(host, ct, "link", "add", "eth0", "address", $"02:00:00:00:01:{number:x2}", "type", "veth", "peer", "name", Port(number), "netns", _network.Name);
+        // Its address on the wire stays the same over a reboot, as a real card's: the others remember it, and would
+        // talk past it.
+        await IpAsync(
+            host,
+            ct,
+            "link",
+            "add",
+            "eth0",
+            "address",
+            $"02:00:00:00:01:{number:x2}",
+            "type",
+            "veth",
+            "peer",
+            "name",
+            Port(number),
+            "netns",
+            _network.Name
+        );
         await IpAsync(_network, ct, "link", "set", Port(number), "master", Bridge, "up");
         await IpAsync(host, ct, "address", "add", $"{GetAddress(number)}/24", "dev", "eth0");
         await IpAsync(host, ct, "link", "set", "eth0", "up");
@@ -55,27 +75,39 @@ internal sealed partial class LabSwitch : IAsyncDisposable
     /// <summary>The machine has no cable any more, nor an interface for one.</summary>
     public Task UnplugAsync(int number, CancellationToken ct) => IpAsync(_network, ct, "link", "delete", Port(number));
 
-    public Task SetAsync(int number, bool isUp, CancellationToken ct) => IpAsync(_network, ct, "link", "set", Port(number), isUp ? "up" : "down");
+    public Task SetAsync(int number, bool isUp, CancellationToken ct) =>
+        IpAsync(_network, ct, "link", "set", Port(number), isUp ? "up" : "down");
 
     /// <summary>A command on a neighbour of the machines, which is no node.</summary>
     public Task<string> RunAsync(CancellationToken ct, params string[] command) => _network.RunAsync(ct, command);
 
     /// <summary>From now on remembers what passes from machine to machine.</summary>
-    public Task RecordAsync(CancellationToken ct) => _network.RunAsync(ct, "nft", """
-        table bridge watch {
-          set seen { type ipv4_addr . ipv4_addr . inet_proto . inet_service . inet_service; flags dynamic; size 65535; }
-          chain forward {
-            type filter hook forward priority 0
-            ether type ip add @seen { ip saddr . ip daddr . ip protocol . th sport . th dport }
-          }
-        }
-        """);
+    public Task RecordAsync(CancellationToken ct) =>
+        _network.RunAsync(
+            ct,
+            "nft",
+            """
+            table bridge watch {
+              set seen { type ipv4_addr . ipv4_addr . inet_proto . inet_service . inet_service; flags dynamic; size 65535; }
+              chain forward {
+                type filter hook forward priority 0
+                ether type ip add @seen { ip saddr . ip daddr . ip protocol . th sport . th dport }
+              }
+            }
+            """
+        );
 
     public async Task<IReadOnlyList<SeenTraffic>> ReadTrafficAsync(CancellationToken ct) =>
-    [
-        .. Packet().Matches(await _network.RunAsync(ct, "nft", "-n", "list", "set", "bridge", "watch", "seen"))
-            .Select(m => new SeenTraffic(m.Groups[1].Value, m.Groups[2].Value, m.Groups[3].Value, Math.Min(Number(m.Groups[4]), Number(m.Groups[5])))),
-    ];
+        [
+            .. Packet()
+                .Matches(await _network.RunAsync(ct, "nft", "-n", "list", "set", "bridge", "watch", "seen"))
+                .Select(m => new SeenTraffic(
+                    m.Groups[1].Value,
+                    m.Groups[2].Value,
+                    m.Groups[3].Value,
+                    Math.Min(Number(m.Groups[4]), Number(m.Groups[5]))
+                )),
+        ];
 
     /// <summary>Also of what is made for the lab beside it.</summary>
     public string Name => _network.Name;

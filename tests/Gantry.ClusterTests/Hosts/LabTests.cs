@@ -103,8 +103,17 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         await One.KillEngineAsync(ct);
         var others = Enumerable.Range(0, 8).Select(_ => Process.Start("unshare", ["--mount", "sleep", "60"])).ToList();
         await Eventually.HoldsAsync(
-            _ => Task.FromResult(others.All(o => HostProcesses.GetNamespace("mnt", o.Id) != HostProcesses.GetNamespace("mnt", Environment.ProcessId))),
-            Eventually.WaitTimeout, () => Task.FromResult("each has mounts of its own"), ct);
+            _ =>
+                Task.FromResult(
+                    others.All(o =>
+                        HostProcesses.GetNamespace("mnt", o.Id)
+                        != HostProcesses.GetNamespace("mnt", Environment.ProcessId)
+                    )
+                ),
+            Eventually.WaitTimeout,
+            () => Task.FromResult("each has mounts of its own"),
+            ct
+        );
 
         await One.KillEngineAsync(ct);
 
@@ -122,12 +131,16 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         var ct = TestContext.Current.CancellationToken;
         await using var scope = Scope(Two);
         var container = await RunAsync(scope, ct);
-        using var http = new HttpClient(new SocketsHttpHandler { ConnectCallback = (_, token) => ConnectAsync(Two.Engine.SocketPath, token) });
+        using var http = new HttpClient(
+            new SocketsHttpHandler { ConnectCallback = (_, token) => ConnectAsync(Two.Engine.SocketPath, token) }
+        );
 
         Two.Engine.Freeze();
         try
         {
-            await Assert.ThrowsAsync<TimeoutException>(() => http.GetAsync("http://engine/_ping", ct).WaitAsync(ConnectTimeout, TimeProvider.System, ct));
+            await Assert.ThrowsAsync<TimeoutException>(() =>
+                http.GetAsync("http://engine/_ping", ct).WaitAsync(ConnectTimeout, TimeProvider.System, ct)
+            );
             Assert.Equal([container], Two.Engine.Running().Select(c => c.Id));
         }
         finally
@@ -155,7 +168,11 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
 
         await Three.PowerOnAsync(ct);
         Assert.True(await ReachesAsync(One, Three));
-        Assert.DoesNotContain("left", await Three.Network.RunAsync(ct, "ip", "-brief", "link"), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "left",
+            await Three.Network.RunAsync(ct, "ip", "-brief", "link"),
+            StringComparison.Ordinal
+        );
         Assert.False((await scope.Engine.Containers.InspectAsync(container, ct)).State.Running);
         await scope.Engine.Containers.RemoveAsync(container, force: false, volumes: true, ct);
     }
@@ -214,22 +231,39 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         return scope.RunAsync("main", "sleep 3600", ct);
     }
 
-    private static async Task UntilReachesAsync(LabMachine from, LabMachine to, CancellationToken ct) => await Eventually.HoldsAsync(
-        _ => ReachesAsync(from, to), Eventually.WaitTimeout, () => Task.FromResult($"{from.Name} reaches {to.Name}"), ct);
+    private static async Task UntilReachesAsync(LabMachine from, LabMachine to, CancellationToken ct) =>
+        await Eventually.HoldsAsync(
+            _ => ReachesAsync(from, to),
+            Eventually.WaitTimeout,
+            () => Task.FromResult($"{from.Name} reaches {to.Name}"),
+            ct
+        );
 
     private static async Task<bool> ReachesAsync(LabMachine from, LabMachine to)
     {
         // A machine that is off has no network to listen in.
         if (to.Engine.HasExited)
             return false;
-        using var listener = NetworkNamespace.Open($"/run/netns/{to.Network.Name}", SocketType.Stream, ProtocolType.Tcp);
+        using var listener = NetworkNamespace.Open(
+            $"/run/netns/{to.Network.Name}",
+            SocketType.Stream,
+            ProtocolType.Tcp
+        );
         listener.Bind(new IPEndPoint(IPAddress.Any, 0));
         listener.Listen();
-        using var caller = NetworkNamespace.Open($"/run/netns/{from.Network.Name}", SocketType.Stream, ProtocolType.Tcp);
+        using var caller = NetworkNamespace.Open(
+            $"/run/netns/{from.Network.Name}",
+            SocketType.Stream,
+            ProtocolType.Tcp
+        );
         using var timeoutCts = new CancellationTokenSource(ConnectTimeout, TimeProvider.System);
         try
         {
-            await caller.ConnectAsync(IPAddress.Parse(to.Address), ((IPEndPoint)listener.LocalEndPoint!).Port, timeoutCts.Token);
+            await caller.ConnectAsync(
+                IPAddress.Parse(to.Address),
+                ((IPEndPoint)listener.LocalEndPoint!).Port,
+                timeoutCts.Token
+            );
             return true;
         }
         catch (Exception ex) when (ex is SocketException or OperationCanceledException)

@@ -6,16 +6,24 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>Containers on three machines find and reach each other, as if they were on one. <c>./dev test-engines</c> runs it on newer engines, too.</summary>
+/// <summary>
+/// Containers on three machines find and reach each other, as if they were on one. <c>./dev test-engines</c> runs it on
+/// newer engines, too.
+/// </summary>
 public sealed class MeshTests
 {
     private const int Port = 8080;
     private const int OtherPort = 8081;
 
-    /// <summary>For a shell. <c>wg show interfaces</c> would also list those of other machines: they share their files.</summary>
-    private const string MeshLink = "$(ip -o route show | grep -o 'dev gantry[^ ]* scope link src' | head -n 1 | cut -d' ' -f2)";
+    /// <summary>
+    /// For a shell. <c>wg show interfaces</c> would also list those of other machines: they share their files.
+    /// </summary>
+    private const string MeshLink =
+        "$(ip -o route show | grep -o 'dev gantry[^ ]* scope link src' | head -n 1 | cut -d' ' -f2)";
 
-    /// <summary>Services of one network on three machines, and one that is on that network but sends to others over its first.</summary>
+    /// <summary>
+    /// Services of one network on three machines, and one that is on that network but sends to others over its first.
+    /// </summary>
     private const string Shop = """
         services:
           web:
@@ -33,7 +41,9 @@ public sealed class MeshTests
           a_first:
         """;
 
-    /// <summary>The same with a subnet of its own, and with an address in it that programs may have written down.</summary>
+    /// <summary>
+    /// The same with a subnet of its own, and with an address in it that programs may have written down.
+    /// </summary>
     private const string WithSubnet = """
           fixed:
             image: busybox:1.36
@@ -82,7 +92,12 @@ public sealed class MeshTests
 
         await CheckAsync(shop, Port);
         var own = RandomStack.Named("own");
-        await cluster.Server.DeployAndWaitAsync(own, Shop.Replace("8080:8080", $"{OtherPort}:8080", StringComparison.Ordinal).Replace("networks:\n  a_first:", $"{WithSubnet}\n  a_first:", StringComparison.Ordinal), Ct);
+        await cluster.Server.DeployAndWaitAsync(
+            own,
+            Shop.Replace("8080:8080", $"{OtherPort}:8080", StringComparison.Ordinal)
+                .Replace("networks:\n  a_first:", $"{WithSubnet}\n  a_first:", StringComparison.Ordinal),
+            Ct
+        );
         await CheckAsync(own, OtherPort);
         foreach (var machine in machines)
         {
@@ -92,35 +107,85 @@ public sealed class MeshTests
 
         // Workers speak to the manager, a client asked for the published port, and all else is in WireGuard.
         var seen = await cluster.Lab.Switch.ReadTrafficAsync(Ct);
-        Assert.Equal(["17:51820", "6:4000", $"6:{Port}", $"6:{OtherPort}"], seen.Select(s => $"{s.Protocol}:{s.Port}").Distinct().Order(StringComparer.Ordinal));
-        Assert.Subset(machines.Select(m => m.Address).ToHashSet(), seen.SelectMany(s => new[] { s.From, s.To }).ToHashSet());
+        Assert.Equal(
+            ["17:51820", "6:4000", $"6:{Port}", $"6:{OtherPort}"],
+            seen.Select(s => $"{s.Protocol}:{s.Port}").Distinct().Order(StringComparer.Ordinal)
+        );
+        Assert.Subset(
+            machines.Select(m => m.Address).ToHashSet(),
+            seen.SelectMany(s => new[] { s.From, s.To }).ToHashSet()
+        );
 
         await AssertUdpPortIsOnEveryMachineAsync(cluster, own);
 
         // What others change is put right again, within five seconds.
-        var table = await machines[1].Network.RunAsync(Ct, "sh", "-c", "table=$(nft list tables | grep -o 'gantry_.*'); nft delete table ip $table && echo $table");
+        var table = await machines[1]
+            .Network.RunAsync(
+                Ct,
+                "sh",
+                "-c",
+                "table=$(nft list tables | grep -o 'gantry_.*'); nft delete table ip $table && echo $table"
+            );
         await Eventually.HoldsAsync(
-            async ct => (await machines[1].Network.RunAsync(ct, "nft", "list", "tables", "ip")).Contains(table, StringComparison.Ordinal), Eventually.WaitTimeout, () => cluster.StoryAsync("the table is back"), Ct);
+            async ct =>
+                (await machines[1].Network.RunAsync(ct, "nft", "list", "tables", "ip")).Contains(
+                    table,
+                    StringComparison.Ordinal
+                ),
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync("the table is back"),
+            Ct
+        );
         await Eventually.HoldsAsync(
-            async ct => (await cluster.GantryAsync(ct, "network", "check")).ExitCode == 0 && (await cluster.GantryAsync(ct, "events")).Output.Contains("node.rules_repaired", StringComparison.Ordinal),
+            async ct =>
+                (await cluster.GantryAsync(ct, "network", "check")).ExitCode == 0
+                && (await cluster.GantryAsync(ct, "events")).Output.Contains(
+                    "node.rules_repaired",
+                    StringComparison.Ordinal
+                ),
             Eventually.WaitTimeout,
             () => cluster.StoryAsync("the packet rules are repaired"),
-            Ct);
+            Ct
+        );
 
         // The same for the mesh.
         var events = await RepairsAsync();
-        await machines[1].Network.RunAsync(Ct, "sh", "-c", $"link={MeshLink}; wg set $link peer $(wg show $link peers | head -n 1) remove");
+        await machines[1]
+            .Network.RunAsync(
+                Ct,
+                "sh",
+                "-c",
+                $"link={MeshLink}; wg set $link peer $(wg show $link peers | head -n 1) remove"
+            );
         await Eventually.HoldsAsync(
-            async ct => await machines[1].Network.RunAsync(ct, "sh", "-c", $"wg show {MeshLink} peers | wc -l") == "2", Eventually.WaitTimeout, () => cluster.StoryAsync("the mesh is repaired"), Ct);
-        await Eventually.HoldsAsync(async _ => await RepairsAsync() > events, Eventually.WaitTimeout, () => cluster.StoryAsync("an event tells of the repair"), Ct);
+            async ct => await machines[1].Network.RunAsync(ct, "sh", "-c", $"wg show {MeshLink} peers | wc -l") == "2",
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync("the mesh is repaired"),
+            Ct
+        );
+        await Eventually.HoldsAsync(
+            async _ => await RepairsAsync() > events,
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync("an event tells of the repair"),
+            Ct
+        );
 
         // Without a virtual address, the name is that of the replicas.
-        await cluster.Server.DeployAndWaitAsync(shop, Shop.Replace("{mode: global}", "{mode: global, endpoint_mode: dnsrr}", StringComparison.Ordinal), Ct);
+        await cluster.Server.DeployAndWaitAsync(
+            shop,
+            Shop.Replace("{mode: global}", "{mode: global, endpoint_mode: dnsrr}", StringComparison.Ordinal),
+            Ct
+        );
         await Eventually.HoldsAsync(
-            async ct => (await GetAddressesAsync(machines[1], shop, "web")).Count == machines.Count, Eventually.WaitTimeout, () => cluster.StoryAsync("the name resolves to all replicas"), Ct);
+            async ct => (await GetAddressesAsync(machines[1], shop, "web")).Count == machines.Count,
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync("the name resolves to all replicas"),
+            Ct
+        );
         await cluster.Server.DeployAndWaitAsync(RandomStack.Named("peers"), Peers, Ct);
 
-        async Task<int> RepairsAsync() => (await cluster.GantryAsync(Ct, "events")).Output.Split("node.rules_repaired").Length;
+        async Task<int> RepairsAsync() =>
+            (await cluster.GantryAsync(Ct, "events")).Output.Split("node.rules_repaired").Length;
 
         async Task CheckAsync(string stack, int port)
         {
@@ -141,12 +206,20 @@ public sealed class MeshTests
                 // Neither stack reaches the other's.
                 var others = await GetAddressesAsync(machine, stranger, "tasks.web");
                 Assert.Equal(others, await Task.WhenAll(others.Select(a => RequestAsync(machine, stranger, a))));
-                Assert.All(await Task.WhenAll(others.Select(a => RequestAsync(machine, stack, a))), answer => Assert.Equal("", answer));
-                Assert.All(await Task.WhenAll(addresses.Append(ofAll).Select(a => RequestAsync(machine, stranger, a))), answer => Assert.Equal("", answer));
+                Assert.All(await Task.WhenAll(others.Select(a => RequestAsync(machine, stack, a))), answer =>
+                    Assert.Equal("", answer)
+                );
+                Assert.All(
+                    await Task.WhenAll(addresses.Append(ofAll).Select(a => RequestAsync(machine, stranger, a))),
+                    answer => Assert.Equal("", answer)
+                );
                 Assert.Empty(await GetAddressesAsync(machine, stranger, $"web.{stack}"));
                 await AssertOnlyPortsAreOpenAsync(cluster.Lab.Switch, machine, [.. addresses, ofAll, .. others]);
 
-                Assert.Equal(all, await AnswersAsync(() => RequestAsync(machines[0], $"http://{machine.Address}:{port}/")));
+                Assert.Equal(
+                    all,
+                    await AnswersAsync(() => RequestAsync(machines[0], $"http://{machine.Address}:{port}/"))
+                );
                 Assert.Equal(all, await AnswersAsync(() => RequestAsync(machine, $"http://[::1]:{port}/")));
             }
         }
@@ -172,14 +245,29 @@ public sealed class MeshTests
         await cluster.Server.DeployAndWaitAsync(stack, Stranger, Ct);
         var moved = LabSwitch.GetAddress(102);
 
-        await worker.Machine.Network.RunAsync(Ct, "sh", "-c", $"way=$(ip route show default); ip -4 address flush dev eth0; ip address add {moved}/24 dev eth0; ip route add $way");
+        await worker.Machine.Network.RunAsync(
+            Ct,
+            "sh",
+            "-c",
+            $"way=$(ip route show default); ip -4 address flush dev eth0; ip address add {moved}/24 dev eth0; ip route add $way"
+        );
 
         await Eventually.HoldsAsync(
-            async ct => (await cluster.Server.Api.NodesAsync(ct)).Items.Any(n => n.Address == moved), Eventually.WaitTimeout, () => cluster.StoryAsync($"a node has the address {moved}"), Ct);
-        await Eventually.HoldsAsync(AreAllReachedAsync, Eventually.WaitTimeout, () => cluster.StoryAsync("both replicas answer"), Ct);
+            async ct => (await cluster.Server.Api.NodesAsync(ct)).Items.Any(n => n.Address == moved),
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync($"a node has the address {moved}"),
+            Ct
+        );
+        await Eventually.HoldsAsync(
+            AreAllReachedAsync,
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync("both replicas answer"),
+            Ct
+        );
 
         async Task<bool> AreAllReachedAsync(CancellationToken ct) =>
-            await GetAddressesAsync(first, stack, "tasks.web") is { Count: 2 } both && both.SequenceEqual(await Task.WhenAll(both.Select(a => RequestAsync(first, stack, a))));
+            await GetAddressesAsync(first, stack, "tasks.web") is { Count: 2 } both
+            && both.SequenceEqual(await Task.WhenAll(both.Select(a => RequestAsync(first, stack, a))));
     }
 
     [Fact]
@@ -187,89 +275,165 @@ public sealed class MeshTests
     {
         await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
         var (first, behind, stack) = (cluster.ServerMachine, cluster.Lab.Machines[1], RandomStack.Named("nat"));
-        await behind.Network.RunAsync(Ct, "nft", """
+        await behind.Network.RunAsync(
+            Ct,
+            "nft",
+            """
             table ip router {
               chain out { type filter hook postrouting priority 300; udp sport 51820 udp sport set 40000; }
               chain in { type filter hook prerouting priority -350; udp dport 51820 drop; udp dport 40000 udp dport set 51820; }
             }
-            """);
+            """
+        );
         await first.Network.RunAsync(Ct, "ip", "route", "add", behind.Address, "dev", "eth0", "mtu", "1400");
         await cluster.Server.DeployAndWaitAsync(stack, Shop, Ct);
         var addresses = await GetAddressesAsync(behind, stack, "tasks.web");
-        await Eventually.HoldsAsync(async _ => addresses.SequenceEqual(await Task.WhenAll(addresses.Select(a => RequestAsync(behind, stack, a)))), Eventually.WaitTimeout, () => cluster.StoryAsync("both replicas answer"), Ct);
+        await Eventually.HoldsAsync(
+            async _ =>
+                addresses.SequenceEqual(await Task.WhenAll(addresses.Select(a => RequestAsync(behind, stack, a)))),
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync("both replicas answer"),
+            Ct
+        );
 
         // A subnet of its own gives each node further addresses, which the other one has to allow.
         await cluster.Server.DeployAndWaitAsync(RandomStack.Named("own"), $"{Stranger}\n{WithSubnet}", Ct);
 
-        Assert.Contains($"{behind.Address}:40000", await first.Network.RunAsync(Ct, "sh", "-c", $"wg show {MeshLink} endpoints"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"{behind.Address}:40000",
+            await first.Network.RunAsync(Ct, "sh", "-c", $"wg show {MeshLink} endpoints"),
+            StringComparison.Ordinal
+        );
         await Eventually.HoldsAsync(
-            async ct => (await cluster.GantryAsync(ct, "network", "mesh")).Output.Split('\n').Any(l => l.Contains($"{behind.Address}:40000", StringComparison.Ordinal) && l.Contains("1320", StringComparison.Ordinal)),
+            async ct =>
+                (await cluster.GantryAsync(ct, "network", "mesh"))
+                    .Output.Split('\n')
+                    .Any(l =>
+                        l.Contains($"{behind.Address}:40000", StringComparison.Ordinal)
+                        && l.Contains("1320", StringComparison.Ordinal)
+                    ),
             Eventually.WaitTimeout,
             () => cluster.StoryAsync("the mesh has the endpoint behind the router, and the MTU of the path"),
-            Ct);
+            Ct
+        );
 
         // As where a firewall drops ICMP: nobody tells the sender that its packets are too large.
         foreach (var machine in cluster.Lab.Machines)
-            await machine.Network.RunAsync(Ct, "iptables", "-w", "-I", "OUTPUT", "-p", "icmp", "--icmp-type", "fragmentation-needed", "-j", "DROP");
+            await machine.Network.RunAsync(
+                Ct,
+                "iptables",
+                "-w",
+                "-I",
+                "OUTPUT",
+                "-p",
+                "icmp",
+                "--icmp-type",
+                "fragmentation-needed",
+                "-j",
+                "DROP"
+            );
         var size = await ShellAsync(first, stack, "wc -c </bin/busybox");
         foreach (var address in addresses)
-            Assert.Equal(size, await ShellAsync(first, stack, $"timeout 60 wget -q -O - http://{address}:{Port}/bin/busybox | wc -c"));
+            Assert.Equal(
+                size,
+                await ShellAsync(first, stack, $"timeout 60 wget -q -O - http://{address}:{Port}/bin/busybox | wc -c")
+            );
 
         // The container on the other machine sees who asked.
-        var client = (await ShellAsync(first, stack, "ip -o -4 address show scope global | awk -F'[ /]+' '{ print $4 }'")).Split('\n');
+        var client = (
+            await ShellAsync(first, stack, "ip -o -4 address show scope global | awk -F'[ /]+' '{ print $4 }'")
+        ).Split('\n');
         var log = (await cluster.GantryAsync(Ct, "logs", $"{stack}_web")).Expect(0).Errors.Split('\n');
         var requests = log.Where(l => l.Contains("/bin/busybox", StringComparison.Ordinal)).ToList();
         Assert.Equal(2, requests.Count);
-        Assert.All(requests, request => Assert.Contains(client, address => request.Contains($"{address}]", StringComparison.Ordinal)));
+        Assert.All(requests, request =>
+            Assert.Contains(client, address => request.Contains($"{address}]", StringComparison.Ordinal))
+        );
     }
 
     // Debian's busybox has no UDP server: the test answers from inside the container's network.
     private static async Task AssertUdpPortIsOnEveryMachineAsync(LabCluster cluster, string stack)
     {
-        var (engine, container) = cluster.Lab.Machines.SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c)).Single(entry => entry.c.Name.StartsWith($"{stack}-fixed", StringComparison.Ordinal));
-        using var server = NetworkNamespace.Open($"/proc/{await engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", container.Id)}/ns/net", SocketType.Dgram, ProtocolType.Udp);
+        var (engine, container) = cluster
+            .Lab.Machines.SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c))
+            .Single(entry => entry.c.Name.StartsWith($"{stack}-fixed", StringComparison.Ordinal));
+        using var server = NetworkNamespace.Open(
+            $"/proc/{await engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", container.Id)}/ns/net",
+            SocketType.Dgram,
+            ProtocolType.Udp
+        );
         server.Bind(new IPEndPoint(IPAddress.Any, 5353));
         var buffer = new byte[100];
         foreach (var machine in cluster.Lab.Machines)
         {
             // Connected, so it takes an answer only from the address that it asked.
-            using var client = NetworkNamespace.Open($"/run/netns/{cluster.Lab.Switch.Neighbour.Name}", SocketType.Dgram, ProtocolType.Udp);
+            using var client = NetworkNamespace.Open(
+                $"/run/netns/{cluster.Lab.Switch.Neighbour.Name}",
+                SocketType.Dgram,
+                ProtocolType.Udp
+            );
             await client.ConnectAsync(IPAddress.Parse(machine.Address), 8053, Ct);
             await client.SendAsync("question"u8.ToArray(), Ct);
-            var requested = await server.ReceiveFromAsync(buffer, new IPEndPoint(IPAddress.Any, 0), Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct);
+            var requested = await server
+                .ReceiveFromAsync(buffer, new IPEndPoint(IPAddress.Any, 0), Ct)
+                .AsTask()
+                .WaitAsync(Eventually.WaitTimeout, Ct);
             await server.SendToAsync("answer"u8.ToArray(), requested.RemoteEndPoint, Ct);
-            Assert.Equal("answer", Encoding.ASCII.GetString(buffer, 0, await client.ReceiveAsync(buffer, Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct)));
+            Assert.Equal(
+                "answer",
+                Encoding.ASCII.GetString(
+                    buffer,
+                    0,
+                    await client.ReceiveAsync(buffer, Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct)
+                )
+            );
         }
     }
 
     /// <summary>A neighbour of the machines that sends to containers by way of one of them gets no answer.</summary>
-    private static async Task AssertOnlyPortsAreOpenAsync(LabSwitch neighbour, LabMachine machine, IReadOnlyList<string> containers)
+    private static async Task AssertOnlyPortsAreOpenAsync(
+        LabSwitch neighbour,
+        LabMachine machine,
+        IReadOnlyList<string> containers
+    )
     {
         foreach (var container in containers)
             await neighbour.RunAsync(Ct, "ip", "route", "replace", container, "via", machine.Address);
         Assert.All(await Task.WhenAll(containers.Select(RequestAsync)), answer => Assert.Equal("", answer));
         Assert.NotEqual("", await RequestAsync(machine.Address));
 
-        async Task<string> RequestAsync(string address) => await neighbour.RunAsync(Ct, "sh", "-c", Asking("busybox nc", address));
+        async Task<string> RequestAsync(string address) =>
+            await neighbour.RunAsync(Ct, "sh", "-c", Asking("busybox nc", address));
     }
 
     private static async Task<IReadOnlyList<string>> GetAddressesAsync(LabMachine machine, string stack, string name)
     {
         var answer = await ShellAsync(machine, stack, $"nslookup {name} | sed 1,3d");
-        return [.. answer.Split('\n').Where(l => l.StartsWith("Address", StringComparison.Ordinal)).Select(l => l.Split(' ')[^1]).Order(StringComparer.Ordinal)];
+        return
+        [
+            .. answer
+                .Split('\n')
+                .Where(l => l.StartsWith("Address", StringComparison.Ordinal))
+                .Select(l => l.Split(' ')[^1])
+                .Order(StringComparer.Ordinal),
+        ];
     }
 
-    private static Task<string> RequestAsync(LabMachine machine, string url) => machine.Network.RunAsync(Ct, "busybox", "wget", "-q", "-O", "-", url);
+    private static Task<string> RequestAsync(LabMachine machine, string url) =>
+        machine.Network.RunAsync(Ct, "busybox", "wget", "-q", "-O", "-", url);
 
     /// <returns>Empty if nobody answers.</returns>
     private static async Task<string> RequestAsync(LabMachine machine, string stack, string address) =>
         (await ShellAsync(machine, stack, Asking("nc", address))).Trim();
 
-    private static string Asking(string nc, string address) => $"printf 'GET / HTTP/1.0\\r\\n\\r\\n' | {nc} -w 2 {address} {Port} 2>/dev/null | tail -n 1";
+    private static string Asking(string nc, string address) =>
+        $"printf 'GET / HTTP/1.0\\r\\n\\r\\n' | {nc} -w 2 {address} {Port} 2>/dev/null | tail -n 1";
 
     private static async Task<string> ShellAsync(LabMachine machine, string stack, string script)
     {
-        var client = machine.Engine.Running().Single(c => c.Name.StartsWith($"{stack}-client", StringComparison.Ordinal));
+        var client = machine
+            .Engine.Running()
+            .Single(c => c.Name.StartsWith($"{stack}-client", StringComparison.Ordinal));
         return await machine.Engine.DockerAsync(Ct, "exec", client.Name, "sh", "-c", $"{script} || true");
     }
 }

@@ -4,8 +4,8 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// Clients on one machine ask by name, by published port and through the ingress, while tasks on all machines come and go.
-/// <c>./dev test-engines</c> runs it on newer engines, too.
+/// Clients on one machine ask by name, by published port and through the ingress, while tasks on all machines come and
+/// go. <c>./dev test-engines</c> runs it on newer engines, too.
 /// </summary>
 [Collection(nameof(Alone))]
 public sealed class MovingTasksTests
@@ -37,11 +37,17 @@ public sealed class MovingTasksTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    /// <summary>How long after a partition has ended a request may still fail, on either side of it, in seconds.</summary>
+    /// <summary>
+    /// How long after a partition has ended a request may still fail, on either side of it, in seconds.
+    /// </summary>
     private const double Healed = 2;
 
-    /// <summary>A hundred with <c>./dev test-long</c>, else one, and long enough that the tasks behind it are replaced.</summary>
-    private static readonly (int Times, TimeSpan Each) Partitions = LongRun.IsAsked ? (100, TimeSpan.FromSeconds(30)) : (1, TimeSpan.FromSeconds(8));
+    /// <summary>
+    /// A hundred with <c>./dev test-long</c>, else one, and long enough that the tasks behind it are replaced.
+    /// </summary>
+    private static readonly (int Times, TimeSpan Each) Partitions = LongRun.IsAsked
+        ? (100, TimeSpan.FromSeconds(30))
+        : (1, TimeSpan.FromSeconds(8));
 
     [Fact]
     public async Task No_request_is_lost_when_tasks_move_and_none_a_second_after_one_is_killed()
@@ -61,7 +67,11 @@ public sealed class MovingTasksTests
         await File.WriteAllTextAsync(moved, "", Ct);
         await machines[2].Engine.DockerAsync(Ct, "exec", ClientOn(machines[2], stack), "touch", "/moved");
         if (await Task.WhenAll(clients) is not ["", "", ""] and var failures)
-            Assert.Fail(await cluster.StoryAsync($"Lost by port, ingress and name, until {Uptime()}:\n{string.Join("\n--\n", failures)}"));
+            Assert.Fail(
+                await cluster.StoryAsync(
+                    $"Lost by port, ingress and name, until {Uptime()}:\n{string.Join("\n--\n", failures)}"
+                )
+            );
         AssertNoneLost(await Task.WhenAll(load));
         File.Delete(moved);
 
@@ -71,8 +81,14 @@ public sealed class MovingTasksTests
             await AssertPartitionIsOverSoonAsync(cluster, stack);
 
         // The engine is slow to say that a container has ended; here it says nothing at all.
-        var (host, killed) = machines.Take(2).SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c)).First(entry => entry.c.Slot.StartsWith($"{stack}_web", StringComparison.Ordinal));
-        var process = int.Parse(await host.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", killed.Id), CultureInfo.InvariantCulture);
+        var (host, killed) = machines
+            .Take(2)
+            .SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c))
+            .First(entry => entry.c.Slot.StartsWith($"{stack}_web", StringComparison.Ordinal));
+        var process = int.Parse(
+            await host.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", killed.Id),
+            CultureInfo.InvariantCulture
+        );
         var throughIngress = Load(machines[2], [], machines[2].Address, moved, connections: 3 * Connections);
         await FaultRun.PassAsync(TimeSpan.FromSeconds(1), Ct);
         host.Freeze();
@@ -89,17 +105,20 @@ public sealed class MovingTasksTests
         // The ingress tries another task.
         AssertNoneLost([report]);
         Assert.Equal("", losses[1]);
-        Assert.DoesNotContain(lost.Split('\n', StringSplitOptions.RemoveEmptyEntries), l => double.Parse(l.Split(' ')[0], CultureInfo.InvariantCulture) > since + Noticed);
+        Assert.DoesNotContain(lost.Split('\n', StringSplitOptions.RemoveEmptyEntries), l =>
+            double.Parse(l.Split(' ')[0], CultureInfo.InvariantCulture) > since + Noticed
+        );
 
-        async Task GantryAsync(params string[] args) =>
-            (await cluster.GantryAsync(Ct, args)).Expect(0);
+        async Task GantryAsync(params string[] args) => (await cluster.GantryAsync(Ct, args)).Expect(0);
     }
 
     /// <param name="reports">Those of wrk.</param>
     private static void AssertNoneLost(string[] reports)
     {
         Assert.All(reports, report => Assert.DoesNotMatch("Socket errors|Non-2xx", report));
-        var rate = reports.Sum(report => double.Parse(report.Split("Requests/sec:")[1].Split('\n')[0], CultureInfo.InvariantCulture));
+        var rate = reports.Sum(report =>
+            double.Parse(report.Split("Requests/sec:")[1].Split('\n')[0], CultureInfo.InvariantCulture)
+        );
         TestContext.Current.TestOutputHelper?.WriteLine($"{rate:0} requests a second");
 
         // Two slow cores do not answer as many.
@@ -110,7 +129,13 @@ public sealed class MovingTasksTests
     {
         var machines = cluster.Lab.Machines;
         await LoseMeshPacketsAsync("-I");
-        var clients = machines[2].Network.RunAsync(Ct, "sh", "-c", $"for i in $(seq 18); do timeout 20 busybox wget -q -O /dev/null http://{machines[2].Address}:8080/ 2>&1 || echo failed & done; wait");
+        var clients = machines[2]
+            .Network.RunAsync(
+                Ct,
+                "sh",
+                "-c",
+                $"for i in $(seq 18); do timeout 20 busybox wget -q -O /dev/null http://{machines[2].Address}:8080/ 2>&1 || echo failed & done; wait"
+            );
         await ScaleAsync(cluster, stack, 3, "--detach");
         await FaultRun.PassAsync(TimeSpan.FromSeconds(2), Ct);
         await LoseMeshPacketsAsync("-D");
@@ -119,7 +144,25 @@ public sealed class MovingTasksTests
         await ScaleAsync(cluster, stack, 6);
 
         Task LoseMeshPacketsAsync(string change) =>
-            Task.WhenAll(machines.Take(2).Select(m => m.Network.RunAsync(Ct, "iptables", "-w", change, "INPUT", "-p", "udp", "-s", machines[2].Address, "-j", "DROP")));
+            Task.WhenAll(
+                machines
+                    .Take(2)
+                    .Select(m =>
+                        m.Network.RunAsync(
+                            Ct,
+                            "iptables",
+                            "-w",
+                            change,
+                            "INPUT",
+                            "-p",
+                            "udp",
+                            "-s",
+                            machines[2].Address,
+                            "-j",
+                            "DROP"
+                        )
+                    )
+            );
     }
 
     // Its node keeps its rules meanwhile. Longer than a task may drain.
@@ -130,7 +173,15 @@ public sealed class MovingTasksTests
         await cluster.Workers[1].KillAsync(Ct);
         await ScaleAsync(cluster, stack, 3, "--detach");
 
-        var lost = await machine.Network.RunAsync(Ct, "sh", "-c", Asking($"busybox wget http://{machine.Address}:8080/", $"[ $(cut -d. -f1 /proc/uptime) -ge {Uptime() + 8:0} ]"));
+        var lost = await machine.Network.RunAsync(
+            Ct,
+            "sh",
+            "-c",
+            Asking(
+                $"busybox wget http://{machine.Address}:8080/",
+                $"[ $(cut -d. -f1 /proc/uptime) -ge {Uptime() + 8:0} ]"
+            )
+        );
 
         Assert.Equal("", lost);
         cluster.Workers[1].StartAgain();
@@ -152,33 +203,82 @@ public sealed class MovingTasksTests
 
         var enough = $"[ $(cut -d. -f1 /proc/uptime) -ge {since + Healed + AskedAfterwards:0} ]";
         var lost = await Task.WhenAll(machines.Skip(1).SelectMany(machine => Clients(machine, stack, enough, enough)));
-        Assert.True(lost.All(l => l.Length == 0), await cluster.StoryAsync($"Healed at {since}: {string.Join('\n', lost)}"));
+        Assert.True(
+            lost.All(l => l.Length == 0),
+            await cluster.StoryAsync($"Healed at {since}: {string.Join('\n', lost)}")
+        );
     }
 
-    /// <summary>Some 200 requests a second each by published port, through the ingress, and by virtual address, until a file exists.</summary>
+    /// <summary>
+    /// Some 200 requests a second each by published port, through the ingress, and by virtual address, until a file
+    /// exists.
+    /// </summary>
     /// <returns>The reports of wrk.</returns>
     private static async Task<List<Task<string>>> LoadAsync(LabMachine machine, string stack, string until)
     {
         var client = ClientOn(machine, stack);
-        var address = (await machine.Engine.DockerAsync(Ct, "exec", client, "nslookup", "-type=a", "web")).Split(' ')[^1].Trim();
-        string[] inside = ["nsenter", "-n", "-t", await machine.Engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client)];
-        return [Load(machine, [], $"{machine.Address}:8080", until), Load(machine, [], machine.Address, until), Load(machine, inside, $"{address}:8080", until)];
+        var address = (await machine.Engine.DockerAsync(Ct, "exec", client, "nslookup", "-type=a", "web"))
+            .Split(' ')[^1]
+            .Trim();
+        string[] inside =
+        [
+            "nsenter",
+            "-n",
+            "-t",
+            await machine.Engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client),
+        ];
+        return
+        [
+            Load(machine, [], $"{machine.Address}:8080", until),
+            Load(machine, [], machine.Address, until),
+            Load(machine, inside, $"{address}:8080", until),
+        ];
     }
 
-    private static Task<string> Load(LabMachine machine, string[] enter, string target, string until, int connections = Connections) => machine.Network.RunAsync(Ct, [.. enter, "sh", "-c", $"""
-        script=$(mktemp); echo 'function delay() return 40 end' >$script
-        wrk -t 1 -c {connections} -d 20m --timeout 10s -s $script -H 'Host: moving.test' http://{target}/ & load=$!
-        until [ -e {until} ]; do sleep 0.2; done; kill -INT $load; wait $load; rm $script
-        """]);
+    private static Task<string> Load(
+        LabMachine machine,
+        string[] enter,
+        string target,
+        string until,
+        int connections = Connections
+    ) =>
+        machine.Network.RunAsync(
+            Ct,
+            [
+                .. enter,
+                "sh",
+                "-c",
+                $"""
+                script=$(mktemp); echo 'function delay() return 40 end' >$script
+                wrk -t 1 -c {connections} -d 20m --timeout 10s -s $script -H 'Host: moving.test' http://{target}/ & load=$!
+                until [ -e {until} ]; do sleep 0.2; done; kill -INT $load; wait $load; rm $script
+                """,
+            ]
+        );
 
     /// <param name="isOver">A shell condition.</param>
-    /// <returns>For each client a line for each request that was not answered: when it began, in seconds since the machine's start, and why.</returns>
+    /// <returns>
+    /// For each client a line for each request that was not answered: when it began, in seconds since the machine's
+    /// start, and why.
+    /// </returns>
     private static List<Task<string>> Clients(LabMachine machine, string stack, string isOver, string isOverInside) =>
-    [
-        machine.Network.RunAsync(Ct, "sh", "-c", Asking($"busybox wget http://{machine.Address}:8080/", isOver)),
-        machine.Network.RunAsync(Ct, "sh", "-c", Asking($"busybox wget --header 'Host: moving.test' http://{machine.Address}/", isOver)),
-        machine.Engine.DockerAsync(Ct, "exec", ClientOn(machine, stack), "sh", "-c", Asking("wget http://web:8080/", isOverInside)),
-    ];
+        [
+            machine.Network.RunAsync(Ct, "sh", "-c", Asking($"busybox wget http://{machine.Address}:8080/", isOver)),
+            machine.Network.RunAsync(
+                Ct,
+                "sh",
+                "-c",
+                Asking($"busybox wget --header 'Host: moving.test' http://{machine.Address}/", isOver)
+            ),
+            machine.Engine.DockerAsync(
+                Ct,
+                "exec",
+                ClientOn(machine, stack),
+                "sh",
+                "-c",
+                Asking("wget http://web:8080/", isOverInside)
+            ),
+        ];
 
     private static string Asking(string wget, string isOver) =>
         $"until {isOver}; do read now rest </proc/uptime; why=$(timeout 10 {wget} -q -O /dev/null 2>&1) || echo $now exit $? $why; sleep 0.02; done";
@@ -186,5 +286,6 @@ public sealed class MovingTasksTests
     private static string ClientOn(LabMachine machine, string stack) =>
         machine.Engine.Running().Single(c => c.Name.StartsWith($"{stack}-client", StringComparison.Ordinal)).Id;
 
-    private static double Uptime() => double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture);
+    private static double Uptime() =>
+        double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture);
 }

@@ -33,17 +33,29 @@ public sealed class NodeAddressRangeTests
         await cluster.Server.StartAgainAsync(Ct);
 
         await cluster.Server.UntilAsync(
-            _ => Task.FromResult(cluster.Running().Except(before).Any()), Eventually.WaitTimeout, "a task is replaced", Ct);
+            _ => Task.FromResult(cluster.Running().Except(before).Any()),
+            Eventually.WaitTimeout,
+            "a task is replaced",
+            Ct
+        );
         await WaitUntilAllReachEachOtherAsync(cluster);
     }
 
     // All workers get new ranges, in another order than they joined in.
     private static async Task ShareRangeAsync(string path)
     {
-        await using var store = await StateStore.OpenAsync(new SqliteBackend(path), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(
+            new SqliteBackend(path),
+            TimeProvider.System,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
         var nodes = store.Current.Nodes.OrderBy(node => node.Index).ToList();
         Assert.Distinct(nodes.Select(node => node.Index));
-        await store.UpdateAsync(tx => nodes.Skip(1).ToList().ForEach(node => tx.Put(node with { Index = nodes[0].Index })), Ct);
+        await store.UpdateAsync(
+            tx => nodes.Skip(1).ToList().ForEach(node => tx.Put(node with { Index = nodes[0].Index })),
+            Ct
+        );
     }
 
     private static async Task WaitUntilAllReachEachOtherAsync(LabCluster cluster)
@@ -51,13 +63,17 @@ public sealed class NodeAddressRangeTests
         foreach (var machine in cluster.Lab.Machines)
         {
             var others = cluster.Lab.Machines.Except([machine]).Select(other => $"on-{other.Name}").ToList();
-            var script = $"for name in {string.Join(' ', others)}; do timeout 2 wget -qO- $name/hostname; done 2>/dev/null; true";
+            var script =
+                $"for name in {string.Join(' ', others)}; do timeout 2 wget -qO- $name/hostname; done 2>/dev/null; true";
             await Eventually.HoldsAsync(
-                async ct => machine.Engine.Running() is [var container]
-                    && (await cluster.GantryAsync(ct, "exec", container.TaskId, "sh", "-c", script)).Output.Trim() == string.Join('\n', others),
+                async ct =>
+                    machine.Engine.Running() is [var container]
+                    && (await cluster.GantryAsync(ct, "exec", container.TaskId, "sh", "-c", script)).Output.Trim()
+                        == string.Join('\n', others),
                 2 * Eventually.WaitTimeout,
                 () => cluster.StoryAsync($"the container on {machine.Name} reaches all others"),
-                Ct);
+                Ct
+            );
         }
     }
 }

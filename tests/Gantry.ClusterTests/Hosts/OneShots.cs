@@ -3,8 +3,8 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// Tasks that may run once and never again. Each writes down that it begins where all machines of a lab write, on the disk of
-/// this one, and ends by itself later, while its node may be away.
+/// Tasks that may run once and never again. Each writes down that it begins where all machines of a lab write, on the
+/// disk of this one, and ends by itself later, while its node may be away.
 /// </summary>
 internal sealed class OneShots : IDisposable
 {

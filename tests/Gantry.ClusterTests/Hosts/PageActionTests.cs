@@ -3,7 +3,9 @@ using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>The buttons of the web UI, pressed in a real browser: what they say happens, and the page shows it without a reload.</summary>
+/// <summary>
+/// The buttons of the web UI, pressed in a real browser: what they say happens, and the page shows it without a reload.
+/// </summary>
 public sealed class PageActionTests
 {
     /// <summary>As the first user has it.</summary>
@@ -62,7 +64,9 @@ public sealed class PageActionTests
         await UseConfigsAsync();
         await UseJobsAsync();
         await UseLogsAsync();
-        var release = (await Server.Api.DeployAsync("shop", Shop.Replace("v1", "v2", StringComparison.Ordinal), Ct)).DeploymentId;
+        var release = (
+            await Server.Api.DeployAsync("shop", Shop.Replace("v1", "v2", StringComparison.Ordinal), Ct)
+        ).DeploymentId;
         await UseNodesAsync();
         await SteerReleaseAsync($"{release}");
         await UseHistoryAndEditorAsync();
@@ -74,8 +78,17 @@ public sealed class PageActionTests
         await ChangePasswordAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
         Assert.Superset(
-            new HashSet<string> { "gantry user password", "gantry user create ben --role deployer", "gantry node update --label-rm zone m1", $"gantry deployment abort {release}", "gantry certificate rm bought", "gantry config set motd FILE" },
-            browser.Commands.Keys.ToHashSet());
+            new HashSet<string>
+            {
+                "gantry user password",
+                "gantry user create ben --role deployer",
+                "gantry node update --label-rm zone m1",
+                $"gantry deployment abort {release}",
+                "gantry certificate rm bought",
+                "gantry config set motd FILE",
+            },
+            browser.Commands.Keys.ToHashSet()
+        );
         _problems.AddRange(browser.CommandProblems);
         Assert.True(_problems.Count == 0, string.Join("\n", _problems));
     }
@@ -85,7 +98,9 @@ public sealed class PageActionTests
         await _browser.OpenAsync("settings");
         await _browser.FactAsync("Role", "admin");
         await Button("dark").ClickAsync();
-        await Page.WaitForFunctionAsync("() => getComputedStyle(document.documentElement).getPropertyValue('--mud-native-html-color-scheme').trim() === 'dark'");
+        await Page.WaitForFunctionAsync(
+            "() => getComputedStyle(document.documentElement).getPropertyValue('--mud-native-html-color-scheme').trim() === 'dark'"
+        );
         await Button("system").ClickAsync();
 
         await _browser.OpenAsync("settings?tab=tokens");
@@ -114,7 +129,10 @@ public sealed class PageActionTests
         await GoneAsync(Cell("ben"));
 
         Task<int> StatusAsync(string bearer) =>
-            Page.EvaluateAsync<int>("token => fetch('v1/me', { credentials: 'omit', headers: { Authorization: `Bearer ${token}` } }).then(answer => answer.status)", bearer);
+            Page.EvaluateAsync<int>(
+                "token => fetch('v1/me', { credentials: 'omit', headers: { Authorization: `Bearer ${token}` } }).then(answer => answer.status)",
+                bearer
+            );
     }
 
     private async Task UseConfigsAsync()
@@ -174,11 +192,18 @@ public sealed class PageActionTests
         await GoneAsync(lines.GetByText("GET /products").First);
         await Button("Pause").ClickAsync();
         var (paused, written) = (await Page.GetByText("Paused at").InnerTextAsync(), await WrittenAsync(Ct));
-        await Server.UntilAsync(async token => await WrittenAsync(token) > written + 3, Eventually.WaitTimeout, "more lines are written", Ct);
+        await Server.UntilAsync(
+            async token => await WrittenAsync(token) > written + 3,
+            Eventually.WaitTimeout,
+            "more lines are written",
+            Ct
+        );
         Assert.Equal(paused, await Page.GetByText("Paused at").InnerTextAsync());
         var download = await Page.RunAndWaitForDownloadAsync(() => Button("Download").ClickAsync());
         Assert.Equal("shop_web.log", download.SuggestedFilename);
-        Assert.All(await File.ReadAllLinesAsync(await download.PathAsync(), Ct), line => Assert.EndsWith("WARN slow query", line, StringComparison.Ordinal));
+        Assert.All(await File.ReadAllLinesAsync(await download.PathAsync(), Ct), line =>
+            Assert.EndsWith("WARN slow query", line, StringComparison.Ordinal)
+        );
 
         // Another service is read, whatever was paused.
         await Page.GetByLabel("Search in these lines").FillAsync("");
@@ -187,14 +212,18 @@ public sealed class PageActionTests
         await Page.Locator(".log-error").GetByText("no backup").WaitForAsync();
         await Page.Locator(".log-debug").GetByText("cache is cold").WaitForAsync();
 
-        async Task<int> WrittenAsync(CancellationToken ct) => (await Server.Api.GetTextAsync("/v1/services/shop_web/logs", ct)).Count(c => c == '\n');
+        async Task<int> WrittenAsync(CancellationToken ct) =>
+            (await Server.Api.GetTextAsync("/v1/services/shop_web/logs", ct)).Count(c => c == '\n');
     }
 
     private async Task UseNodesAsync()
     {
         await _browser.OpenAsync("nodes");
         await Button("Add a node").ClickAsync();
-        await Page.GetByText($"gantry worker --join https://{_cluster.ServerMachine.Address}:4000 --token gantry-join-1-").WaitForAsync();
+        await Page.GetByText(
+                $"gantry worker --join https://{_cluster.ServerMachine.Address}:4000 --token gantry-join-1-"
+            )
+            .WaitForAsync();
         await Button("Copy").ClickAsync();
         await Button("Copied").WaitForAsync();
         await _browser.OpenAsync("nodes/m1");
@@ -220,7 +249,9 @@ public sealed class PageActionTests
         await Button("Save").ClickAsync();
         await Cell("valid").WaitForAsync();
         await Button("Inspect bought").ClickAsync();
-        await Page.Locator(".output:focus").Filter(new() { HasText = "shop.example.com", HasNotText = "PRIVATE KEY" }).WaitForAsync();
+        await Page.Locator(".output:focus")
+            .Filter(new() { HasText = "shop.example.com", HasNotText = "PRIVATE KEY" })
+            .WaitForAsync();
         await Button("Remove bought").ClickAsync();
         await ConfirmAsync("Remove");
         await GoneAsync(Cell("valid"));
@@ -273,22 +304,36 @@ public sealed class PageActionTests
         await Revision(5).GetByText("current").WaitForAsync();
         await Page.RunAndWaitForRequestAsync(
             () => Revision(3).GetByRole(AriaRole.Button, new() { Name = "Roll back and run its jobs" }).ClickAsync(),
-            request => request.Url.EndsWith("runJobs=true", StringComparison.Ordinal));
+            request => request.Url.EndsWith("runJobs=true", StringComparison.Ordinal)
+        );
         await Revision(6).GetByText("current").WaitForAsync();
         await _browser.OpenAsync("deploy");
         await Page.GetByLabel("Name of the stack").FillAsync("new");
-        foreach (var (template, service) in new[] { ("Web server", "web"), ("App with database", "db"), ("Job by schedule", "cleanup"), ("Website with HTTPS", "site") })
+        foreach (
+            var (template, service) in new[]
+            {
+                ("Web server", "web"),
+                ("App with database", "db"),
+                ("Job by schedule", "cleanup"),
+                ("Website with HTTPS", "site"),
+            }
+        )
         {
             await Button(template).ClickAsync();
             await Page.Locator(".plan-create").GetByText($"{service} is created").WaitForAsync();
         }
 
-        ILocator Revision(int number) => Page.Locator(".history li").Filter(new() { Has = Heading($"Revision {number}") });
+        ILocator Revision(int number) =>
+            Page.Locator(".history li").Filter(new() { Has = Heading($"Revision {number}") });
     }
 
     private async Task UseOtherRolesAsync()
     {
-        var command = new GantryCommand(Server.Folder) { ["GANTRY_HOST"] = $"unix://{Server.SocketPath}", Input = Password };
+        var command = new GantryCommand(Server.Folder)
+        {
+            ["GANTRY_HOST"] = $"unix://{Server.SocketPath}",
+            Input = Password,
+        };
         (await command.RunAsync(Ct, "user", "create", "dora", "--role", "deployer:shop", "--password-stdin")).Expect(0);
         await Button("Log out").ClickAsync();
         await LogInAsync("dora", "not her password");
@@ -367,20 +412,31 @@ public sealed class PageActionTests
 
     private async Task RollBackFromOverviewAsync()
     {
-        const string Working = "services: {app: {image: 'busybox:1.36', init: true, command: sleep 100000, deploy: {update_config: {monitor: 1s, order: stop-first, failure_action: continue}}}}";
+        const string Working =
+            "services: {app: {image: 'busybox:1.36', init: true, command: sleep 100000, deploy: {update_config: {monitor: 1s, order: stop-first, failure_action: continue}}}}";
         await Server.DeployAndWaitAsync("crashing", Working, Ct);
         await Server.Api.DeployAsync("crashing", Working.Replace("100000", "no-number", StringComparison.Ordinal), Ct);
 
         await _browser.OpenAsync("");
         var reason = Page.Locator(".problems li").Filter(new() { HasText = "crashing / app" });
         await reason.GetByText("The task was restarted").WaitForAsync();
-        Assert.Equal(["crashing / app", "Explain", "Logs"], await reason.GetByRole(AriaRole.Link).AllTextContentsAsync());
+        Assert.Equal(
+            ["crashing / app", "Explain", "Logs"],
+            await reason.GetByRole(AriaRole.Link).AllTextContentsAsync()
+        );
         await _browser.OpenAsync("services/crashing_app");
-        await Page.Locator("td[data-label=Restarts]").Filter(new() { HasTextRegex = new("^[1-9]") }).First.WaitForAsync();
+        await Page.Locator("td[data-label=Restarts]")
+            .Filter(new() { HasTextRegex = new("^[1-9]") })
+            .First.WaitForAsync();
         await _browser.OpenAsync("");
         await Button("Roll back").ClickAsync();
 
-        await Server.UntilAsync(token => Server.IsInServiceAsync("crashing", token), Eventually.WaitTimeout, "the version before runs", Ct);
+        await Server.UntilAsync(
+            token => Server.IsInServiceAsync("crashing", token),
+            Eventually.WaitTimeout,
+            "the version before runs",
+            Ct
+        );
         (await _cluster.GantryAsync(Ct, "stack", "rm", "crashing", "--yes")).Expect(0);
     }
 
@@ -393,7 +449,10 @@ public sealed class PageActionTests
         await Cell("2.86MiB").WaitForAsync();
 
         await _browser.OpenAsync("stacks/shop");
-        var requested = await Page.RunAndWaitForResponseAsync(() => Button("Get newest images").ClickAsync(), "**/v1/stacks/shop/redeploy");
+        var requested = await Page.RunAndWaitForResponseAsync(
+            () => Button("Get newest images").ClickAsync(),
+            "**/v1/stacks/shop/redeploy"
+        );
         Assert.True(requested.Ok);
         await Button("One replica of web less").ClickAsync();
         await Dialog.GetByText("Stop the last replica of shop_web?").WaitForAsync();
@@ -411,7 +470,9 @@ public sealed class PageActionTests
 
         await _browser.OpenAsync("volumes");
         await Page.GetByText("left over from a removed stack").WaitForAsync();
-        var download = await Page.RunAndWaitForDownloadAsync(() => Page.GetByRole(AriaRole.Link, new() { Name = "Download" }).ClickAsync());
+        var download = await Page.RunAndWaitForDownloadAsync(() =>
+            Page.GetByRole(AriaRole.Link, new() { Name = "Download" }).ClickAsync()
+        );
         Assert.Equal("shop_data.tar", download.SuggestedFilename);
         Assert.True(new FileInfo(await download.PathAsync()).Length > 3_000_000);
         await Button("Remove shop_data").ClickAsync();

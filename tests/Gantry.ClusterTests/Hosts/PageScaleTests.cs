@@ -3,10 +3,14 @@ using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>The web UI with more tasks than a page should render: each can still be found. How long frames take is in <c>./dev bench page</c>.</summary>
+/// <summary>
+/// The web UI with more tasks than a page should render: each can still be found. How long frames take is in
+/// <c>./dev bench page</c>.
+/// </summary>
 public sealed class PageScaleTests
 {
-    private const string Nowhere = "{image: 'busybox:1.36', deploy: {placement: {constraints: [node.labels.nowhere == yes]}}}";
+    private const string Nowhere =
+        "{image: 'busybox:1.36', deploy: {placement: {constraints: [node.labels.nowhere == yes]}}}";
 
     private const string Compose = """
         services:
@@ -25,7 +29,11 @@ public sealed class PageScaleTests
         await browser.VisitAsync(cluster.Server, Ct);
         await browser.CreateUserAsync();
         var deployment = (await cluster.Server.Api.DeployAsync("many", Compose, Ct)).DeploymentId;
-        await cluster.Server.Api.DeployAsync("wide", $"services:\n{string.Concat(Enumerable.Range(1, 25).Select(i => $"  s{i}: {Nowhere}\n"))}", Ct);
+        await cluster.Server.Api.DeployAsync(
+            "wide",
+            $"services:\n{string.Concat(Enumerable.Range(1, 25).Select(i => $"  s{i}: {Nowhere}\n"))}",
+            Ct
+        );
 
         // The page has heard of all tasks.
         await browser.OpenAsync($"deployments/{deployment}");
@@ -60,7 +68,9 @@ public sealed class PageScaleTests
         await browser.OpenAsync("map");
         var rest = page.Locator(".map-task").Filter(new() { HasText = "2 more tasks" });
         await rest.WaitForAsync();
-        Assert.True((await rest.BoundingBoxAsync())!.Y < (await page.Locator(".map-node footer").BoundingBoxAsync())!.Y);
+        Assert.True(
+            (await rest.BoundingBoxAsync())!.Y < (await page.Locator(".map-node footer").BoundingBoxAsync())!.Y
+        );
         await page.Locator(".map-task").First.FocusAsync();
         await rest.And(page.Locator("[data-same]")).WaitForAsync();
 
@@ -72,14 +82,19 @@ public sealed class PageScaleTests
 
         // The events of a quiet stack are no longer among the cluster's newest.
         for (var i = 0; i < 200; i++)
-            await cluster.Server.Api.DeployAsync("busy", $"services: {{one: {{image: 'busybox:1.36', environment: {{N: {i}}}, deploy: {{replicas: 0}}}}}}", Ct);
+            await cluster.Server.Api.DeployAsync(
+                "busy",
+                $"services: {{one: {{image: 'busybox:1.36', environment: {{N: {i}}}, deploy: {{replicas: 0}}}}}}",
+                Ct
+            );
         await page.ReloadAsync();
         await page.Locator("select").WaitForAsync();
         await browser.OpenAsync("stacks/wide?tab=events");
         await page.GetByText("deployed revision 1 of stack wide").WaitForAsync();
 
         // A finished deployment has recorded only its first tasks.
-        const string Huge = "services: {one: {image: 'busybox:1.36', deploy: {replicas: 600, placement: {constraints: [node.labels.nowhere == yes]}}}}";
+        const string Huge =
+            "services: {one: {image: 'busybox:1.36', deploy: {replicas: 600, placement: {constraints: [node.labels.nowhere == yes]}}}}";
         var superseded = (await cluster.Server.Api.DeployAsync("huge", Huge, Ct)).DeploymentId;
         await browser.OpenAsync($"deployments/{superseded}");
         await page.GetByText("And 550 more.").WaitForAsync();

@@ -33,7 +33,27 @@ public sealed class PageTests
         """;
 
     private static readonly string[] Lists =
-        ["", "stacks", "services", "deployments", "jobs", "logs", "nodes", "map", "ingress", "networks", "volumes", "secrets", "secrets?tab=configs", "images", "events", "settings", "settings?tab=tokens", "settings?tab=users", "deploy"];
+    [
+        "",
+        "stacks",
+        "services",
+        "deployments",
+        "jobs",
+        "logs",
+        "nodes",
+        "map",
+        "ingress",
+        "networks",
+        "volumes",
+        "secrets",
+        "secrets?tab=configs",
+        "images",
+        "events",
+        "settings",
+        "settings?tab=tokens",
+        "settings?tab=users",
+        "deploy",
+    ];
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -69,10 +89,16 @@ public sealed class PageTests
         await browser.KeepPictureAsync("mistake");
         Assert.True(await Button("Deploy").IsDisabledAsync());
         await page.GetByLabel("Compose file").FillAsync(Shop);
-        await page.Locator(".plan-create").Filter(new() { HasTextRegex = new(@"web is created\s*\(tasks: [0-9] on m[0-9]") }).WaitForAsync();
+        await page.Locator(".plan-create")
+            .Filter(new() { HasTextRegex = new(@"web is created\s*\(tasks: [0-9] on m[0-9]") })
+            .WaitForAsync();
         await Button("Deploy 4 changes").ClickAsync();
         await Heading("shop revision 1").WaitForAsync();
-        await page.Locator(".task-line").Filter(new() { HasText = "ready after" }).Locator(".step-done").GetByText("healthy").First.WaitForAsync();
+        await page.Locator(".task-line")
+            .Filter(new() { HasText = "ready after" })
+            .Locator(".step-done")
+            .GetByText("healthy")
+            .First.WaitForAsync();
         await State("succeeded").WaitForAsync();
 
         // A version that cannot work is rolled back, and the page says why.
@@ -87,7 +113,8 @@ public sealed class PageTests
         await browser.KeepPictureAsync("second-file");
         await Button("Remove compose.override.yaml").ClickAsync();
         await page.GetByText("Nothing: this is what runs already.").WaitForAsync();
-        await page.GetByLabel("Compose file").FillAsync(Shop.Replace("while :", "echo 'DB_URL is not set'; exit 3; while :", StringComparison.Ordinal));
+        await page.GetByLabel("Compose file")
+            .FillAsync(Shop.Replace("while :", "echo 'DB_URL is not set'; exit 3; while :", StringComparison.Ordinal));
         await Button("Deploy 1 change").ClickAsync();
         await State("failed").First.WaitForAsync();
         await page.GetByText("DB_URL is not set").First.WaitForAsync();
@@ -108,7 +135,9 @@ public sealed class PageTests
         await page.GetByText("4 / 4").WaitForAsync();
         await page.GetByRole(AriaRole.Link, new() { Name = "logs", Exact = true }).ClickAsync();
         foreach (var replica in (string[])["web.1", "web.4"])
-            await page.Locator(".log-warn").Filter(new() { HasText = $"{replica}WARN slow query" }).First.WaitForAsync();
+            await page.Locator(".log-warn")
+                .Filter(new() { HasText = $"{replica}WARN slow query" })
+                .First.WaitForAsync();
 
         await ReadBusyPagesAsync(browser);
         await browser.OpenAsync("map");
@@ -121,7 +150,20 @@ public sealed class PageTests
         await page.Keyboard.PressAsync("Escape");
         await page.GetByRole(AriaRole.Dialog).WaitForAsync(new() { State = WaitForSelectorState.Detached });
         await page.Keyboard.PressAsync("Control+k");
-        foreach (var found in (string[])["api_key secret", "m3 node", "shop stack", "shop_db service", "shop.example.com/ route", "busybox:1.36 image", "Runs of shop_report job", "ana user", "shop revision 2 deployment"])
+        foreach (
+            var found in (string[])
+                [
+                    "api_key secret",
+                    "m3 node",
+                    "shop stack",
+                    "shop_db service",
+                    "shop.example.com/ route",
+                    "busybox:1.36 image",
+                    "Runs of shop_report job",
+                    "ana user",
+                    "shop revision 2 deployment",
+                ]
+        )
         {
             await page.GetByRole(AriaRole.Combobox).FillAsync(found);
             await page.GetByRole(AriaRole.Option, new() { Name = found }).First.WaitForAsync();
@@ -138,7 +180,9 @@ public sealed class PageTests
         await page.Keyboard.TypeAsync("echo $((6 * 7))\n");
         await page.Locator(".xterm-rows").GetByText("42", new() { Exact = true }).WaitForAsync();
         problems.AddRange(await browser.InspectAsync("busy-terminal"));
-        await page.Keyboard.TypeAsync("until [ $(stty size | cut -d' ' -f2) -lt 60 ]; do sleep 0.1; done; echo $((6 * 8))\n");
+        await page.Keyboard.TypeAsync(
+            "until [ $(stty size | cut -d' ' -f2) -lt 60 ]; do sleep 0.1; done; echo $((6 * 8))\n"
+        );
         var window = page.ViewportSize!;
         await page.SetViewportSizeAsync(400, window.Height);
         await page.Locator(".xterm-rows").GetByText("48", new() { Exact = true }).WaitForAsync();
@@ -154,12 +198,20 @@ public sealed class PageTests
         await page.GetByRole(AriaRole.Cell, new() { Name = "2", Exact = true }).WaitForAsync();
 
         // The volume moves to m2, and leaves a stale copy behind.
-        if ((await cluster.GantryAsync(Ct, "service", "ps", "shop_db")).Output.Contains(" m2 ", StringComparison.Ordinal))
+        if (
+            (await cluster.GantryAsync(Ct, "service", "ps", "shop_db")).Output.Contains(
+                " m2 ",
+                StringComparison.Ordinal
+            )
+        )
             (await cluster.GantryAsync(Ct, "volume", "move", "shop_data", "--to", "m3")).Expect(0);
         await browser.OpenAsync("volumes");
         await page.GetByLabel("Move shop_data to").SelectOptionAsync("m2");
-        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Move", Exact = true }).ClickAsync();
-        await page.GetByRole(AriaRole.Button, new() { NameRegex = new("^Delete the copy of shop_data on m[13]$") }).ClickAsync();
+        await page.GetByRole(AriaRole.Dialog)
+            .GetByRole(AriaRole.Button, new() { Name = "Move", Exact = true })
+            .ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { NameRegex = new("^Delete the copy of shop_data on m[13]$") })
+            .ClickAsync();
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete copy" }).ClickAsync();
         await page.GetByText("stale copy on").WaitForAsync(new() { State = WaitForSelectorState.Detached });
 
@@ -176,11 +228,35 @@ public sealed class PageTests
             await page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).ScrollIntoViewIfNeededAsync();
         await browser.KeepPictureAsync("busy-stack-end");
 
-        await InspectPagesAsync("busy", [.. Lists, "stacks/shop", "stacks/shop?tab=logs", "stacks/shop?tab=history", "stacks/shop?tab=deployments", "stacks/shop?tab=events", "map?by=cpu", "nowhere", "services/shop_web", "services/shop_web?tab=logs", "services/shop_web?tab=settings", "deploy/shop", "nodes/m1", "jobs?job=shop_report", "secrets?name=api_key"]);
+        await InspectPagesAsync(
+            "busy",
+            [
+                .. Lists,
+                "stacks/shop",
+                "stacks/shop?tab=logs",
+                "stacks/shop?tab=history",
+                "stacks/shop?tab=deployments",
+                "stacks/shop?tab=events",
+                "map?by=cpu",
+                "nowhere",
+                "services/shop_web",
+                "services/shop_web?tab=logs",
+                "services/shop_web?tab=settings",
+                "deploy/shop",
+                "nodes/m1",
+                "jobs?job=shop_report",
+                "secrets?name=api_key",
+            ]
+        );
 
         // A node with the only copy of a volume's data is not removed.
         (await cluster.GantryAsync(Ct, "stack", "rm", "shop", "--volumes", "--yes")).Expect(0);
-        await Eventually.HoldsAsync(async ct => (await cluster.GantryAsync(ct, "node", "rm", "m2", "--dry-run")).ExitCode == 0, Eventually.WaitTimeout, () => cluster.StoryAsync("m2 holds nothing"), Ct);
+        await Eventually.HoldsAsync(
+            async ct => (await cluster.GantryAsync(ct, "node", "rm", "m2", "--dry-run")).ExitCode == 0,
+            Eventually.WaitTimeout,
+            () => cluster.StoryAsync("m2 holds nothing"),
+            Ct
+        );
         await browser.OpenAsync("nodes/m2");
         await Button("Remove").ClickAsync();
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
@@ -190,7 +266,10 @@ public sealed class PageTests
         // A node that fails is the first thing that the overview says.
         await cluster.Workers[1].KillAsync(Ct);
         await browser.OpenAsync("");
-        await page.Locator(".problems li:first-child").Filter(new() { HasText = "node m3" }).GetByRole(AriaRole.Link, new() { Name = "Show" }).WaitForAsync();
+        await page.Locator(".problems li:first-child")
+            .Filter(new() { HasText = "node m3" })
+            .GetByRole(AriaRole.Link, new() { Name = "Show" })
+            .WaitForAsync();
 
         await Button("Log out").ClickAsync();
         await Heading("Log in to Gantry").WaitForAsync();
@@ -211,17 +290,38 @@ public sealed class PageTests
             {
                 await browser.OpenAsync(path);
                 await page.Locator("h1").WaitForAsync();
-                problems.AddRange(await browser.InspectAsync($"{prefix}-{(path.Length == 0 ? "overview" : string.Join('-', path.Split('/', '?', '=')))}"));
+                problems.AddRange(
+                    await browser.InspectAsync(
+                        $"{prefix}-{(path.Length == 0 ? "overview" : string.Join('-', path.Split('/', '?', '=')))}"
+                    )
+                );
             }
         }
     }
 
     private static async Task ReadEmptyPagesAsync(PageBrowser browser)
     {
-        foreach (var (path, subject) in new[] { ("stacks", "stack"), ("services", "service"), ("deployments", "deployment"), ("jobs", "job"), ("logs", "logs"), ("ingress", "route"), ("networks", "network"), ("volumes", "volume"), ("secrets", "secret") })
+        foreach (
+            var (path, subject) in new[]
+            {
+                ("stacks", "stack"),
+                ("services", "service"),
+                ("deployments", "deployment"),
+                ("jobs", "job"),
+                ("logs", "logs"),
+                ("ingress", "route"),
+                ("networks", "network"),
+                ("volumes", "volume"),
+                ("secrets", "secret"),
+            }
+        )
         {
             await browser.OpenAsync(path);
-            await browser.Page.Locator(".empty").Filter(new() { HasText = $"No {subject} yet" }).Locator(".hint code").WaitForAsync();
+            await browser
+                .Page.Locator(".empty")
+                .Filter(new() { HasText = $"No {subject} yet" })
+                .Locator(".hint code")
+                .WaitForAsync();
         }
     }
 
@@ -245,11 +345,15 @@ public sealed class PageTests
         await browser.FactAsync("Address in shop_default", @"10\.");
         await browser.OpenAsync("deployments");
         await browser.RowAsync("shop revision 2", "failed", "code 3", "by ana");
-        foreach (var (path, name, cell, detail) in new[]
-        {
-            ("images", "busybox:1.36", "shop_web", "\"identity\": \"sha256:"), ("networks", "shop_default", "on m1", "\"driver\": \""),
-            ("volumes", "shop_data", "shop_db", "\"stack\": \"shop\""), ("ingress", "shop.example.com/", "shop_web", "\"port\": 8080"),
-        })
+        foreach (
+            var (path, name, cell, detail) in new[]
+            {
+                ("images", "busybox:1.36", "shop_web", "\"identity\": \"sha256:"),
+                ("networks", "shop_default", "on m1", "\"driver\": \""),
+                ("volumes", "shop_data", "shop_db", "\"stack\": \"shop\""),
+                ("ingress", "shop.example.com/", "shop_web", "\"port\": 8080"),
+            }
+        )
         {
             await browser.OpenAsync(path);
             await browser.RowAsync(name, cell);
@@ -261,17 +365,26 @@ public sealed class PageTests
         foreach (var path in (string[])["", "services/shop_web", "nodes/m1"])
         {
             await browser.OpenAsync(path);
-            await page.Locator("h1").Filter(new() { HasText = path.Length == 0 ? "Overview" : path.Split('_', '/')[^1] }).WaitForAsync();
-            await page.Locator(".meter").Filter(new() { HasTextRegex = new(@"Memory\s*[1-9][0-9.]* [kMG]B") }).WaitForAsync();
+            await page.Locator("h1")
+                .Filter(new() { HasText = path.Length == 0 ? "Overview" : path.Split('_', '/')[^1] })
+                .WaitForAsync();
+            await page.Locator(".meter")
+                .Filter(new() { HasTextRegex = new(@"Memory\s*[1-9][0-9.]* [kMG]B") })
+                .WaitForAsync();
         }
 
         await browser.FactAsync("Engine", @"Docker [0-9]+\.");
-        await page.RunAndWaitForResponseAsync(() => page.GetByRole(AriaRole.Button, new() { Name = "24h" }).ClickAsync(), response => response.Ok && response.Url.EndsWith("/m1/usage?last=24h", StringComparison.Ordinal));
+        await page.RunAndWaitForResponseAsync(
+            () => page.GetByRole(AriaRole.Button, new() { Name = "24h" }).ClickAsync(),
+            response => response.Ok && response.Url.EndsWith("/m1/usage?last=24h", StringComparison.Ordinal)
+        );
         foreach (var (by, amount) in new[] { ("Memory", "[kM]B"), ("CPU", "cores") })
         {
             await browser.OpenAsync("map");
             await page.GetByRole(AriaRole.Link, new() { Name = by, Exact = true }).ClickAsync();
-            await page.Locator(".map-task").Filter(new() { HasTextRegex = new($@"shop_db\.1\s*[0-9.]+ {amount}") }).WaitForAsync();
+            await page.Locator(".map-task")
+                .Filter(new() { HasTextRegex = new($@"shop_db\.1\s*[0-9.]+ {amount}") })
+                .WaitForAsync();
         }
 
         // A phone has room for four pages in its rail.

@@ -4,7 +4,10 @@ using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>The web UI where something is in its way: text that looks like code, a second editor, a server that is replaced, a wrong clock, a flood of logs.</summary>
+/// <summary>
+/// The web UI where something is in its way: text that looks like code, a second editor, a server that is replaced, a
+/// wrong clock, a flood of logs.
+/// </summary>
 public sealed class PageTroubleTests
 {
     private const string Markup = "<img src=nothing onerror=document.title='ran'>";
@@ -54,7 +57,10 @@ public sealed class PageTroubleTests
         await browser.OpenAsync("services/shop_web?tab=logs");
         var line = page.Locator(".log-line").Filter(new() { HasText = $"{Markup}</span><script>" }).First;
         await line.WaitForAsync();
-        var written = DateTimeOffset.Parse((await line.Locator(".log-text").InnerTextAsync()).Split(' ')[0], CultureInfo.InvariantCulture);
+        var written = DateTimeOffset.Parse(
+            (await line.Locator(".log-text").InnerTextAsync()).Split(' ')[0],
+            CultureInfo.InvariantCulture
+        );
         var shown = TimeOnly.Parse(await line.Locator(".log-time").InnerTextAsync(), CultureInfo.InvariantCulture);
         var here = TimeOnly.FromTimeSpan(written.ToOffset(new TimeSpan(5, 30, 0)).TimeOfDay);
         Assert.InRange(shown - here, TimeSpan.Zero, TimeSpan.FromSeconds(30));
@@ -64,7 +70,11 @@ public sealed class PageTroubleTests
         Assert.Equal(0, await page.Locator("a[href^=javascript], main svg[onload]").CountAsync());
 
         // What a registry answers.
-        var rejected = await cluster.Server.Api.DeployAsync("pulled", "services: {app: {image: '127.0.0.1:5000/app:1'}}", Ct);
+        var rejected = await cluster.Server.Api.DeployAsync(
+            "pulled",
+            "services: {app: {image: '127.0.0.1:5000/app:1'}}",
+            Ct
+        );
         await browser.OpenAsync($"deployments/{rejected.DeploymentId}");
         await page.GetByText(Markup).First.WaitForAsync();
         (await cluster.GantryAsync(Ct, "stack", "rm", "pulled", "registry", "--yes")).Expect(0);
@@ -83,7 +93,12 @@ public sealed class PageTroubleTests
         Assert.NotEqual("ran", await page.TitleAsync());
 
         // Nor would markup have styles, if it ever got into the page.
-        Assert.Equal("static", await page.EvaluateAsync<string>("() => { document.body.insertAdjacentHTML('beforeend', '<i style=position:fixed></i><style>i { position: fixed }</style>'); return getComputedStyle(document.querySelector('body > i')).position; }"));
+        Assert.Equal(
+            "static",
+            await page.EvaluateAsync<string>(
+                "() => { document.body.insertAdjacentHTML('beforeend', '<i style=position:fixed></i><style>i { position: fixed }</style>'); return getComputedStyle(document.querySelector('body > i')).position; }"
+            )
+        );
         browser.Errors.RemoveAll(error => error.Contains("style-src", StringComparison.Ordinal));
 
         // From one service to another: nothing of the first one stays.
@@ -93,23 +108,39 @@ public sealed class PageTroubleTests
         await page.GetByRole(AriaRole.Link, new() { Name = "shop_db.1" }).WaitForAsync();
         Assert.Equal(0, await page.GetByRole(AriaRole.Link, new() { Name = "shop_web.1" }).CountAsync());
 
-        // What was typed is still there after a reload, and what a colleague deployed meanwhile is not overwritten unseen.
+        // What was typed is still there after a reload, and what a colleague deployed meanwhile is not overwritten
+        // unseen.
         await browser.OpenAsync("deploy/shop");
         await page.GetByText("Nothing: this is what runs already.").WaitForAsync();
-        await page.GetByLabel("Compose file").FillAsync(Compose.Replace("sleep 1;", "sleep 2;", StringComparison.Ordinal));
+        await page.GetByLabel("Compose file")
+            .FillAsync(Compose.Replace("sleep 1;", "sleep 2;", StringComparison.Ordinal));
         await Button("Deploy 1 change").WaitForAsync();
         await page.ReloadAsync();
         await Button("Deploy 1 change").WaitForAsync();
         Assert.Contains("sleep 2", await page.GetByLabel("Compose file").InputValueAsync(), StringComparison.Ordinal);
-        await cluster.Server.Api.DeployAsync("shop", Compose.Replace("    environment:", "    deploy: {replicas: 2}\n    environment:", StringComparison.Ordinal), Ct);
-        await page.GetByRole(AriaRole.Heading, new() { Name = "Somebody deployed shop while you were editing" }).WaitForAsync();
+        await cluster.Server.Api.DeployAsync(
+            "shop",
+            Compose.Replace(
+                "    environment:",
+                "    deploy: {replicas: 2}\n    environment:",
+                StringComparison.Ordinal
+            ),
+            Ct
+        );
+        await page.GetByRole(AriaRole.Heading, new() { Name = "Somebody deployed shop while you were editing" })
+            .WaitForAsync();
         await page.GetByText("replicas").First.WaitForAsync();
         await Button("Take their file").ClickAsync();
         await page.GetByText("Nothing: this is what runs already.").WaitForAsync();
-        Assert.Contains("replicas: 2", await page.GetByLabel("Compose file").InputValueAsync(), StringComparison.Ordinal);
+        Assert.Contains(
+            "replicas: 2",
+            await page.GetByLabel("Compose file").InputValueAsync(),
+            StringComparison.Ordinal
+        );
 
         // The same before the page has heard of it: the deploy is refused, and the text stays.
-        await page.GetByLabel("Compose file").FillAsync(Compose.Replace("sleep 1;", "sleep 3;", StringComparison.Ordinal));
+        await page.GetByLabel("Compose file")
+            .FillAsync(Compose.Replace("sleep 1;", "sleep 3;", StringComparison.Ordinal));
         await page.RouteAsync("**/v1/stacks/shop", DeployFirstAsync, new() { Times = 1 });
         await Button("Deploy 1 change").ClickAsync();
         await page.GetByText("Nothing was deployed: shop has changed").WaitForAsync();
@@ -118,16 +149,29 @@ public sealed class PageTroubleTests
         Assert.Contains("sleep 3", await page.GetByLabel("Compose file").InputValueAsync(), StringComparison.Ordinal);
         Assert.Equal(3, (await cluster.Server.Api.StacksAsync(Ct)).Items.Single(s => s.Name == "shop").Revision);
 
-        // A page that is open for days: it says when the server is away, goes on when it is back, and offers the page of a newer one.
+        // A page that is open for days: it says when the server is away, goes on when it is back, and offers the page
+        // of a newer one.
         await browser.OpenAsync("services/shop_web?tab=logs");
         await page.GetByText("3 / 3").WaitForAsync();
         var system = await page.EvaluateAsync<string>("fetch('/v1/system').then(answer => answer.text())");
         await cluster.Server.TerminateAsync(Ct);
         await page.GetByText("The server does not answer").First.WaitForAsync();
-        await page.RouteAsync("**/v1/system", route => route.FulfillAsync(new() { ContentType = "application/json", Body = system.Replace("\"version\":\"", "\"version\":\"9", StringComparison.Ordinal) }));
+        await page.RouteAsync("**/v1/system", route =>
+            route.FulfillAsync(
+                new()
+                {
+                    ContentType = "application/json",
+                    Body = system.Replace("\"version\":\"", "\"version\":\"9", StringComparison.Ordinal),
+                }
+            )
+        );
         await cluster.Server.StartAgainAsync(Ct);
         await page.GetByRole(AriaRole.Link, new() { Name = "Load this page again" }).WaitForAsync();
-        await cluster.Server.Api.DeployAsync("shop", Compose.Replace("while :", "echo after the restart; while :", StringComparison.Ordinal), Ct);
+        await cluster.Server.Api.DeployAsync(
+            "shop",
+            Compose.Replace("while :", "echo after the restart; while :", StringComparison.Ordinal),
+            Ct
+        );
         await page.GetByText("1 / 1").WaitForAsync();
         await page.GetByLabel("Search in these lines").FillAsync("after the");
         await page.Locator(".log-line").GetByText("after the restart").First.WaitForAsync();
@@ -135,7 +179,15 @@ public sealed class PageTroubleTests
 
         async Task DeployFirstAsync(IRoute route)
         {
-            await cluster.Server.Api.DeployAsync("shop", Compose.Replace("    environment:", "    deploy: {replicas: 3}\n    environment:", StringComparison.Ordinal), Ct);
+            await cluster.Server.Api.DeployAsync(
+                "shop",
+                Compose.Replace(
+                    "    environment:",
+                    "    deploy: {replicas: 3}\n    environment:",
+                    StringComparison.Ordinal
+                ),
+                Ct
+            );
             await route.ContinueAsync();
         }
 
@@ -221,12 +273,17 @@ public sealed class PageTroubleTests
 
         ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
-        ILocator Link(string name) => page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" }).Locator(".rail-link", new() { HasText = name });
+        ILocator Link(string name) =>
+            page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" })
+                .Locator(".rail-link", new() { HasText = name });
 
         async Task PressAsync(ILocator control)
         {
             await TabToAsync(control);
-            Assert.True(await control.EvaluateAsync<bool>("e => getComputedStyle(e).outlineStyle !== 'none'"), $"Nothing shows that {control} has the focus.");
+            Assert.True(
+                await control.EvaluateAsync<bool>("e => getComputedStyle(e).outlineStyle !== 'none'"),
+                $"Nothing shows that {control} has the focus."
+            );
             await keys.PressAsync("Enter");
         }
 
@@ -235,7 +292,9 @@ public sealed class PageTroubleTests
             for (var presses = 0; !await control.EvaluateAsync<bool>("e => e === document.activeElement"); presses++)
             {
                 if (presses == 150)
-                    Assert.Fail($"{key} does not reach {control}; the focus is on {await page.EvaluateAsync<string>("document.activeElement.outerHTML.slice(0, 200)")}.");
+                    Assert.Fail(
+                        $"{key} does not reach {control}; the focus is on {await page.EvaluateAsync<string>("document.activeElement.outerHTML.slice(0, 200)")}."
+                    );
                 await keys.PressAsync(key);
             }
         }
@@ -262,7 +321,17 @@ public sealed class PageTroubleTests
         await page.Locator(".log-line").GetByText("ready for orders").WaitForAsync();
         Assert.Matches("^(just now|[0-9]+ (s|min) ago)$", await page.Locator("p.muted time").InnerTextAsync());
 
-        (await new GantryCommand(cluster.Server.Folder).RunAsync(Ct, "--host", $"unix://{cluster.Server.SocketPath}", "exec", "shop_loud", "touch", "/go")).Expect(0);
+        (
+            await new GantryCommand(cluster.Server.Folder).RunAsync(
+                Ct,
+                "--host",
+                $"unix://{cluster.Server.SocketPath}",
+                "exec",
+                "shop_loud",
+                "touch",
+                "/go"
+            )
+        ).Expect(0);
         await page.GetByText("100,002 lines").WaitForAsync();
 
         await page.Locator("p.muted time").GetByText(" ago").WaitForAsync();

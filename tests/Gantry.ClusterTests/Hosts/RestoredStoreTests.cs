@@ -27,22 +27,27 @@ public sealed class RestoredStoreTests
         await server.StartAgainAsync(ct);
 
         await server.UntilAsync(
-            async token => cluster.Running() is [var only] && !seen.Contains(only.Id) && await server.IsInServiceAsync(stack, token),
+            async token =>
+                cluster.Running() is [var only]
+                && !seen.Contains(only.Id)
+                && await server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "a new task has replaced the one that the copy takes for running",
-            ct);
+            ct
+        );
         (await cluster.GantryAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);
         Assert.Empty(cluster.Running());
 
-        string Compose(int version) => $$"""
-            services:
-              web:
-                image: busybox:1.36
-                command: sleep infinity
-                stop_signal: SIGKILL
-                environment: {VERSION: "{{version}}"}
-                deploy:
-                  placement: {constraints: [node.name == {{worker.Name}}]}
-            """;
+        string Compose(int version) =>
+            $$"""
+                services:
+                  web:
+                    image: busybox:1.36
+                    command: sleep infinity
+                    stop_signal: SIGKILL
+                    environment: {VERSION: "{{version}}"}
+                    deploy:
+                      placement: {constraints: [node.name == {{worker.Name}}]}
+                """;
     }
 }

@@ -7,8 +7,9 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// A real sshd on a machine of a lab, and a home with a key that it lets in as root. Who logs in sees folders of its own where a node keeps
-/// things, and the machine's engine at the usual socket: on disk all machines of a lab are this one.
+/// A real sshd on a machine of a lab, and a home with a key that it lets in as root. Who logs in sees folders of its
+/// own where a node keeps things, and the machine's engine at the usual socket: on disk all machines of a lab are this
+/// one.
 /// </summary>
 internal sealed class SshServer : IAsyncDisposable
 {
@@ -26,11 +27,28 @@ internal sealed class SshServer : IAsyncDisposable
         (_machine, Home) = (machine, home);
         string[] options =
         [
-            $"HostKey={hostKey}", $"AuthorizedKeysFile={home}/.ssh/id.pub", "PermitRootLogin=yes", "PasswordAuthentication=no", "UsePAM=no", "StrictModes=no", $"PidFile={home}/sshd.pid",
+            $"HostKey={hostKey}",
+            $"AuthorizedKeysFile={home}/.ssh/id.pub",
+            "PermitRootLogin=yes",
+            "PasswordAuthentication=no",
+            "UsePAM=no",
+            "StrictModes=no",
+            $"PidFile={home}/sshd.pid",
         ];
-        string[] sshd = ["/usr/sbin/sshd", "-D", "-e", "-f", "/dev/null", .. options.SelectMany(o => (string[])["-o", o])];
+        string[] sshd =
+        [
+            "/usr/sbin/sshd",
+            "-D",
+            "-e",
+            "-f",
+            "/dev/null",
+            .. options.SelectMany(o => (string[])["-o", o]),
+        ];
         var enter = machine.Network.Enter;
-        var start = new ProcessStartInfo(enter[0], [.. enter.Skip(1), "unshare", "--mount", "sh", "-c", OwnFolders, "sh", machine.Engine.SocketPath, .. sshd])
+        var start = new ProcessStartInfo(
+            enter[0],
+            [.. enter.Skip(1), "unshare", "--mount", "sh", "-c", OwnFolders, "sh", machine.Engine.SocketPath, .. sshd]
+        )
         {
             RedirectStandardError = true,
         };
@@ -49,13 +67,31 @@ internal sealed class SshServer : IAsyncDisposable
     public static async Task<SshServer> StartAsync(LabMachine machine, CancellationToken ct)
     {
         var home = Directory.CreateTempSubdirectory("gc-ssh-home-").FullName;
-        Directory.CreateDirectory(Path.Combine(home, ".ssh"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        Directory.CreateDirectory(
+            Path.Combine(home, ".ssh"),
+            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
+        );
         var hostKey = Path.Combine(home, "host");
-        await HostTool.RunAsync(ct, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", Path.Combine(home, ".ssh", "id"));
+        await HostTool.RunAsync(
+            ct,
+            "ssh-keygen",
+            "-q",
+            "-t",
+            "ed25519",
+            "-N",
+            "",
+            "-f",
+            Path.Combine(home, ".ssh", "id")
+        );
         await HostTool.RunAsync(ct, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", hostKey);
         var fingerprint = (await HostTool.RunAsync(ct, "ssh-keygen", "-l", "-f", hostKey)).Split(' ')[1];
         var server = new SshServer(machine, home, hostKey) { Fingerprint = fingerprint };
-        await Eventually.HoldsAsync(_ => Task.FromResult(server.Listens()), WaitTimeout, () => Task.FromResult("sshd listens"), ct);
+        await Eventually.HoldsAsync(
+            _ => Task.FromResult(server.Listens()),
+            WaitTimeout,
+            () => Task.FromResult("sshd listens"),
+            ct
+        );
         return server;
     }
 
@@ -76,7 +112,11 @@ internal sealed class SshServer : IAsyncDisposable
     {
         if (_process.HasExited)
             Assert.Fail("sshd ended where it should listen.");
-        using var socket = NetworkNamespace.Open($"/run/netns/{_machine.Network.Name}", SocketType.Stream, ProtocolType.Tcp);
+        using var socket = NetworkNamespace.Open(
+            $"/run/netns/{_machine.Network.Name}",
+            SocketType.Stream,
+            ProtocolType.Tcp
+        );
         try
         {
             socket.Connect(IPAddress.Loopback, 22);

@@ -2,7 +2,9 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>What people do first with three machines. <c>./dev test-engines</c> runs it on newer engines, too.</summary>
+/// <summary>
+/// What people do first with three machines. <c>./dev test-engines</c> runs it on newer engines, too.
+/// </summary>
 public sealed class ThreeMachinesTests
 {
     private const int Port = 8080;
@@ -17,7 +19,11 @@ public sealed class ThreeMachinesTests
         var machines = cluster.Lab.Machines;
         var stack = RandomStack.Named("three");
 
-        await cluster.Server.DeployAndWaitAsync(stack, Composes.Web(Port, replicas: 3).Replace($"127.0.0.1:{Port}:", $"{Port}:", StringComparison.Ordinal), Ct);
+        await cluster.Server.DeployAndWaitAsync(
+            stack,
+            Composes.Web(Port, replicas: 3).Replace($"127.0.0.1:{Port}:", $"{Port}:", StringComparison.Ordinal),
+            Ct
+        );
         Assert.All(machines, machine => Assert.Single(machine.Engine.Running()));
         await AssertPortAnswersAsync(from: machines[0], at: machines[1]);
         await AssertPortAnswersAsync(from: machines[1], at: machines[2]);
@@ -26,18 +32,27 @@ public sealed class ThreeMachinesTests
         await UntilServedAsync("each machine has two of six", () => machines.All(m => m.Engine.Running().Count == 2));
 
         await machines[2].KillEngineAsync(Ct);
-        await UntilServedAsync("six run on the two machines that are left", () => machines.Take(2).Sum(m => m.Engine.Running().Count) == Scaled);
+        await UntilServedAsync("six run on the two machines that are left", () =>
+            machines.Take(2).Sum(m => m.Engine.Running().Count) == Scaled
+        );
         await AssertPortAnswersAsync(from: machines[0], at: machines[1]);
 
         await machines[2].BootEngineAsync(Ct);
         await cluster.UntilReadyAsync(Eventually.WaitTimeout, Ct);
         Assert.Equal(Scaled, cluster.Running().Count);
 
-        Task<TimeSpan> UntilServedAsync(string claim, Func<bool> isPlaced) => Eventually.HoldsAsync(
-            async ct => isPlaced() && (await cluster.Server.Api.ServicesAsync(stack, ct)).Single().InService == Scaled,
-            Eventually.WaitTimeout, () => cluster.StoryAsync(claim), Ct);
+        Task<TimeSpan> UntilServedAsync(string claim, Func<bool> isPlaced) =>
+            Eventually.HoldsAsync(
+                async ct =>
+                    isPlaced() && (await cluster.Server.Api.ServicesAsync(stack, ct)).Single().InService == Scaled,
+                Eventually.WaitTimeout,
+                () => cluster.StoryAsync(claim),
+                Ct
+            );
     }
 
     private static async Task AssertPortAnswersAsync(LabMachine from, LabMachine at) =>
-        Assert.NotEmpty(await from.Network.RunAsync(Ct, "busybox", "wget", "-q", "-O", "-", $"http://{at.Address}:{Port}/"));
+        Assert.NotEmpty(
+            await from.Network.RunAsync(Ct, "busybox", "wget", "-q", "-O", "-", $"http://{at.Address}:{Port}/")
+        );
 }

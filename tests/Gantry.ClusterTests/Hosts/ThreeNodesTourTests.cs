@@ -5,7 +5,10 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>What docs/cluster.md and the sample say of three machines, and a website on them. <c>./dev test-engines</c> runs it on newer engines, too.</summary>
+/// <summary>
+/// What docs/cluster.md and the sample say of three machines, and a website on them. <c>./dev test-engines</c> runs it
+/// on newer engines, too.
+/// </summary>
 public sealed class ThreeNodesTourTests
 {
     private const string Website = """
@@ -43,9 +46,23 @@ public sealed class ThreeNodesTourTests
     private async Task FollowReadmeAsync()
     {
         var readme = await File.ReadAllTextAsync(Path.Combine(Root(), "docs", "cluster.md"), Ct);
-        var commands = new Queue<string>(readme.Split("## Grow to three machines")[1].Split("## Next steps")[0].Split('\n')
-            .Select(line => line.TrimStart('$', ' ').Split(" #")[0].Trim().Replace("samples/", $"{Root()}/samples/", StringComparison.Ordinal).Replace("three", "m3", StringComparison.Ordinal))
-            .Where(line => line.StartsWith("gantry ", StringComparison.Ordinal) && !line.StartsWith("gantry worker", StringComparison.Ordinal)));
+        var commands = new Queue<string>(
+            readme
+                .Split("## Grow to three machines")[1]
+                .Split("## Next steps")[0]
+                .Split('\n')
+                .Select(line =>
+                    line.TrimStart('$', ' ')
+                        .Split(" #")[0]
+                        .Trim()
+                        .Replace("samples/", $"{Root()}/samples/", StringComparison.Ordinal)
+                        .Replace("three", "m3", StringComparison.Ordinal)
+                )
+                .Where(line =>
+                    line.StartsWith("gantry ", StringComparison.Ordinal)
+                    && !line.StartsWith("gantry worker", StringComparison.Ordinal)
+                )
+        );
 
         // The lab's workers have joined with such a command.
         await NextAsync($"gantry worker --join https://{Machines[0].Address}:4000 --token gantry-join-");
@@ -75,16 +92,35 @@ public sealed class ThreeNodesTourTests
                 },
                 TimeSpan.FromMinutes(2),
                 () => _cluster.StoryAsync($"gantry {string.Join(' ', words)} says {expected}, not {message}"),
-                Ct);
+                Ct
+            );
         }
     }
 
     private async Task FollowSampleAsync()
     {
-        (await _cluster.GantryAsync(Ct, "deploy", "-f", Path.Combine(Root(), "samples", "three-nodes", "compose.yaml"), "sample")).Expect(0);
+        (
+            await _cluster.GantryAsync(
+                Ct,
+                "deploy",
+                "-f",
+                Path.Combine(Root(), "samples", "three-nodes", "compose.yaml"),
+                "sample"
+            )
+        ).Expect(0);
 
         foreach (var machine in Machines)
-            Assert.Matches(@"^web \S+ asked agent \S+$", await _cluster.Lab.Switch.RunAsync(Ct, "curl", "-fsS", "--noproxy", "*", $"http://{machine.Address}:8083/cgi-bin/ask"));
+            Assert.Matches(
+                @"^web \S+ asked agent \S+$",
+                await _cluster.Lab.Switch.RunAsync(
+                    Ct,
+                    "curl",
+                    "-fsS",
+                    "--noproxy",
+                    "*",
+                    $"http://{machine.Address}:8083/cgi-bin/ask"
+                )
+            );
         (await _cluster.GantryAsync(Ct, "stack", "rm", "sample", "hello", "--yes")).Expect(0);
     }
 
@@ -97,25 +133,62 @@ public sealed class ThreeNodesTourTests
 
         await _cluster.Server.DeployAndWaitAsync("site", Website, Ct);
 
-        var client = Machines[2].Engine.Running().Single(c => c.Name.StartsWith("site-client", StringComparison.Ordinal)).Id;
-        string[] inside = ["nsenter", "-n", "-t", await Machines[2].Engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client)];
+        var client = Machines[2]
+            .Engine.Running()
+            .Single(c => c.Name.StartsWith("site-client", StringComparison.Ordinal))
+            .Id;
+        string[] inside =
+        [
+            "nsenter",
+            "-n",
+            "-t",
+            await Machines[2].Engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client),
+        ];
 
         // The server of a lab has its ingress on loopback, where only its own machine reaches it.
         await UntilAnsweredAsync(Machines[0].Network.Enter, _cluster.Server.IngressTls.Authority);
         foreach (var worker in Machines.Skip(1))
             await UntilAnsweredAsync(inside, $"{worker.Address}:443");
 
-        Assert.Single((await _cluster.GantryAsync(Ct, "events")).Output.Split('\n'), l => l.Contains("certificate.issued", StringComparison.Ordinal));
+        Assert.Single((await _cluster.GantryAsync(Ct, "events")).Output.Split('\n'), l =>
+            l.Contains("certificate.issued", StringComparison.Ordinal)
+        );
         foreach (var name in (string[])["web", "web.site", "web.site.gantry.internal", "tasks.web", "1.web", "2.web"])
-            Assert.Equal("hello", await Machines[2].Engine.DockerAsync(Ct, "exec", client, "wget", "-q", "-O", "-", $"http://{name}:8080/"));
+            Assert.Equal(
+                "hello",
+                await Machines[2]
+                    .Engine.DockerAsync(Ct, "exec", client, "wget", "-q", "-O", "-", $"http://{name}:8080/")
+            );
         (await _cluster.GantryAsync(Ct, "network", "check")).Expect(0);
 
-        Task UntilAnsweredAsync(IReadOnlyList<string> from, string ingress) => Eventually.HoldsAsync(
-            async ct => (await HostTool.TryRunAsync(ct, [.. from, "curl", "-s", "-m", "5", "--noproxy", "*", "--cacert", root, "--connect-to", $"::{ingress}", "https://app.example.com/"])).Output.Trim() == "hello",
-            TimeSpan.FromSeconds(90),
-            () => _cluster.StoryAsync($"{ingress} answers over HTTPS"),
-            Ct);
+        Task UntilAnsweredAsync(IReadOnlyList<string> from, string ingress) =>
+            Eventually.HoldsAsync(
+                async ct =>
+                    (
+                        await HostTool.TryRunAsync(
+                            ct,
+                            [
+                                .. from,
+                                "curl",
+                                "-s",
+                                "-m",
+                                "5",
+                                "--noproxy",
+                                "*",
+                                "--cacert",
+                                root,
+                                "--connect-to",
+                                $"::{ingress}",
+                                "https://app.example.com/",
+                            ]
+                        )
+                    ).Output.Trim() == "hello",
+                TimeSpan.FromSeconds(90),
+                () => _cluster.StoryAsync($"{ingress} answers over HTTPS"),
+                Ct
+            );
     }
 
-    private static string Root([CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
+    private static string Root([CallerFilePath] string here = "") =>
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
 }

@@ -3,7 +3,10 @@ using Gantry.Model.Faults;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>A <c>gantry worker</c> on a machine of a lab. It is started again on the same data; who it is and whom it serves is in there.</summary>
+/// <summary>
+/// A <c>gantry worker</c> on a machine of a lab. It is started again on the same data; who it is and whom it serves is
+/// in there.
+/// </summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
@@ -77,10 +80,26 @@ internal sealed class WorkerProcess : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    private void Launch(params string[] more) => _process.Start(
-        [
-            "worker", "--data-dir", DataDirectory, "--engine", $"unix://{Machine.Engine.SocketPath}",
-            .. DetectsAddress ? [] : (string[])["--advertise", Machine.Address], "--name", Machine.Name, "--dns-listen", "off", .. more,
-        ],
-        new Dictionary<string, string> { ["GANTRY_CONFIG"] = Path.Combine(_folder.FullName, "config.yaml"), ["NOTIFY_SOCKET"] = NotifySocket ?? "", [Failpoint.Variable] = _failpoint });
+    private void Launch(params string[] more) =>
+        _process.Start(
+            [
+                "worker",
+                "--data-dir",
+                DataDirectory,
+                "--engine",
+                $"unix://{Machine.Engine.SocketPath}",
+                .. DetectsAddress ? [] : (string[])["--advertise", Machine.Address],
+                "--name",
+                Machine.Name,
+                "--dns-listen",
+                "off",
+                .. more,
+            ],
+            new Dictionary<string, string>
+            {
+                ["GANTRY_CONFIG"] = Path.Combine(_folder.FullName, "config.yaml"),
+                ["NOTIFY_SOCKET"] = NotifySocket ?? "",
+                [Failpoint.Variable] = _failpoint,
+            }
+        );
 }

@@ -28,11 +28,17 @@ public sealed class WorkerUninstallTests
         Assert.NotEqual(before, await StateAsync());
 
         // Put there by hand: the engines of a lab do not see what a worker mounts.
-        var files = TaskSecretFiles.GetFolder((await cluster.Server.Api.NodesAsync(ct)).Items.Single(n => n.Name == machine.Name).Id);
+        var files = TaskSecretFiles.GetFolder(
+            (await cluster.Server.Api.NodesAsync(ct)).Items.Single(n => n.Name == machine.Name).Id
+        );
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(files).FullName, "secret"), "clear", ct);
 
         var running = await Assert.ThrowsAnyAsync<Exception>(UninstallAsync);
-        Assert.Contains($"A worker that uses {worker.DataDirectory} is already running", running.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"A worker that uses {worker.DataDirectory} is already running",
+            running.Message,
+            StringComparison.Ordinal
+        );
 
         await worker.KillAsync(ct);
         await UninstallAsync();
@@ -41,13 +47,25 @@ public sealed class WorkerUninstallTests
         Assert.False(Directory.Exists(worker.DataDirectory));
         Assert.False(Directory.Exists(files));
 
-        Task<string> UninstallAsync() => machine.Network.RunAsync(
-            ct, GantryBinary.Worker, "worker", "uninstall", "--data-dir", worker.DataDirectory, "--engine", $"unix://{machine.Engine.SocketPath}", "--yes");
+        Task<string> UninstallAsync() =>
+            machine.Network.RunAsync(
+                ct,
+                GantryBinary.Worker,
+                "worker",
+                "uninstall",
+                "--data-dir",
+                worker.DataDirectory,
+                "--engine",
+                $"unix://{machine.Engine.SocketPath}",
+                "--yes"
+            );
 
-        async Task<string> StateAsync() => string.Concat(
-            await machine.Engine.DockerAsync(ct, "ps", "-aq"),
-            await machine.Engine.DockerAsync(ct, "network", "ls", "-q", "--filter", "type=custom"),
-            await machine.Network.RunAsync(ct, "sh", "-c", "nft list ruleset | grep -o 'gantry_.*' || true"),
-            await machine.Network.RunAsync(ct, "sh", "-c", "ip -br link | grep gantry || true"));
+        async Task<string> StateAsync() =>
+            string.Concat(
+                await machine.Engine.DockerAsync(ct, "ps", "-aq"),
+                await machine.Engine.DockerAsync(ct, "network", "ls", "-q", "--filter", "type=custom"),
+                await machine.Network.RunAsync(ct, "sh", "-c", "nft list ruleset | grep -o 'gantry_.*' || true"),
+                await machine.Network.RunAsync(ct, "sh", "-c", "ip -br link | grep gantry || true")
+            );
     }
 }

@@ -43,15 +43,36 @@ public sealed class ImageTransferTests : IAsyncLifetime
         const int Megabytes = 20;
         const int Mbits = 32;
         var engine = Cluster.Lab.Machines[1].Engine;
-        await engine.DockerAsync(Ct, "run", "--name", "large", "--network", "none", "busybox:1.36", "dd", "if=/dev/urandom", "of=/large", "bs=1000000", $"count={Megabytes}");
+        await engine.DockerAsync(
+            Ct,
+            "run",
+            "--name",
+            "large",
+            "--network",
+            "none",
+            "busybox:1.36",
+            "dd",
+            "if=/dev/urandom",
+            "of=/large",
+            "bs=1000000",
+            $"count={Megabytes}"
+        );
         await engine.DockerAsync(Ct, "commit", "large", Image);
         await engine.DockerAsync(Ct, "rm", "large");
-        Assert.Contains($"at most {Mbits} Mbit/s", (await Cluster.GantryAsync(Ct, "cluster", "update", "--image-rate", $"{Mbits}")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            $"at most {Mbits} Mbit/s",
+            (await Cluster.GantryAsync(Ct, "cluster", "update", "--image-rate", $"{Mbits}")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         var startedAt = TimeProvider.System.GetTimestamp();
 
         await Cluster.Server.DeployAndWaitAsync(RandomStack.Named("local"), OnePerNode, Ct);
 
-        Assert.InRange(TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds, 2 * Megabytes * 8 / Mbits, double.MaxValue);
+        Assert.InRange(
+            TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds,
+            2 * Megabytes * 8 / Mbits,
+            double.MaxValue
+        );
     }
 
     [Fact]
@@ -62,17 +83,31 @@ public sealed class ImageTransferTests : IAsyncLifetime
 
         var first = await CommitAsync(laptop, "one");
         var all = string.Join(", ", Cluster.Lab.Machines.Take(3).Select(m => m.Name));
-        Assert.Matches($@"image {Image} \(.*\) will be sent to {all}\n", await RunAsync(laptop, "plan", "shop", "-f", ComposeFile));
+        Assert.Matches(
+            $@"image {Image} \(.*\) will be sent to {all}\n",
+            await RunAsync(laptop, "plan", "shop", "-f", ComposeFile)
+        );
 
         var node = Cluster.Lab.Machines[1].Name;
-        Assert.Equal($"{Image} is now on node {node}.\n", await RunAsync(laptop, "image", "push", Image, "--node", node));
-        Assert.EndsWith($" {node}\n", await RunAsync(laptop, "image", "ls", "--filter", $"reference={Image}"), StringComparison.Ordinal);
+        Assert.Equal(
+            $"{Image} is now on node {node}.\n",
+            await RunAsync(laptop, "image", "push", Image, "--node", node)
+        );
+        Assert.EndsWith(
+            $" {node}\n",
+            await RunAsync(laptop, "image", "ls", "--filter", $"reference={Image}"),
+            StringComparison.Ordinal
+        );
         await DeployAsync(laptop);
         Assert.Equal([first, first, first], await RunningAsync());
 
         Assert.Contains("already up to date", await DeployAsync(laptop), StringComparison.Ordinal);
 
-        await File.WriteAllTextAsync(Path.Combine(_home.FullName, "Dockerfile"), "FROM busybox:1.36\nLABEL made=two\n", Ct);
+        await File.WriteAllTextAsync(
+            Path.Combine(_home.FullName, "Dockerfile"),
+            "FROM busybox:1.36\nLABEL made=two\n",
+            Ct
+        );
         await File.WriteAllTextAsync(ComposeFile, $"{OnePerNode}\n    build: .\n", Ct);
         await DeployAsync(laptop, "--build");
         var second = (await laptop.Engine.DockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim();
@@ -90,11 +125,22 @@ public sealed class ImageTransferTests : IAsyncLifetime
 
         // One task first: its image is pinned by the time that the other nodes get theirs.
         var stack = RandomStack.Named("local");
-        await Cluster.Server.DeployAndWaitAsync(stack, OnePerNode.Replace("replicas: 3", "replicas: 1", StringComparison.Ordinal), Ct);
+        await Cluster.Server.DeployAndWaitAsync(
+            stack,
+            OnePerNode.Replace("replicas: 3", "replicas: 1", StringComparison.Ordinal),
+            Ct
+        );
         await Cluster.Server.Api.ScaleAsync($"{stack}_web", 3, Ct);
         var (found, _) = await Eventually.FindAsync(
-            async ct => await Cluster.Server.Api.TasksAsync(stack, all: true, ct) is var tasks && (tasks.Count(t => t.InService) == 3 || tasks.Any(HasFailed)) ? tasks : null,
-            Eventually.WaitTimeout, () => Cluster.StoryAsync("three tasks are in service"), Ct);
+            async ct =>
+                await Cluster.Server.Api.TasksAsync(stack, all: true, ct) is var tasks
+                && (tasks.Count(t => t.InService) == 3 || tasks.Any(HasFailed))
+                    ? tasks
+                    : null,
+            Eventually.WaitTimeout,
+            () => Cluster.StoryAsync("three tasks are in service"),
+            Ct
+        );
 
         Assert.Empty(found.Where(HasFailed).Select(t => t.Observed.Message));
         Assert.Equal(images, await RunningAsync());
@@ -113,19 +159,28 @@ public sealed class ImageTransferTests : IAsyncLifetime
 
         (await deployer.RunAsync(Ct, "deploy", "shop", "-f", ComposeFile, "--yes")).Expect(0);
         Assert.Equal([own, own, own], await RunningAsync());
-        Assert.Contains("already up to date", (await deployer.RunAsync(Ct, "deploy", "shop", "-f", ComposeFile, "--yes")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "already up to date",
+            (await deployer.RunAsync(Ct, "deploy", "shop", "-f", ComposeFile, "--yes")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         foreach (var machine in Cluster.Lab.Machines.Take(3))
             Assert.Empty(await machine.Engine.DockerAsync(Ct, "images", "-q", Image));
 
         var node = Cluster.Lab.Machines[1];
         var theirs = await CommitAsync(node, "theirs");
-        Assert.Contains("--allow-add 'image.name=shop/web'", (await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).Expect(0).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "--allow-add 'image.name=shop/web'",
+            (await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).Expect(0).Errors,
+            StringComparison.Ordinal
+        );
         Assert.Equal(theirs, await NamedAsync());
         (await Cluster.GantryAsync(Ct, "user", "update", "ci", "--allow-add", "image.name=shop/web")).Expect(0);
         Assert.Empty((await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).Expect(0).Errors);
         Assert.Equal(own, await NamedAsync());
 
-        async Task<string> NamedAsync() => (await node.Engine.DockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim();
+        async Task<string> NamedAsync() =>
+            (await node.Engine.DockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim();
     }
 
     /// <summary>Makes an image that only this machine has, and returns its id.</summary>
@@ -135,21 +190,41 @@ public sealed class ImageTransferTests : IAsyncLifetime
         return (await machine.Engine.DockerAsync(Ct, "commit", "-c", $"LABEL made={label}", container, Image)).Trim();
     }
 
-    private Task<string> DeployAsync(LabMachine laptop, params string[] options) => RunAsync(laptop, ["deploy", "shop", "-f", ComposeFile, "--yes", .. options]);
+    private Task<string> DeployAsync(LabMachine laptop, params string[] options) =>
+        RunAsync(laptop, ["deploy", "shop", "-f", ComposeFile, "--yes", .. options]);
 
     /// <summary>Runs gantry where this machine's docker is the one that images come from.</summary>
     private async Task<string> RunAsync(LabMachine laptop, params string[] args)
     {
         var command = new GantryCommand(_home.FullName) { ["DOCKER_HOST"] = $"unix://{laptop.Engine.SocketPath}" };
-        return (await command.RunAsync(Ct, ["--host", $"unix://{Cluster.Server.SocketPath}", .. args])).Expect(0).Output;
+        return (await command.RunAsync(Ct, ["--host", $"unix://{Cluster.Server.SocketPath}", .. args]))
+            .Expect(0)
+            .Output;
     }
 
     private async Task<string[]> IdsAsync() =>
-        await Task.WhenAll(Cluster.Lab.Machines.Take(3).Select(async m => (await m.Engine.DockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim()));
+        await Task.WhenAll(
+            Cluster
+                .Lab.Machines.Take(3)
+                .Select(async m => (await m.Engine.DockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim())
+        );
 
     private async Task<string[]> RunningAsync() =>
-        await Task.WhenAll(Cluster.Lab.Machines.Take(3).Select(async m =>
-            (await m.Engine.DockerAsync(Ct, "inspect", "-f", "{{.Image}}", Assert.Single(m.Engine.Running()).Id)).Trim()));
+        await Task.WhenAll(
+            Cluster
+                .Lab.Machines.Take(3)
+                .Select(async m =>
+                    (
+                        await m.Engine.DockerAsync(
+                            Ct,
+                            "inspect",
+                            "-f",
+                            "{{.Image}}",
+                            Assert.Single(m.Engine.Running()).Id
+                        )
+                    ).Trim()
+                )
+        );
 
     private const string OnePerNode = $"""
         services:

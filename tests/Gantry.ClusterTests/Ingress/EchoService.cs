@@ -6,8 +6,8 @@ using System.Text;
 namespace Gantry.ClusterTests.Ingress;
 
 /// <summary>
-/// An HTTP/1.1 server that notes the bytes of a request and answers as <see cref="Run"/> says. It is written on sockets because
-/// a real server would normalize what is to be compared.
+/// An HTTP/1.1 server that notes the bytes of a request and answers as <see cref="Run"/> says. It is written on sockets
+/// because a real server would normalize what is to be compared.
 /// </summary>
 internal sealed class EchoService : IAsyncDisposable
 {
@@ -61,7 +61,11 @@ internal sealed class EchoService : IAsyncDisposable
             await ReadFieldsAsync(input, run, "request header", ct);
             if (run.Seen.TryGetValue("request header upgrade", out var protocol))
             {
-                await WriteAsync(stream, $"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: {protocol}\r\n\r\n", ct);
+                await WriteAsync(
+                    stream,
+                    $"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: {protocol}\r\n\r\n",
+                    ct
+                );
                 await WriteAsync(stream, await ReadLineAsync(input, ct), ct);
                 return;
             }
@@ -85,9 +89,16 @@ internal sealed class EchoService : IAsyncDisposable
         if (exchange.Pattern == ExchangePattern.EarlyHints)
             await WriteAsync(stream, "HTTP/1.1 103 Early Hints\r\nLink: </a.css>; rel=preload\r\n\r\n", ct);
         var headers = string.Concat(response.Headers.Select(header => $"{header.Name}: {header.Value}\r\n"));
-        var framing = response.Body is null ? "" : response.IsChunked ? "Transfer-Encoding: chunked\r\n" : $"Content-Length: {response.Body.Length}\r\n";
+        var framing =
+            response.Body is null ? ""
+            : response.IsChunked ? "Transfer-Encoding: chunked\r\n"
+            : $"Content-Length: {response.Body.Length}\r\n";
         var trailer = exchange.Pattern == ExchangePattern.Trailers ? "Trailer: X-Checksum\r\n" : "";
-        await WriteAsync(stream, $"HTTP/1.1 {exchange.Status} Status\r\nDate: Sun, 06 Nov 1994 08:49:37 GMT\r\n{headers}{trailer}{framing}\r\n", ct);
+        await WriteAsync(
+            stream,
+            $"HTTP/1.1 {exchange.Status} Status\r\nDate: Sun, 06 Nov 1994 08:49:37 GMT\r\n{headers}{trailer}{framing}\r\n",
+            ct
+        );
         if (response.Body is { } body && exchange.Method != "HEAD")
             await (response.IsChunked ? WriteChunksAsync(stream, run, body, ct) : stream.WriteAsync(body, ct).AsTask());
     }
@@ -101,15 +112,28 @@ internal sealed class EchoService : IAsyncDisposable
             await WriteAsync(stream, $"{chunk.Length:x}\r\n{Encoding.Latin1.GetString(chunk)}\r\n", ct);
         }
 
-        await WriteAsync(stream, run.Exchange.Pattern == ExchangePattern.Trailers ? "0\r\nX-Checksum: 1\r\n\r\n" : "0\r\n\r\n", ct);
+        await WriteAsync(
+            stream,
+            run.Exchange.Pattern == ExchangePattern.Trailers ? "0\r\nX-Checksum: 1\r\n\r\n" : "0\r\n\r\n",
+            ct
+        );
     }
 
     private static async Task<byte[]> ReadBodyAsync(Stream input, ExchangeRun run, CancellationToken ct)
     {
         if (!run.Seen.ContainsKey("request header transfer-encoding"))
-            return await ReadAsync(int.Parse(run.Seen.GetValueOrDefault("request header content-length", "0"), CultureInfo.InvariantCulture));
+            return await ReadAsync(
+                int.Parse(
+                    run.Seen.GetValueOrDefault("request header content-length", "0"),
+                    CultureInfo.InvariantCulture
+                )
+            );
         List<byte> body = [];
-        for (; Convert.ToInt32(await ReadLineAsync(input, ct), 16) is > 0 and var length; await ReadLineAsync(input, ct))
+        for (
+            ;
+            Convert.ToInt32(await ReadLineAsync(input, ct), 16) is > 0 and var length;
+            await ReadLineAsync(input, ct)
+        )
             body.AddRange(await ReadAsync(length));
         await ReadFieldsAsync(input, run, "request trailer", ct);
         return [.. body];
@@ -144,5 +168,6 @@ internal sealed class EchoService : IAsyncDisposable
         return line.ToString().TrimEnd('\r', '\n');
     }
 
-    private static ValueTask WriteAsync(Stream stream, string text, CancellationToken ct) => stream.WriteAsync(Encoding.Latin1.GetBytes(text), ct);
+    private static ValueTask WriteAsync(Stream stream, string text, CancellationToken ct) =>
+        stream.WriteAsync(Encoding.Latin1.GetBytes(text), ct);
 }

@@ -1,6 +1,8 @@
 namespace Gantry.ClusterTests.Ingress;
 
-/// <summary>A request, and the response that the service gives to it. In texts, each character stands for one byte.</summary>
+/// <summary>
+/// A request, and the response that the service gives to it. In texts, each character stands for one byte.
+/// </summary>
 internal sealed record Exchange(bool IsHttp2, string Host, string Method, string Target)
 {
     public Message Request { get; init; } = new([]);
@@ -14,7 +16,11 @@ internal sealed record Exchange(bool IsHttp2, string Host, string Method, string
 
 /// <param name="Body">Null: none.</param>
 /// <param name="IsChunked">The length is not announced.</param>
-internal sealed record Message(IReadOnlyList<(string Name, string Value)> Headers, byte[]? Body = null, bool IsChunked = false);
+internal sealed record Message(
+    IReadOnlyList<(string Name, string Value)> Headers,
+    byte[]? Body = null,
+    bool IsChunked = false
+);
 
 internal enum ExchangePattern
 {
@@ -23,7 +29,9 @@ internal enum ExchangePattern
     /// <summary>The client sends the rest of its body only when the service has the first byte.</summary>
     PacedRequest,
 
-    /// <summary>The service sends its body only when the client has the headers, and the rest only when it has the first byte.</summary>
+    /// <summary>
+    /// The service sends its body only when the client has the headers, and the rest only when it has the first byte.
+    /// </summary>
     PacedResponse,
 
     /// <summary>The service sends 103 Early Hints first.</summary>

@@ -5,7 +5,9 @@ using System.Text;
 
 namespace Gantry.ClusterTests.Ingress;
 
-/// <summary>Sends one <see cref="Exchange"/> through a proxy, and collects what the service and the client have seen.</summary>
+/// <summary>
+/// Sends one <see cref="Exchange"/> through a proxy, and collects what the service and the client have seen.
+/// </summary>
 internal sealed class ExchangeRun(Exchange exchange)
 {
     public Exchange Exchange => exchange;
@@ -19,13 +21,17 @@ internal sealed class ExchangeRun(Exchange exchange)
 
     public TaskCompletionSource ResponseBodyBegun { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public void Note(string aspect, string value) => Seen.AddOrUpdate(aspect.ToLowerInvariant(), value, (_, earlier) => $"{earlier}\n{value}");
+    public void Note(string aspect, string value) =>
+        Seen.AddOrUpdate(aspect.ToLowerInvariant(), value, (_, earlier) => $"{earlier}\n{value}");
 
-    public void Note(string aspect, byte[] body) => Note(aspect, $"{body.Length} bytes, {Convert.ToHexString(SHA256.HashData(body))}");
+    public void Note(string aspect, byte[] body) =>
+        Note(aspect, $"{body.Length} bytes, {Convert.ToHexString(SHA256.HashData(body))}");
 
     public async Task SendAsync(HttpMessageInvoker client, (int Http, int Https) ports, CancellationToken ct)
     {
-        using var request = CreateRequest(exchange.IsHttp2 ? $"https://127.0.0.1:{ports.Https}" : $"http://127.0.0.1:{ports.Http}");
+        using var request = CreateRequest(
+            exchange.IsHttp2 ? $"https://127.0.0.1:{ports.Https}" : $"http://127.0.0.1:{ports.Http}"
+        );
         using var response = await client.SendAsync(request, ct);
         ResponseBegun.SetResult();
         Note("status", $"{(int)response.StatusCode}");
@@ -47,7 +53,10 @@ internal sealed class ExchangeRun(Exchange exchange)
 
     private HttpRequestMessage CreateRequest(string origin)
     {
-        var url = new Uri(origin + exchange.Target, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true });
+        var url = new Uri(
+            origin + exchange.Target,
+            new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
+        );
         var request = new HttpRequestMessage(new HttpMethod(exchange.Method), url)
         {
             Version = exchange.IsHttp2 ? HttpVersion.Version20 : HttpVersion.Version11,
@@ -56,7 +65,12 @@ internal sealed class ExchangeRun(Exchange exchange)
         };
 
         // Without an Accept-Encoding, Caddy adds its own and decodes the response.
-        foreach (var (name, value) in exchange.Request.Headers.Concat([("Host", exchange.Host), ("Accept-Encoding", "gzip, br")]))
+        foreach (
+            var (name, value) in exchange.Request.Headers.Concat([
+                ("Host", exchange.Host),
+                ("Accept-Encoding", "gzip, br"),
+            ])
+        )
         {
             if (!request.Headers.TryAddWithoutValidation(name, value))
                 request.Content!.Headers.TryAddWithoutValidation(name, value);
@@ -67,9 +81,14 @@ internal sealed class ExchangeRun(Exchange exchange)
 
     private sealed class Upload(ExchangeRun run, byte[] body) : HttpContent
     {
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => throw new NotSupportedException();
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            throw new NotSupportedException();
 
-        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+        protected override async Task SerializeToStreamAsync(
+            Stream stream,
+            TransportContext? context,
+            CancellationToken cancellationToken
+        )
         {
             var isPaced = run.Exchange.Pattern == ExchangePattern.PacedRequest;
             if (isPaced)

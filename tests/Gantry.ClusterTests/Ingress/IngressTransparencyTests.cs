@@ -7,7 +7,10 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
 {
     private const int Exchanges = 3_000;
 
-    private static readonly Exchange Put = new(IsHttp2: false, ProxyPair.PlainHost, "PUT", "/") { Response = new([], []) };
+    private static readonly Exchange Put = new(IsHttp2: false, ProxyPair.PlainHost, "PUT", "/")
+    {
+        Response = new([], []),
+    };
 
     private static readonly (Exchange Exchange, string Text)[] RawRequests =
     [
@@ -28,7 +31,9 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
         foreach (var (exchange, text) in RawRequests)
             differences.AddRange(await CompareAsync(exchange, proxy => proxies.SendRawAsync(proxy, exchange, text)));
 
-        var unknown = differences.Where(difference => !KnownDifferences.All.Values.Any(explains => explains(difference))).ToList();
+        var unknown = differences
+            .Where(difference => !KnownDifferences.All.Values.Any(explains => explains(difference)))
+            .ToList();
         var examples = unknown.GroupBy(difference => difference.Aspect).SelectMany(group => group.Take(4)).Take(60);
         Assert.True(unknown.Count == 0, $"{unknown.Count} differences, for example:\n{string.Join('\n', examples)}");
         Assert.Empty(KnownDifferences.All.Where(known => !differences.Any(known.Value)).Select(known => known.Key));
@@ -37,7 +42,14 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
     [Fact]
     public async Task A_small_upload_of_known_length_reaches_the_service_as_it_arrives()
     {
-        var seen = await proxies.SendAsync(proxies.Gantry, Put with { Pattern = ExchangePattern.PacedRequest, Request = new([], [1, 2]) });
+        var seen = await proxies.SendAsync(
+            proxies.Gantry,
+            Put with
+            {
+                Pattern = ExchangePattern.PacedRequest,
+                Request = new([], [1, 2]),
+            }
+        );
 
         Assert.Equal("200", seen["status"]);
     }
@@ -45,7 +57,12 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
     [Fact]
     public async Task A_service_that_refuses_an_upload_without_reading_it_is_heard()
     {
-        var upload = Put with { Pattern = ExchangePattern.EarlyResponse, Request = new([], new byte[20 << 20]), Status = 413 };
+        var upload = Put with
+        {
+            Pattern = ExchangePattern.EarlyResponse,
+            Request = new([], new byte[20 << 20]),
+            Status = 413,
+        };
 
         Assert.Equal("413", (await proxies.SendAsync(proxies.Gantry, upload))["status"]);
     }
@@ -53,21 +70,38 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
     [Fact]
     public async Task The_access_log_says_why_a_request_got_502()
     {
-        Assert.Equal("502", (await proxies.SendAsync(proxies.Gantry, Put with { Host = ProxyPair.DeadHost }))["status"]);
+        Assert.Equal(
+            "502",
+            (await proxies.SendAsync(proxies.Gantry, Put with { Host = ProxyPair.DeadHost }))["status"]
+        );
 
         await Eventually.HoldsAsync(
-            async ct => File.Exists(proxies.AccessLogPath)
-                && (await File.ReadAllTextAsync(proxies.AccessLogPath, ct)).Contains("Connection refused", StringComparison.Ordinal),
+            async ct =>
+                File.Exists(proxies.AccessLogPath)
+                && (await File.ReadAllTextAsync(proxies.AccessLogPath, ct)).Contains(
+                    "Connection refused",
+                    StringComparison.Ordinal
+                ),
             Eventually.WaitTimeout,
             () => Task.FromResult("the log has the reason"),
-            TestContext.Current.CancellationToken);
+            TestContext.Current.CancellationToken
+        );
     }
 
-    private async Task<IEnumerable<Difference>> CompareAsync(Exchange exchange, Func<(int, int), Task<IReadOnlyDictionary<string, string>>> send)
+    private async Task<IEnumerable<Difference>> CompareAsync(
+        Exchange exchange,
+        Func<(int, int), Task<IReadOnlyDictionary<string, string>>> send
+    )
     {
         var (caddy, gantry) = (await send(proxies.Caddy), await send(proxies.Gantry));
-        return caddy.Keys.Union(gantry.Keys)
-            .Select(aspect => new Difference(exchange, aspect, caddy.GetValueOrDefault(aspect), gantry.GetValueOrDefault(aspect)))
+        return caddy
+            .Keys.Union(gantry.Keys)
+            .Select(aspect => new Difference(
+                exchange,
+                aspect,
+                caddy.GetValueOrDefault(aspect),
+                gantry.GetValueOrDefault(aspect)
+            ))
             .Where(difference => difference.Caddy != difference.Gantry);
     }
 }

@@ -7,7 +7,9 @@ using Gantry.Model.Ingress;
 
 namespace Gantry.ClusterTests.Ingress;
 
-/// <summary>Gantry's ingress and Caddy, with the same routes to one <see cref="EchoService"/>. For one exchange at a time.</summary>
+/// <summary>
+/// Gantry's ingress and Caddy, with the same routes to one <see cref="EchoService"/>. For one exchange at a time.
+/// </summary>
 public sealed class ProxyPair : IAsyncLifetime
 {
     internal const string PlainHost = "plain.test";
@@ -31,7 +33,8 @@ public sealed class ProxyPair : IAsyncLifetime
     public ProxyPair()
     {
         var handler = Destination.CreateHandler();
-        handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate?.Subject == "CN=localhost";
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+            certificate?.Subject == "CN=localhost";
         _client = new HttpMessageInvoker(handler);
     }
 
@@ -48,18 +51,42 @@ public sealed class ProxyPair : IAsyncLifetime
         var route = new IngressRoute(_service.Port) { Tls = "test", AllowsHttp = true };
         IngressRoute[] routes =
         [
-            route with { Hosts = [PlainHost, InternationalHost] },
-            route with { Hosts = [StripHost], Paths = ["/api"], StripsPrefix = true },
-            route with { Hosts = [ReplaceHost], Replace = new PathRewriteRule("^/old/(.*)", "/new/$1") },
-            route with { Hosts = [RedirectHost], RedirectTo = "https://new.test" },
-            route with { Hosts = [DeadHost], Port = Ports.Free() },
+            route with
+            {
+                Hosts = [PlainHost, InternationalHost],
+            },
+            route with
+            {
+                Hosts = [StripHost],
+                Paths = ["/api"],
+                StripsPrefix = true,
+            },
+            route with
+            {
+                Hosts = [ReplaceHost],
+                Replace = new PathRewriteRule("^/old/(.*)", "/new/$1"),
+            },
+            route with
+            {
+                Hosts = [RedirectHost],
+                RedirectTo = "https://new.test",
+            },
+            route with
+            {
+                Hosts = [DeadHost],
+                Port = Ports.Free(),
+            },
         ];
         var config = new IngressConfig([new IngressBackendService("test", "echo", routes, ["127.0.0.1"])])
         {
             Certificates = [new IngressCertificate("test", 1, Hosts) { Pem = _certificate.Chain + _certificate.Key }],
         };
-        var sites = FormatSite(PlainHost, "") + FormatSite(InternationalHost, "") + FormatSite(StripHost, "uri strip_prefix /api")
-            + FormatSite(ReplaceHost, "uri path_regexp ^/old/(.*) /new/$1") + FormatSite(RedirectHost, "redir https://new.test{uri} 307");
+        var sites =
+            FormatSite(PlainHost, "")
+            + FormatSite(InternationalHost, "")
+            + FormatSite(StripHost, "uri strip_prefix /api")
+            + FormatSite(ReplaceHost, "uri path_regexp ^/old/(.*) /new/$1")
+            + FormatSite(RedirectHost, "redir https://new.test{uri} 307");
         _proxies.Add(await ProxyProcess.StartGantryAsync(GantryBinary.Path, _folder, config, Gantry, Ct));
         _proxies.Add(await ProxyProcess.StartCaddyAsync(_folder, sites, PlainHost, _certificate, Caddy, Ct));
     }
@@ -83,7 +110,9 @@ public sealed class ProxyPair : IAsyncLifetime
         }
         catch (Exception ex) when (ex is HttpRequestException or IOException or TimeoutException)
         {
-            Assert.Fail($"{(proxy == Caddy ? "Caddy" : "Gantry")}: {ex.Message} {ex.InnerException?.Message} {exchange}");
+            Assert.Fail(
+                $"{(proxy == Caddy ? "Caddy" : "Gantry")}: {ex.Message} {ex.InnerException?.Message} {exchange}"
+            );
         }
 
         return run.Seen;
@@ -91,16 +120,25 @@ public sealed class ProxyPair : IAsyncLifetime
 
     /// <summary>Sends what <see cref="HttpClient"/> cannot, and also notes what it would hide.</summary>
     /// <param name="rest">The request after its Host header.</param>
-    internal async Task<IReadOnlyDictionary<string, string>> SendRawAsync((int Http, int Https) proxy, Exchange exchange, string rest)
+    internal async Task<IReadOnlyDictionary<string, string>> SendRawAsync(
+        (int Http, int Https) proxy,
+        Exchange exchange,
+        string rest
+    )
     {
         var run = _service.Run = new ExchangeRun(exchange);
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, proxy.Http, Ct);
-        var request = $"{exchange.Method} {exchange.Target} HTTP/1.1\r\nHost: {exchange.Host}\r\nAccept-Encoding: br\r\nConnection: close\r\n{rest}";
+        var request =
+            $"{exchange.Method} {exchange.Target} HTTP/1.1\r\nHost: {exchange.Host}\r\nAccept-Encoding: br\r\nConnection: close\r\n{rest}";
         await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(request), Ct);
         using var reader = new StreamReader(client.GetStream(), Encoding.Latin1);
         var lines = (await reader.ReadToEndAsync(Ct).WaitAsync(Eventually.WaitTimeout, Ct)).Split("\r\n");
-        foreach (var status in lines.Where(line => line.StartsWith("HTTP/1.1 ", StringComparison.Ordinal)).Select(line => line.Split(' ')[1]))
+        foreach (
+            var status in lines
+                .Where(line => line.StartsWith("HTTP/1.1 ", StringComparison.Ordinal))
+                .Select(line => line.Split(' ')[1])
+        )
             run.Note(status.StartsWith('1') ? "interim status" : "status", status);
         return run.Seen;
     }

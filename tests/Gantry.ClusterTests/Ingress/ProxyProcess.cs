@@ -17,15 +17,28 @@ internal sealed class ProxyProcess : IAsyncDisposable
     /// <summary>Starts Gantry's ingress alone, with the configuration that a worker would give it.</summary>
     /// <param name="folder">For its files and its access log.</param>
     public static async Task<ProxyProcess> StartGantryAsync(
-        string binary, DirectoryInfo folder, IngressConfig config, (int Http, int Https) ports, CancellationToken ct)
+        string binary,
+        DirectoryInfo folder,
+        IngressConfig config,
+        (int Http, int Https) ports,
+        CancellationToken ct
+    )
     {
         var runtime = new IngressRuntimeFolder(folder.CreateSubdirectory("i").FullName);
         await File.WriteAllBytesAsync(runtime.Config, JsonWithoutDefaults.WriteBytes(config), ct);
         IngressRuntimeFolder.ReplaceLink(runtime.Program, binary);
         string[] arguments =
         [
-            "ingress", "keep", "--folder", runtime.Path, "--owner", folder.FullName,
-            "--http", $"127.0.0.1:{ports.Http}", "--https", $"127.0.0.1:{ports.Https}",
+            "ingress",
+            "keep",
+            "--folder",
+            runtime.Path,
+            "--owner",
+            folder.FullName,
+            "--http",
+            $"127.0.0.1:{ports.Http}",
+            "--https",
+            $"127.0.0.1:{ports.Https}",
         ];
         return await StartAsync(binary, arguments, ports.Http, config.Services[0].Routes[0].Hosts[0], ct);
     }
@@ -33,7 +46,13 @@ internal sealed class ProxyProcess : IAsyncDisposable
     /// <summary>Starts Caddy with these sites, and a certificate that it shows for <c>localhost</c>.</summary>
     /// <param name="host">Of a site that answers over plain HTTP.</param>
     public static async Task<ProxyProcess> StartCaddyAsync(
-        DirectoryInfo folder, string sites, string host, SelfSignedCertificate certificate, (int Http, int Https) ports, CancellationToken ct)
+        DirectoryInfo folder,
+        string sites,
+        string host,
+        SelfSignedCertificate certificate,
+        (int Http, int Https) ports,
+        CancellationToken ct
+    )
     {
         var (pem, file) = (Path.Combine(folder.FullName, "caddy.pem"), Path.Combine(folder.FullName, "Caddyfile"));
         await File.WriteAllTextAsync(pem, certificate.Chain + certificate.Key, ct);
@@ -53,17 +72,29 @@ internal sealed class ProxyProcess : IAsyncDisposable
         return await StartAsync("caddy", ["run", "--adapter", "caddyfile", "--config", file], ports.Http, host, ct);
     }
 
-    private static async Task<ProxyProcess> StartAsync(string program, IReadOnlyList<string> arguments, int port, string host, CancellationToken ct)
+    private static async Task<ProxyProcess> StartAsync(
+        string program,
+        IReadOnlyList<string> arguments,
+        int port,
+        string host,
+        CancellationToken ct
+    )
     {
         var time = TimeProvider.System;
-        var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }) ?? throw new InvalidOperationException($"{program} did not start.");
+        var process = Process.Start(
+            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
+        ) ?? throw new InvalidOperationException($"{program} did not start.");
         process.OutputDataReceived += (_, _) => { };
         process.ErrorDataReceived += (_, _) => { };
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         var started = new ProxyProcess(process);
         using var http = new HttpClient();
-        for (var since = time.GetTimestamp(); !await AnswersAsync(http, port, host, ct); await Task.Delay(Pause, time, ct))
+        for (
+            var since = time.GetTimestamp();
+            !await AnswersAsync(http, port, host, ct);
+            await Task.Delay(Pause, time, ct)
+        )
         {
             if (!process.HasExited && time.GetElapsedTime(since) < WaitTimeout)
                 continue;
@@ -87,7 +118,10 @@ internal sealed class ProxyProcess : IAsyncDisposable
 
     private static async Task<bool> AnswersAsync(HttpClient http, int port, string host, CancellationToken ct)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{port}/") { Headers = { Host = host } };
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{port}/")
+        {
+            Headers = { Host = host },
+        };
         try
         {
             using var response = await http.SendAsync(request, ct);

@@ -14,7 +14,13 @@ internal sealed record SelfSignedCertificate(string Chain, string Key)
             names.AddDnsName(host);
         var request = new CertificateRequest($"CN={hosts[0]}", keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(names.Build());
-        using var created = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(1));
-        return new SelfSignedCertificate($"{created.ExportCertificatePem()}\n", $"{keyPair.ExportPkcs8PrivateKeyPem()}\n");
+        using var created = request.CreateSelfSigned(
+            TimeProvider.System.GetUtcNow().AddDays(-1),
+            TimeProvider.System.GetUtcNow().AddDays(1)
+        );
+        return new SelfSignedCertificate(
+            $"{created.ExportCertificatePem()}\n",
+            $"{keyPair.ExportPkcs8PrivateKeyPem()}\n"
+        );
     }
 }

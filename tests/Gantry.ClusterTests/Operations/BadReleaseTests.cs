@@ -2,7 +2,9 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>New versions that cannot work, on a real engine: each is rolled back, and its reason is on record.</summary>
+/// <summary>
+/// New versions that cannot work, on a real engine: each is rolled back, and its reason is on record.
+/// </summary>
 public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private const string Compose = """
@@ -22,7 +24,8 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync() => await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), Compose, Ct);
+    public async ValueTask InitializeAsync() =>
+        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), Compose, Ct);
 
     public async ValueTask DisposeAsync()
     {
@@ -37,41 +40,69 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
     [InlineData(
         """command: [sh, -c, "echo cannot find the database; exit 3"]""",
         " failed: Exited with code 3.",
-        """ "phase": "run" """, """ "exitCode": 3 """, """ "output": "cannot find the database" """)]
+        """ "phase": "run" """,
+        """ "exitCode": 3 """,
+        """ "output": "cannot find the database" """
+    )]
     [InlineData(
         """healthcheck: {test: "echo no database; exit 1"}""",
         " failed: The health check failed: no database.",
-        """ "phase": "healthCheck" """, """ "healthOutput": "no database\n" """)]
+        """ "phase": "healthCheck" """,
+        """ "healthOutput": "no database\n" """
+    )]
     [InlineData(
         """command: [sh, -c, "sleep 3; seq 30; echo lost the database; exit 7"]""",
         " failed: Exited with code 7.",
-        """ "phase": "run" """, """ "exitCode": 7 """, """ "output": "12\n13\n14\n15\n16\n17\n18\n19\n20\n21\n22\n23\n24\n25\n26\n27\n28\n29\n30\nlost the database" """)]
+        """ "phase": "run" """,
+        """ "exitCode": 7 """,
+        """ "output": "12\n13\n14\n15\n16\n17\n18\n19\n20\n21\n22\n23\n24\n25\n26\n27\n28\n29\n30\nlost the database" """
+    )]
     [InlineData(
         "command: tail /dev/zero, deploy: {resources: {limits: {memory: 16M}}}",
         " failed: Killed for exceeding its memory limit (exit code 137).",
-        """ "phase": "run" """, """ "exitCode": 137 """, """ "oomKilled": true """)]
+        """ "phase": "run" """,
+        """ "exitCode": 137 """,
+        """ "oomKilled": true """
+    )]
     [InlineData(
         "image: 127.0.0.1:1/nobody-listens:1",
         " failed: Docker could not pull image '127.0.0.1:1/nobody-listens:1': ",
-        """ "phase": "prepare" """)]
+        """ "phase": "prepare" """
+    )]
     [InlineData(
         "deploy: {resources: {reservations: {memory: 900g}}}",
-        " was not ready within 10 s: here: memory: needs 900 GiB, ")]
+        " was not ready within 10 s: here: memory: needs 900 GiB, "
+    )]
     [InlineData(
         "deploy: {placement: {constraints: [node.labels.zone == moon]}}",
-        " was not ready within 10 s: here: constraint node.labels.zone == moon: not set.")]
-    public async Task A_version_that_cannot_work_is_rolled_back_and_its_reason_is_on_record(string change, string reason, params string[] recorded)
+        " was not ready within 10 s: here: constraint node.labels.zone == moon: not set."
+    )]
+    public async Task A_version_that_cannot_work_is_rolled_back_and_its_reason_is_on_record(
+        string change,
+        string reason,
+        params string[] recorded
+    )
     {
         (await DeployAsync()).Expect(0);
-        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "new.yaml"), $"services: {{web: {{environment: {{VERSION: v2}}, {change}}}}}", Ct);
+        await File.WriteAllTextAsync(
+            Path.Combine(_project.FullName, "new.yaml"),
+            $"services: {{web: {{environment: {{VERSION: v2}}, {change}}}}}",
+            Ct
+        );
 
         var failed = (await DeployAsync("-f", "new.yaml")).Expect(4);
 
         var last = failed.Errors.TrimEnd().Split('\n')[^1];
-        Assert.StartsWith($"error: Deployment of {_stack} failed: {_stack}_web.1{reason}", last, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"error: Deployment of {_stack} failed: {_stack}_web.1{reason}",
+            last,
+            StringComparison.Ordinal
+        );
         Assert.EndsWith(" The update was rolled back.", last, StringComparison.Ordinal);
         var record = (await RunAsync("deployment", "inspect", _stack)).Expect(0).Output;
-        Assert.All([$"{_stack}_web.1{reason}", .. recorded], part => Assert.Contains(part.Trim(), record, StringComparison.Ordinal));
+        Assert.All([$"{_stack}_web.1{reason}", .. recorded], part =>
+            Assert.Contains(part.Trim(), record, StringComparison.Ordinal)
+        );
         var container = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
         Assert.Contains("VERSION=v1", (await shared.Process.Cluster.InspectAsync(container.Id, Ct)).Config.Env ?? []);
     }
@@ -80,7 +111,11 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
     public async Task A_failed_file_can_be_deployed_again_and_a_stack_can_go_back_to_the_revision_that_worked()
     {
         (await DeployAsync()).Expect(0);
-        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "new.yaml"), "services: {web: {command: exit 3}}", Ct);
+        await File.WriteAllTextAsync(
+            Path.Combine(_project.FullName, "new.yaml"),
+            "services: {web: {command: exit 3}}",
+            Ct
+        );
         (await DeployAsync("-f", "new.yaml")).Expect(4);
 
         // Another attempt, not "already up to date".
@@ -90,8 +125,12 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
     }
 
-    private Task<CommandOutcome> DeployAsync(params string[] files) => RunAsync(["deploy", _stack, "-f", "compose.yaml", .. files, "--yes"]);
+    private Task<CommandOutcome> DeployAsync(params string[] files) =>
+        RunAsync(["deploy", _stack, "-f", "compose.yaml", .. files, "--yes"]);
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
-        new GantryCommand(_project.FullName).RunAsync(CancellationToken.None, ["--host", $"unix://{shared.Process.SocketPath}", .. args]);
+        new GantryCommand(_project.FullName).RunAsync(
+            CancellationToken.None,
+            ["--host", $"unix://{shared.Process.SocketPath}", .. args]
+        );
 }

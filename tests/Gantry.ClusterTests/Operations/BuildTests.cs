@@ -16,14 +16,25 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     public async ValueTask InitializeAsync()
     {
         Directory.CreateDirectory(Path.Combine(_project.FullName, "app"));
-        await WriteAsync("app/Dockerfile", "FROM busybox:1.36\nARG WORD\nENV WORD=$WORD\nCOPY page /page\nCMD [\"sleep\", \"3600\"]\n");
+        await WriteAsync(
+            "app/Dockerfile",
+            "FROM busybox:1.36\nARG WORD\nENV WORD=$WORD\nCOPY page /page\nCMD [\"sleep\", \"3600\"]\n"
+        );
         await WriteAsync("app/page", "one");
     }
 
     public async ValueTask DisposeAsync()
     {
         await RunAsync("stack", "rm", _stack, "--yes");
-        var images = await HostTool.RunAsync(CancellationToken.None, "docker", "image", "ls", "-aq", "--filter", $"label=built-for={_stack}");
+        var images = await HostTool.RunAsync(
+            CancellationToken.None,
+            "docker",
+            "image",
+            "ls",
+            "-aq",
+            "--filter",
+            $"label=built-for={_stack}"
+        );
         foreach (var image in images.Split('\n', StringSplitOptions.RemoveEmptyEntries).Distinct())
             await HostTool.TryRunAsync(CancellationToken.None, "docker", "image", "rm", "-f", image);
         _project.Delete(recursive: true);
@@ -42,7 +53,11 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
 
         // Neither a deploy without building nor one that builds the same touches it.
         Assert.Contains("already up to date", (await DeployAsync()).Expect(0).Output, StringComparison.Ordinal);
-        Assert.Contains("already up to date", (await DeployAsync("--build")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "already up to date",
+            (await DeployAsync("--build")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
 
         await WriteAsync("app/page", "two");
         (await DeployAsync("--build")).Expect(0);
@@ -59,7 +74,10 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
         (await DeployAsync()).Expect(0);
 
         var container = Assert.Single(await Server.Cluster.RunningAsync(_stack, Ct));
-        Assert.Equal("busybox:1.36", (await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{.Config.Image}}", container.Id)).Trim());
+        Assert.Equal(
+            "busybox:1.36",
+            (await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{.Config.Image}}", container.Id)).Trim()
+        );
     }
 
     [Fact]
@@ -78,8 +96,13 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     [Fact]
     public async Task Each_key_of_a_build_shows_in_the_image_that_runs()
     {
-        await WriteAsync("app/prod.Dockerfile", "FROM busybox:1.36 AS base\nARG WORD\nENV WORD=$WORD\nFROM base AS prod\nCOPY page /page\nFROM base AS test\nRUN false\n");
-        await WriteAsync("compose.yaml", $$"""
+        await WriteAsync(
+            "app/prod.Dockerfile",
+            "FROM busybox:1.36 AS base\nARG WORD\nENV WORD=$WORD\nFROM base AS prod\nCOPY page /page\nFROM base AS test\nRUN false\n"
+        );
+        await WriteAsync(
+            "compose.yaml",
+            $$"""
             x-more: &more {command: [sleep, "3600"], stop_signal: SIGKILL}
             services:
               staged:
@@ -103,7 +126,8 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
                     FROM busybox:1.36
                     COPY page /page
                     ENV WORD=inline
-            """);
+            """
+        );
 
         (await DeployAsync("--build")).Expect(0);
 
@@ -114,7 +138,16 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
         {
             Assert.Equal(
                 $"{await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{.Image}}", containers[$"{_stack}_{service}.1"])} {_stack}",
-                await HostTool.RunAsync(Ct, "docker", "image", "inspect", "-f", "{{.Id}} {{index .Config.Labels \"built-for\"}}", tag));
+                await HostTool.RunAsync(
+                    Ct,
+                    "docker",
+                    "image",
+                    "inspect",
+                    "-f",
+                    "{{.Id}} {{index .Config.Labels \"built-for\"}}",
+                    tag
+                )
+            );
         }
     }
 
@@ -122,7 +155,9 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     public async Task A_secret_reaches_a_build_where_docker_has_buildkit_and_else_is_refused_in_dockers_words()
     {
         await WriteAsync("key", "s3cret");
-        await WriteAsync("compose.yaml", $$"""
+        await WriteAsync(
+            "compose.yaml",
+            $$"""
             services:
               web:
                 command: [sleep, "3600"]
@@ -136,14 +171,18 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
                     RUN --mount=type=secret,id=key cat /run/secrets/key >/page
                     ENV WORD=told
             secrets: {key: {file: ./key} }
-            """);
+            """
+        );
         var hasBuildKit = (await HostTool.TryRunAsync(Ct, "docker", "buildx", "version")).ExitCode == 0;
 
         var deployed = (await DeployAsync("--build")).Expect(hasBuildKit ? 0 : 1);
 
         if (hasBuildKit)
         {
-            Assert.Equal("s3cret told", await PageAsync(Assert.Single(await Server.Cluster.RunningAsync(_stack, Ct)).Id));
+            Assert.Equal(
+                "s3cret told",
+                await PageAsync(Assert.Single(await Server.Cluster.RunningAsync(_stack, Ct)).Id)
+            );
             return;
         }
 
@@ -152,25 +191,34 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
         Assert.Empty(await Server.Cluster.RunningAsync(_stack, Ct));
     }
 
-    private Task WriteComposeAsync(string? image) => WriteAsync("compose.yaml", $"""
-        services:
-          web:
-            {(image is null ? "" : $"image: {image}")}
-            command: [sleep, "3600"]
-            stop_signal: SIGKILL
-            build:
-              context: app
-              args: [WORD=ok]
-              labels: [built-for={_stack}]
-        """);
+    private Task WriteComposeAsync(string? image) =>
+        WriteAsync(
+            "compose.yaml",
+            $"""
+            services:
+              web:
+                {(image is null ? "" : $"image: {image}")}
+                command: [sleep, "3600"]
+                stop_signal: SIGKILL
+                build:
+                  context: app
+                  args: [WORD=ok]
+                  labels: [built-for={_stack}]
+            """
+        );
 
-    private async Task WriteAsync(string path, string text) => await File.WriteAllTextAsync(Path.Combine(_project.FullName, path), text, Ct);
+    private async Task WriteAsync(string path, string text) =>
+        await File.WriteAllTextAsync(Path.Combine(_project.FullName, path), text, Ct);
 
     private static async Task<string> PageAsync(string container) =>
         (await HostTool.RunAsync(Ct, "docker", "exec", container, "sh", "-c", "echo $(cat /page) $WORD")).Trim();
 
-    private Task<CommandOutcome> DeployAsync(params string[] options) => RunAsync(["deploy", _stack, "-f", Path.Combine(_project.FullName, "compose.yaml"), "--yes", .. options]);
+    private Task<CommandOutcome> DeployAsync(params string[] options) =>
+        RunAsync(["deploy", _stack, "-f", Path.Combine(_project.FullName, "compose.yaml"), "--yes", .. options]);
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
-        new GantryCommand(Server.Folder).RunAsync(CancellationToken.None, [.. args, "--host", $"unix://{Server.SocketPath}"]);
+        new GantryCommand(Server.Folder).RunAsync(
+            CancellationToken.None,
+            [.. args, "--host", $"unix://{Server.SocketPath}"]
+        );
 }

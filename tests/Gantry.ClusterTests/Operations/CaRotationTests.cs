@@ -5,7 +5,9 @@ using Gantry.Model.Api;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary><c>gantry ca rotate</c> under running tasks, with a node that is away and a server that is killed in between.</summary>
+/// <summary>
+/// <c>gantry ca rotate</c> under running tasks, with a node that is away and a server that is killed in between.
+/// </summary>
 public sealed class CaRotationTests
 {
     private const string SessionLost = "Connection to the manager lost";
@@ -45,7 +47,11 @@ public sealed class CaRotationTests
         cluster.Workers[1].StartAgainAsAtFirst();
         var reported = Losses(cluster.Workers[1]);
         await Eventually.HoldsAsync(
-            _ => Task.FromResult(cluster.Workers[1].Log.Split(" connected to ").Length == 3), FollowsTimeout, () => cluster.StoryAsync("the worker is back"), ct);
+            _ => Task.FromResult(cluster.Workers[1].Log.Split(" connected to ").Length == 3),
+            FollowsTimeout,
+            () => cluster.StoryAsync("the worker is back"),
+            ct
+        );
         await cluster.UntilReadyAsync(FollowsTimeout, ct);
         Assert.Equal(containers, Ids(cluster));
         Assert.False(cluster.Workers[1].HasExited, cluster.Workers[1].Log);
@@ -61,14 +67,29 @@ public sealed class CaRotationTests
         await cluster.Server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
         var containers = Ids(cluster);
 
-        foreach (var step in new[] { "ca.before-next", "ca.after-next", "ca.between-files", "ca.after-files", "ca.after-keys", "ca.after-forget" })
+        foreach (
+            var step in new[]
+            {
+                "ca.before-next",
+                "ca.after-next",
+                "ca.between-files",
+                "ca.after-files",
+                "ca.after-keys",
+                "ca.after-forget",
+            }
+        )
         {
             var before = (await CaAsync(cluster, ct)).Fingerprint;
             await cluster.Server.TerminateAsync(ct);
             cluster.Server.StartToDie(step);
             await Eventually.HoldsAsync(
-                async token => cluster.Server.HasExited || (await GantryAsync(cluster, token, "ca", "rotate", "--detach")).ExitCode == 0,
-                FollowsTimeout, () => cluster.StoryAsync($"{step}: the rotation begins"), ct);
+                async token =>
+                    cluster.Server.HasExited
+                    || (await GantryAsync(cluster, token, "ca", "rotate", "--detach")).ExitCode == 0,
+                FollowsTimeout,
+                () => cluster.StoryAsync($"{step}: the rotation begins"),
+                ct
+            );
             await cluster.Server.ExitAsync(ct);
             await cluster.Server.StartAgainAsync(ct);
 
@@ -79,19 +100,30 @@ public sealed class CaRotationTests
         }
 
         Assert.Equal(containers, Ids(cluster));
-        Assert.DoesNotContain(Directory.GetFiles(Path.Combine(cluster.Server.DataDirectory, "keys")), f => f.Contains("ca-next", StringComparison.Ordinal) || f.Contains("ca-before", StringComparison.Ordinal));
+        Assert.DoesNotContain(Directory.GetFiles(Path.Combine(cluster.Server.DataDirectory, "keys")), f =>
+            f.Contains("ca-next", StringComparison.Ordinal) || f.Contains("ca-before", StringComparison.Ordinal)
+        );
     }
 
-    private static Task<TimeSpan> UntilOverAsync(LabCluster cluster, CancellationToken ct) => Eventually.HoldsAsync(
-        async token => (await CaAsync(cluster, token)).Rotation is null, FollowsTimeout, () => cluster.StoryAsync("the rotation is over"), ct);
+    private static Task<TimeSpan> UntilOverAsync(LabCluster cluster, CancellationToken ct) =>
+        Eventually.HoldsAsync(
+            async token => (await CaAsync(cluster, token)).Rotation is null,
+            FollowsTimeout,
+            () => cluster.StoryAsync("the rotation is over"),
+            ct
+        );
 
     private static async Task<CaItem> CaAsync(LabCluster cluster, CancellationToken ct) =>
         JsonSerializer.Deserialize(await cluster.Server.Api.GetTextAsync("/v1/ca", ct), ApiJsonContext.Default.CaItem)!;
 
     private static Task<CommandOutcome> GantryAsync(LabCluster cluster, CancellationToken ct, params string[] line) =>
-        new GantryCommand(cluster.Server.Folder).RunAsync(ct, ["--host", $"unix://{cluster.Server.SocketPath}", .. line]);
+        new GantryCommand(cluster.Server.Folder).RunAsync(
+            ct,
+            ["--host", $"unix://{cluster.Server.SocketPath}", .. line]
+        );
 
-    private static IReadOnlyList<string> Ids(LabCluster cluster) => [.. cluster.Running().Select(c => c.Id).Order(StringComparer.Ordinal)];
+    private static IReadOnlyList<string> Ids(LabCluster cluster) =>
+        [.. cluster.Running().Select(c => c.Id).Order(StringComparer.Ordinal)];
 
     private static int Losses(WorkerProcess worker) => worker.Log.Split(SessionLost).Length - 1;
 }

@@ -3,11 +3,16 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>The completion scripts in the shells that they are for. PowerShell is no Debian package: nobody runs its script here.</summary>
+/// <summary>
+/// The completion scripts in the shells that they are for. PowerShell is no Debian package: nobody runs its script
+/// here.
+/// </summary>
 public sealed class CompletionScriptTests : IDisposable
 {
-    // What zsh has only at a prompt: the words so far, the number of the one under the cursor, and who is told the candidates.
-    private const string ZshPrompt = "compdef() { :; }; compadd() { while [[ $1 == -* ]]; do [[ $1 == -S ]] && shift; shift; done; print -l -- ${(P)1}; }; _files() { print files; }; ";
+    // What zsh has only at a prompt: the words so far, the number of the one under the cursor, and who is told the
+    // candidates.
+    private const string ZshPrompt =
+        "compdef() { :; }; compadd() { while [[ $1 == -* ]]; do [[ $1 == -S ]] && shift; shift; done; print -l -- ${(P)1}; }; _files() { print files; }; ";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-completion-");
 
@@ -45,7 +50,14 @@ public sealed class CompletionScriptTests : IDisposable
     {
         await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "compose.yaml"), "", Ct);
 
-        var output = await RunAsync("fish", "--no-config", "-c", "cd; source $argv[1]; complete -C $argv[2]", await ScriptAsync("fish"), line);
+        var output = await RunAsync(
+            "fish",
+            "--no-config",
+            "-c",
+            "cd; source $argv[1]; complete -C $argv[2]",
+            await ScriptAsync("fish"),
+            line
+        );
 
         Assert.Equal(candidates, output);
     }
@@ -60,6 +72,15 @@ public sealed class CompletionScriptTests : IDisposable
         return path;
     }
 
-    private Task<string> RunAsync(params string[] command) => HostTool.RunAsync(
-        Ct, ["env", $"PATH={Path.GetDirectoryName(GantryBinary.Path)}:/usr/bin:/bin", $"HOME={_folder.FullName}", "GANTRY_HOST=unix:///nowhere/gantry.sock", .. command]);
+    private Task<string> RunAsync(params string[] command) =>
+        HostTool.RunAsync(
+            Ct,
+            [
+                "env",
+                $"PATH={Path.GetDirectoryName(GantryBinary.Path)}:/usr/bin:/bin",
+                $"HOME={_folder.FullName}",
+                "GANTRY_HOST=unix:///nowhere/gantry.sock",
+                .. command,
+            ]
+        );
 }

@@ -17,9 +17,21 @@ public sealed class DeployMessageTests(SharedServer shared) : IClassFixture<Shar
         (await RunAsync(ct, "deploy", stack, "--yes", "--message", Why)).Expect(0);
 
         var id = (await RunAsync(ct, "deployment", "ls", stack, "-q")).Expect(0).Output.Trim();
-        Assert.Contains(Why, (await RunAsync(ct, "deployment", "ls", stack)).Expect(0).Output, StringComparison.Ordinal);
-        Assert.Contains($"\"message\": \"{Why}\"", (await RunAsync(ct, "deployment", "inspect", id, "-o", "json")).Expect(0).Output, StringComparison.Ordinal);
-        Assert.Contains($"deployed revision 1 of stack {stack}: {Why}", (await RunAsync(ct, "events")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            Why,
+            (await RunAsync(ct, "deployment", "ls", stack)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            $"\"message\": \"{Why}\"",
+            (await RunAsync(ct, "deployment", "inspect", id, "-o", "json")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            $"deployed revision 1 of stack {stack}: {Why}",
+            (await RunAsync(ct, "events")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -28,7 +40,9 @@ public sealed class DeployMessageTests(SharedServer shared) : IClassFixture<Shar
         var ct = TestContext.Current.CancellationToken;
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Composes.Sleeper(), ct);
 
-        var rejected = (await RunAsync(ct, "deploy", RandomStack.Named("book"), "--yes", "-m", new string('x', 1_001))).Expect(1);
+        var rejected = (
+            await RunAsync(ct, "deploy", RandomStack.Named("book"), "--yes", "-m", new string('x', 1_001))
+        ).Expect(1);
 
         Assert.Contains("1001", rejected.Errors, StringComparison.Ordinal);
     }

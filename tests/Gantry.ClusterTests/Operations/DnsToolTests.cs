@@ -34,18 +34,47 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
         var stack = RandomStack.Named("names");
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Compose, Ct);
         (await RunAsync("deploy", stack, "--yes")).Expect(0);
-        var container = (await HostTool.RunAsync(Ct, "docker", "ps", "-q", "--filter", $"network={stack}_default")).Split('\n')[0];
-        string[] inside = ["nsenter", "-n", "-t", await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{.State.Pid}}", container)];
-        var gateway = await HostTool.RunAsync(Ct, "docker", "network", "inspect", "-f", "{{(index .IPAM.Config 0).Gateway}}", $"{stack}_default");
+        var container = (
+            await HostTool.RunAsync(Ct, "docker", "ps", "-q", "--filter", $"network={stack}_default")
+        ).Split('\n')[0];
+        string[] inside =
+        [
+            "nsenter",
+            "-n",
+            "-t",
+            await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{.State.Pid}}", container),
+        ];
+        var gateway = await HostTool.RunAsync(
+            Ct,
+            "docker",
+            "network",
+            "inspect",
+            "-f",
+            "{{(index .IPAM.Config 0).Gateway}}",
+            $"{stack}_default"
+        );
         var hosts = Path.Combine(_server.Folder, "hosts");
         await File.WriteAllTextAsync(hosts, (await RunAsync("network", "export", "hosts")).Expect(0).Output, Ct);
         using var dnsmasq = await Dnsmasq.StartAsync(hosts, Ct);
 
-        var lines = (await File.ReadAllLinesAsync(hosts, Ct)).Select(l => l.Split(' ')).Where(l => l[1].EndsWith($".{stack}.gantry.internal", StringComparison.Ordinal)).ToList();
+        var lines = (await File.ReadAllLinesAsync(hosts, Ct))
+            .Select(l => l.Split(' '))
+            .Where(l => l[1].EndsWith($".{stack}.gantry.internal", StringComparison.Ordinal))
+            .ToList();
         Assert.Equal(6, lines.Count);
         string[][] questions =
         [
-            .. lines.SelectMany(l => l.Skip(1)).Distinct().SelectMany(name => (string[][])[["A", name], ["AAAA", name], ["TXT", name]]),
+            .. lines
+                .SelectMany(l => l.Skip(1))
+                .Distinct()
+                .SelectMany(name =>
+                    (string[][])
+                        [
+                            ["A", name],
+                            ["AAAA", name],
+                            ["TXT", name],
+                        ]
+                ),
             .. lines.Select(l => (string[])["-x", l[0]]),
             ["A", $"nothing.{stack}.gantry.internal"],
             ["A", $"{stack}.gantry.internal"],
@@ -58,7 +87,11 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
             Assert.Equal(ours, await QueryAsync(["dig", "@127.0.0.1", "-p", $"{dnsmasq.Port}", .. question]));
         }
 
-        string[] ports = ["NOERROR", $"_http._tcp.web.{stack}.gantry.internal. SRV 0 1 80 web.{stack}.gantry.internal."];
+        string[] ports =
+        [
+            "NOERROR",
+            $"_http._tcp.web.{stack}.gantry.internal. SRV 0 1 80 web.{stack}.gantry.internal.",
+        ];
         Assert.Equal(ports, await QueryAsync([.. inside, "dig", $"@{gateway}", "SRV", ports[1].Split(' ')[0]]));
         Assert.Equal(ports, await QueryAsync([.. inside, "kdig", $"@{gateway}", "SRV", ports[1].Split(' ')[0]]));
         Assert.Equal(4, (await QueryAsync([.. inside, "kdig", $"@{gateway}", "SRV", "db"])).Count);
@@ -66,9 +99,27 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
 
         // Each of these was answered above: all but the name that does not exist without an error.
         var requested = Path.Combine(_server.Folder, "questions");
-        await File.WriteAllLinesAsync(requested, [.. questions.Select(q => q is ["-x", var ip] ? $"{string.Join('.', Enumerable.Reverse(ip.Split('.')))}.in-addr.arpa PTR" : $"{q[1]} {q[0]}"), "db SRV"], Ct);
-        Assert.Matches($@"Response codes: +NOERROR {questions.Length} \(.*\), NXDOMAIN 1 \([^,]*\n", await HostTool.RunAsync(Ct, [.. inside, "dnsperf", "-s", gateway, "-d", requested, "-n", "1"]));
-        Assert.Contains("gantry.internal", (await RunAsync("network", "export", "corefile")).Expect(0).Output, StringComparison.Ordinal);
+        await File.WriteAllLinesAsync(
+            requested,
+            [
+                .. questions.Select(q =>
+                    q is ["-x", var ip]
+                        ? $"{string.Join('.', Enumerable.Reverse(ip.Split('.')))}.in-addr.arpa PTR"
+                        : $"{q[1]} {q[0]}"
+                ),
+                "db SRV",
+            ],
+            Ct
+        );
+        Assert.Matches(
+            $@"Response codes: +NOERROR {questions.Length} \(.*\), NXDOMAIN 1 \([^,]*\n",
+            await HostTool.RunAsync(Ct, [.. inside, "dnsperf", "-s", gateway, "-d", requested, "-n", "1"])
+        );
+        Assert.Contains(
+            "gantry.internal",
+            (await RunAsync("network", "export", "corefile")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
 
         var zone = Path.Combine(_server.Folder, "zone");
         await File.WriteAllTextAsync(zone, (await RunAsync("network", "export", "zone")).Expect(0).Output, Ct);
@@ -77,13 +128,21 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
         (await RunAsync("stack", "rm", stack, "--yes")).Expect(0);
     }
 
-    /// <returns>The status, then the answers in alphabetical order, without their times to live, which are at most 5 s.</returns>
+    /// <returns>
+    /// The status, then the answers in alphabetical order, without their times to live, which are at most 5 s.
+    /// </returns>
     private static async Task<IReadOnlyList<string>> QueryAsync(string[] command)
     {
         var text = await HostTool.RunAsync(Ct, [.. command, "+noauthority", "+noadditional"]);
         var lines = text.Split('\n');
-        var status = lines.First(l => l.Contains("status: ", StringComparison.Ordinal)).Split("status: ")[1].Split([',', ';'])[0];
-        var records = lines.Where(l => l.Length > 0 && l[0] != ';').Select(l => l.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)).ToList();
+        var status = lines
+            .First(l => l.Contains("status: ", StringComparison.Ordinal))
+            .Split("status: ")[1]
+            .Split([',', ';'])[0];
+        var records = lines
+            .Where(l => l.Length > 0 && l[0] != ';')
+            .Select(l => l.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+            .ToList();
         Assert.All(records, record => Assert.Matches("^[0-5]$", record[1]));
         return [status, .. records.Select(f => string.Join(' ', [f[0], .. f[3..]])).Order(StringComparer.Ordinal)];
     }

@@ -17,15 +17,30 @@ public sealed class DrainTests(SharedServer shared) : IClassFixture<SharedServer
 
         (await UpdateAsync("drain", ct)).Expect(0);
         await _server.UntilAsync(
-            async token => (await _server.Api.TasksAsync(stack, all: false, token)) is { Count: > 0 } tasks
-                && tasks.Count(t => t.State == "pending" && t.Observed.Message.Contains("drained", StringComparison.Ordinal)) == 2,
-            Eventually.WaitTimeout, "both slots wait for a node that is not drained", ct);
+            async token =>
+                (await _server.Api.TasksAsync(stack, all: false, token)) is { Count: > 0 } tasks
+                && tasks.Count(t =>
+                    t.State == "pending" && t.Observed.Message.Contains("drained", StringComparison.Ordinal)
+                ) == 2,
+            Eventually.WaitTimeout,
+            "both slots wait for a node that is not drained",
+            ct
+        );
         await _server.UntilAsync(
-            async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 0, Eventually.WaitTimeout, "no container runs", ct);
+            async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 0,
+            Eventually.WaitTimeout,
+            "no container runs",
+            ct
+        );
         Assert.Equal(NodeAvailability.Drain, (await _server.Api.NodesAsync(ct)).Items.Single().Availability);
 
         (await UpdateAsync("active", ct)).Expect(0);
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "both slots are in service again", ct);
+        await _server.UntilAsync(
+            token => _server.IsInServiceAsync(stack, token),
+            Eventually.WaitTimeout,
+            "both slots are in service again",
+            ct
+        );
         var after = await _server.Cluster.RunningAsync(stack, ct);
         Assert.Equal(before.Select(c => c.Slot), after.Select(c => c.Slot));
         Assert.Empty(after.Select(c => c.Id).Intersect(before.Select(c => c.Id)));
@@ -37,13 +52,33 @@ public sealed class DrainTests(SharedServer shared) : IClassFixture<SharedServer
         var ct = TestContext.Current.CancellationToken;
         var command = new GantryCommand(_server.Folder);
 
-        var node = (await command.RunAsync(ct, "node", "update", "nowhere", "--availability", "drain", "--host", $"unix://{_server.SocketPath}")).Expect(9);
+        var node = (
+            await command.RunAsync(
+                ct,
+                "node",
+                "update",
+                "nowhere",
+                "--availability",
+                "drain",
+                "--host",
+                $"unix://{_server.SocketPath}"
+            )
+        ).Expect(9);
         var availability = (await UpdateAsync("drained", ct)).Expect(2);
 
         Assert.Contains("nowhere", node.Errors, StringComparison.Ordinal);
         Assert.Contains("active, pause or drain", availability.Errors, StringComparison.Ordinal);
     }
 
-    private Task<CommandOutcome> UpdateAsync(string availability, CancellationToken ct) => new GantryCommand(_server.Folder).RunAsync(
-        ct, "node", "update", "here", "--availability", availability, "--host", $"unix://{_server.SocketPath}");
+    private Task<CommandOutcome> UpdateAsync(string availability, CancellationToken ct) =>
+        new GantryCommand(_server.Folder).RunAsync(
+            ct,
+            "node",
+            "update",
+            "here",
+            "--availability",
+            availability,
+            "--host",
+            $"unix://{_server.SocketPath}"
+        );
 }

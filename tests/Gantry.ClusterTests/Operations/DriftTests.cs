@@ -3,7 +3,9 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What a file asks of a network or volume that exists already, with the command line as people use it.</summary>
+/// <summary>
+/// What a file asks of a network or volume that exists already, with the command line as people use it.
+/// </summary>
 public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;
@@ -19,42 +21,86 @@ public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer
 
         // What was removed from the file counts as much as what it adds.
         await WriteAsync(stack, File("internal: true", "{labels: {tier: gold}}"));
-        var network = $"Network {stack}_back exists with options that differ from the compose file on here (internal: false → true; options: -com.docker.network.driver.mtu)";
-        var volume = $"Volume {stack}_data exists with options that differ from the compose file on here (labels: +tier)";
+        var network =
+            $"Network {stack}_back exists with options that differ from the compose file on here (internal: false → true; options: -com.docker.network.driver.mtu)";
+        var volume =
+            $"Volume {stack}_data exists with options that differ from the compose file on here (labels: +tier)";
         for (var time = 1; time <= 2; time++)
         {
             var deployed = await RunAsync("deploy", "-f", $"{stack}.yaml", stack);
             Assert.Contains(network, deployed.Errors, StringComparison.Ordinal);
             Assert.Contains(volume, deployed.Errors, StringComparison.Ordinal);
-            Assert.Contains($"network {stack}_back: exists with options that differ from the compose file", (await RunAsync("plan", "-f", $"{stack}.yaml", stack)).Output, StringComparison.Ordinal);
+            Assert.Contains(
+                $"network {stack}_back: exists with options that differ from the compose file",
+                (await RunAsync("plan", "-f", $"{stack}.yaml", stack)).Output,
+                StringComparison.Ordinal
+            );
         }
 
-        Assert.Contains($"gantry stack rm {stack}", (await RunAsync("plan", "-f", $"{stack}.yaml", stack)).Output, StringComparison.Ordinal);
-        Assert.Contains($"gantry stack rm --volumes {stack}", (await RunAsync("plan", "-f", $"{stack}.yaml", stack)).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            $"gantry stack rm {stack}",
+            (await RunAsync("plan", "-f", $"{stack}.yaml", stack)).Output,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            $"gantry stack rm --volumes {stack}",
+            (await RunAsync("plan", "-f", $"{stack}.yaml", stack)).Output,
+            StringComparison.Ordinal
+        );
         await RunAsync("stack", "rm", "--volumes", stack, "--yes");
         await RunAsync("deploy", "-f", $"{stack}.yaml", stack);
         await WhenMadeAsync(stack);
 
-        Assert.DoesNotContain("exists with options that differ from the compose file", (await RunAsync("plan", "-f", $"{stack}.yaml", stack)).Output, StringComparison.Ordinal);
-        Assert.Equal("true", await HostTool.RunAsync(Ct, "docker", "network", "inspect", "-f", "{{index .Labels \"dev.gantry.internal\"}}", $"{stack}_back"));
-        Assert.Equal("gold", await HostTool.RunAsync(Ct, "docker", "volume", "inspect", "-f", "{{.Labels.tier}}", $"{stack}_data"));
+        Assert.DoesNotContain(
+            "exists with options that differ from the compose file",
+            (await RunAsync("plan", "-f", $"{stack}.yaml", stack)).Output,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            "true",
+            await HostTool.RunAsync(
+                Ct,
+                "docker",
+                "network",
+                "inspect",
+                "-f",
+                "{{index .Labels \"dev.gantry.internal\"}}",
+                $"{stack}_back"
+            )
+        );
+        Assert.Equal(
+            "gold",
+            await HostTool.RunAsync(Ct, "docker", "volume", "inspect", "-f", "{{.Labels.tier}}", $"{stack}_data")
+        );
     }
 
     private static string File(string network, string volume) =>
-        Composes.Shell("exec sleep 3600", "stop_signal: SIGKILL", "networks: [back]", "volumes: [data:/data]") + $$"""
+        Composes.Shell("exec sleep 3600", "stop_signal: SIGKILL", "networks: [back]", "volumes: [data:/data]")
+        + $$"""
 
-        networks:
-          back: { {{network}} }
-        volumes:
-          data: {{volume}}
-        """;
+            networks:
+              back: { {{network}} }
+            volumes:
+              data: {{volume}}
+            """;
 
     // The worker tells with a heartbeat what its engine has.
-    private Task<TimeSpan> WhenMadeAsync(string stack) => _server.UntilAsync(
-        async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 1, Eventually.WaitTimeout, $"{stack} runs", Ct);
+    private Task<TimeSpan> WhenMadeAsync(string stack) =>
+        _server.UntilAsync(
+            async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 1,
+            Eventually.WaitTimeout,
+            $"{stack} runs",
+            Ct
+        );
 
-    private Task WriteAsync(string stack, string compose) => System.IO.File.WriteAllTextAsync(Path.Combine(_server.Folder, $"{stack}.yaml"), compose, Ct);
+    private Task WriteAsync(string stack, string compose) =>
+        System.IO.File.WriteAllTextAsync(Path.Combine(_server.Folder, $"{stack}.yaml"), compose, Ct);
 
     private async Task<CommandOutcome> RunAsync(params string[] words) =>
-        (await new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" }.RunAsync(Ct, words)).Expect(0);
+        (
+            await new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" }.RunAsync(
+                Ct,
+                words
+            )
+        ).Expect(0);
 }

@@ -7,7 +7,10 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>Tests that state from an earlier release keeps working.</summary>
 public sealed class EarlierReleaseTests(LocalEngine engine)
 {
-    /// <summary>Made by the last build before the binary was native, with one stack of no replicas. Its keys protect nothing else.</summary>
+    /// <summary>
+    /// Made by the last build before the binary was native, with one stack of no replicas. Its keys protect nothing
+    /// else.
+    /// </summary>
     private const string Earlier = "v1";
 
     [Fact]
@@ -20,10 +23,16 @@ public sealed class EarlierReleaseTests(LocalEngine engine)
             await HostTool.RunAsync(ct, "cp", "-r", Fixture(Earlier) + "/.", data.FullName);
             await HostTool.RunAsync(ct, "chmod", "-R", "go=", data.FullName);
 
-            await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.Address.SocketPath) { DataDirectory = data.FullName }, ct);
+            await using var server = await ServerProcess.StartAsync(
+                new ServerPlace(engine.Engine, engine.Address.SocketPath) { DataDirectory = data.FullName },
+                ct
+            );
 
             var client = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
-            Assert.Equal("shop_web\n", (await client.RunAsync(ct, "service", "ls", "--format", "{{.Name}}")).Expect(0).Output);
+            Assert.Equal(
+                "shop_web\n",
+                (await client.RunAsync(ct, "service", "ls", "--format", "{{.Name}}")).Expect(0).Output
+            );
             (await client.RunAsync(ct, "service", "scale", "shop_web=1")).Expect(0);
             (await client.RunAsync(ct, "stack", "rm", "shop", "--yes")).Expect(0);
         }

@@ -31,7 +31,10 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
 
         // The one address of this machine that no other test's server answers questions on.
         // Asked of the kernel: an engine that has just made the bridge does not tell its own address.
-        var bridge = (await HostTool.RunAsync(Ct, "ip", "-o", "-4", "addr", "show", "docker0")).Split([' ', '/'], StringSplitOptions.RemoveEmptyEntries)[3];
+        var bridge = (await HostTool.RunAsync(Ct, "ip", "-o", "-4", "addr", "show", "docker0")).Split(
+            [' ', '/'],
+            StringSplitOptions.RemoveEmptyEntries
+        )[3];
         _resolver = new OneNameServer(IPAddress.Parse(bridge), "far.example.test", IPAddress.Parse("10.9.8.7"));
         await ChooseAsync(bridge);
         var files = await WriteAsync();
@@ -52,41 +55,55 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
     internal string GetObserved(EngineRow row) => _seen[row];
 
     /// <summary>What stands in a row, as it is in this run.</summary>
-    internal string Chosen(string text) => _chosen.Aggregate(text, (t, c) => t.Replace(c.Key, c.Value, StringComparison.Ordinal));
+    internal string Chosen(string text) =>
+        _chosen.Aggregate(text, (t, c) => t.Replace(c.Key, c.Value, StringComparison.Ordinal));
 
     /// <summary>A compose file of these rows.</summary>
     internal string Format(IEnumerable<KeyRow> rows)
     {
-        var services = rows.Select(r => r.Service).Distinct().Select(s => $"  {s}: {{image: busybox:1.36, command: [sleep, '3600'], stop_signal: SIGKILL}}\n");
-        return Chosen(string.Join("---\n", rows.SelectMany(r => r.Documents).Prepend($"services:\n{string.Concat(services)}")));
+        var services = rows.Select(r => r.Service)
+            .Distinct()
+            .Select(s => $"  {s}: {{image: busybox:1.36, command: [sleep, '3600'], stop_signal: SIGKILL}}\n");
+        return Chosen(
+            string.Join("---\n", rows.SelectMany(r => r.Documents).Prepend($"services:\n{string.Concat(services)}"))
+        );
     }
 
-    internal Task<CommandOutcome> RunAsync(params string[] args) => RunLocallyAsync([.. args, "--host", $"unix://{Server.SocketPath}"]);
+    internal Task<CommandOutcome> RunAsync(params string[] args) =>
+        RunLocallyAsync([.. args, "--host", $"unix://{Server.SocketPath}"]);
 
     /// <summary>A command that asks no server.</summary>
-    internal Task<CommandOutcome> RunLocallyAsync(params string[] args) => new GantryCommand(Server.Folder).RunAsync(Ct, args);
+    internal Task<CommandOutcome> RunLocallyAsync(params string[] args) =>
+        new GantryCommand(Server.Folder).RunAsync(Ct, args);
 
-    internal static bool IsMet(EngineNeed need) => need switch
-    {
-        EngineNeed.Nothing => true,
-        EngineNeed.FirstCgroups => !File.Exists("/sys/fs/cgroup/cgroup.controllers"),
-        EngineNeed.EveryCapability => EngineMayAll(),
-        EngineNeed.FewerCapabilities => !EngineMayAll(),
-        _ => throw new ArgumentOutOfRangeException(nameof(need), need, "No such need."),
-    };
+    internal static bool IsMet(EngineNeed need) =>
+        need switch
+        {
+            EngineNeed.Nothing => true,
+            EngineNeed.FirstCgroups => !File.Exists("/sys/fs/cgroup/cgroup.controllers"),
+            EngineNeed.EveryCapability => EngineMayAll(),
+            EngineNeed.FewerCapabilities => !EngineMayAll(),
+            _ => throw new ArgumentOutOfRangeException(nameof(need), need, "No such need."),
+        };
 
     // The engine is taken to have what this process has.
     private static bool EngineMayAll()
     {
         var last = int.Parse(File.ReadAllText("/proc/sys/kernel/cap_last_cap"), CultureInfo.InvariantCulture);
-        var held = File.ReadLines("/proc/self/status").First(l => l.StartsWith("CapBnd:", StringComparison.Ordinal))["CapBnd:".Length..].Trim();
+        var held = File.ReadLines("/proc/self/status")
+            .First(l => l.StartsWith("CapBnd:", StringComparison.Ordinal))["CapBnd:".Length..]
+            .Trim();
         return ulong.Parse(held, NumberStyles.HexNumber, CultureInfo.InvariantCulture) == (2UL << last) - 1;
     }
 
     private async Task ChooseAsync(string bridge)
     {
         var random = RandomNumberGenerator.GetBytes(3);
-        var disk = Directory.GetDirectories("/sys/block").Select(d => $"/dev/{Path.GetFileName(d)}").Order(StringComparer.Ordinal).First(File.Exists);
+        var disk = Directory
+            .GetDirectories("/sys/block")
+            .Select(d => $"/dev/{Path.GetFileName(d)}")
+            .Order(StringComparer.Ordinal)
+            .First(File.Exists);
         await HostTool.RunAsync(Ct, "docker", "network", "create", $"{_stack}-there");
         await HostTool.RunAsync(Ct, "docker", "volume", "create", $"{_stack}-there");
         _chosen["@STACK"] = _stack;
@@ -119,19 +136,36 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
         return files;
     }
 
-    internal Task FileAsync(string path, string text) => File.WriteAllTextAsync(Path.Combine(Server.Folder, path), text, Ct);
+    internal Task FileAsync(string path, string text) =>
+        File.WriteAllTextAsync(Path.Combine(Server.Folder, path), text, Ct);
 
     // One call of docker for all rows of a container: each takes longer than what it asks for.
     private async Task InspectAsync()
     {
-        var containers = (await Server.Cluster.RunningAsync(_stack, Ct)).Where(c => c.Slot.EndsWith(".1", StringComparison.Ordinal)).ToDictionary(c => c.Slot[(_stack.Length + 1)..^2], c => c.Id);
-        foreach (var group in Rows.GroupBy(r => (Place: GetPlace(r), Kind: r.Looked[0] is '{' or '!' ? r.Looked[0] : '$')))
+        var containers = (await Server.Cluster.RunningAsync(_stack, Ct))
+            .Where(c => c.Slot.EndsWith(".1", StringComparison.Ordinal))
+            .ToDictionary(c => c.Slot[(_stack.Length + 1)..^2], c => c.Id);
+        foreach (
+            var group in Rows.GroupBy(r => (Place: GetPlace(r), Kind: r.Looked[0] is '{' or '!' ? r.Looked[0] : '$'))
+        )
         {
             var looks = group.Select(r => Chosen(r.Looked)).ToList();
             var container = containers[group.Key.Place];
             var seen = group.Key.Kind is '{'
-                ? await HostTool.RunAsync(Ct, "docker", "inspect", "--format", string.Join($"\n{Between}\n", looks), container)
-                : await ShellAsync(looks, group.Key.Kind is '!' ? ["env", $"C={container}", "bash", "-c"] : ["docker", "exec", container, "sh", "-c"]);
+                ? await HostTool.RunAsync(
+                    Ct,
+                    "docker",
+                    "inspect",
+                    "--format",
+                    string.Join($"\n{Between}\n", looks),
+                    container
+                )
+                : await ShellAsync(
+                    looks,
+                    group.Key.Kind is '!'
+                        ? ["env", $"C={container}", "bash", "-c"]
+                        : ["docker", "exec", container, "sh", "-c"]
+                );
             foreach (var (row, text) in group.Zip(seen.Split(Between)))
                 _seen[row] = text.Trim();
         }
@@ -139,13 +173,17 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
 
     // Whose container: of the row's own service, unless another's is named before the $.
     private static string GetPlace(EngineRow row) =>
-        row.Looked[0] is not ('{' or '!' or '$') ? row.Looked[..row.Looked.IndexOf('$', StringComparison.Ordinal)] : row.Service;
+        row.Looked[0] is not ('{' or '!' or '$')
+            ? row.Looked[..row.Looked.IndexOf('$', StringComparison.Ordinal)]
+            : row.Service;
 
     private static async Task<string> ShellAsync(IEnumerable<string> looks, string[] shell)
     {
         var script = new StringBuilder();
         foreach (var look in looks)
-            script.AppendLine($"( {look[(look.IndexOf(' ', StringComparison.Ordinal) + 1)..]}\n) 2>&1; echo; echo {Between}");
+            script.AppendLine(
+                $"( {look[(look.IndexOf(' ', StringComparison.Ordinal) + 1)..]}\n) 2>&1; echo; echo {Between}"
+            );
         return await HostTool.RunAsync(Ct, [.. shell, script.Append("true").ToString()]);
     }
 }

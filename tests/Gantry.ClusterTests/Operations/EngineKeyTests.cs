@@ -5,7 +5,10 @@ using Gantry.Tests.Compose.EngineKeys;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>Every key that reaches a container, from a file to a real one: seen from inside where that can be, else as the engine has it.</summary>
+/// <summary>
+/// Every key that reaches a container, from a file to a real one: seen from inside where that can be, else as the
+/// engine has it.
+/// </summary>
 public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineKeyStack>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -18,7 +21,10 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     {
         var row = EngineKeyStack.Rows[number];
 
-        Assert.True(stack.Chosen(row.Seen) == stack.GetObserved(row), $"{keys}: {row.Written}\n--- seen with {row.Looked}\n{stack.GetObserved(row)}\n--- but not\n{stack.Chosen(row.Seen)}");
+        Assert.True(
+            stack.Chosen(row.Seen) == stack.GetObserved(row),
+            $"{keys}: {row.Written}\n--- seen with {row.Looked}\n{stack.GetObserved(row)}\n--- but not\n{stack.Chosen(row.Seen)}"
+        );
     }
 
     [Fact]
@@ -26,13 +32,22 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     {
         var name = RandomStack.Named("unable");
         var rows = RefusedRows.ByEngine.Where(r => EngineKeyStack.IsMet(r.Needs)).ToList();
-        await stack.FileAsync("unable.yaml", stack.Format(rows.Select(r => r with { Written = $"restart: 'no'\n{r.Written}" })));
+        await stack.FileAsync(
+            "unable.yaml",
+            stack.Format(rows.Select(r => r with { Written = $"restart: 'no'\n{r.Written}" }))
+        );
 
         (await stack.RunAsync("deploy", name, "-f", "unable.yaml", "--yes", "--detach")).Expect(0);
 
         foreach (var row in rows)
         {
-            var task = await stack.Server.TaskAsync(name, t => t.Name.StartsWith($"{name}_{row.Service}.", StringComparison.Ordinal) && t.Observed.State.IsTerminal(), Ct);
+            var task = await stack.Server.TaskAsync(
+                name,
+                t =>
+                    t.Name.StartsWith($"{name}_{row.Service}.", StringComparison.Ordinal)
+                    && t.Observed.State.IsTerminal(),
+                Ct
+            );
             Assert.Contains(row.Said, task.Observed.Message, StringComparison.OrdinalIgnoreCase);
         }
     }
@@ -40,12 +55,16 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     [Fact]
     public async Task What_no_engine_of_the_cluster_can_do_is_refused_by_name_all_at_once()
     {
-        var spoken = Version.Parse(await HostTool.RunAsync(Ct, "docker", "version", "--format", "{{.Server.APIVersion}}"));
+        var spoken = Version.Parse(
+            await HostTool.RunAsync(Ct, "docker", "version", "--format", "{{.Server.APIVersion}}")
+        );
         await stack.FileAsync("refused.yaml", stack.Format(RefusedRows.AtDeploy));
 
         var rejected = await stack.RunAsync("deploy", RandomStack.Named("refused"), "-f", "refused.yaml", "--yes");
 
         Assert.NotEqual(0, rejected.ExitCode);
-        Assert.All(RefusedRows.AtDeploy.Where(r => r.Until is null || spoken < Version.Parse(r.Until)), r => Assert.Contains(r.Said, rejected.Errors, StringComparison.Ordinal));
+        Assert.All(RefusedRows.AtDeploy.Where(r => r.Until is null || spoken < Version.Parse(r.Until)), r =>
+            Assert.Contains(r.Said, rejected.Errors, StringComparison.Ordinal)
+        );
     }
 }

@@ -9,7 +9,11 @@ public sealed class EngineRefusalTests(SharedServer shared) : IClassFixture<Shar
 
     [Theory]
     [InlineData("runtime: no-such", "no-such", "does not have this runtime")]
-    [InlineData("volumes: [{type: bind, source: /no/such/folder, target: /x, bind: {create_host_path: false}}]", "/no/such/folder", "Create the path on here")]
+    [InlineData(
+        "volumes: [{type: bind, source: /no/such/folder, target: /x, bind: {create_host_path: false}}]",
+        "/no/such/folder",
+        "Create the path on here"
+    )]
     [InlineData("gpus: [{driver: no-such, count: 1}]", "could not select device driver", "NVIDIA Container Toolkit")]
     [InlineData("sysctls: {net.nope: 1}", "/sys/net/nope", "Correct `sysctls` of main")]
     [InlineData("user: nobody-at-all", "nobody-at-all", "Correct `user` or group_add of main")]
@@ -17,7 +21,11 @@ public sealed class EngineRefusalTests(SharedServer shared) : IClassFixture<Shar
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("refused");
-        await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Composes.Sleeper() + $"\n    restart: \"no\"\n    {key}\n", ct);
+        await File.WriteAllTextAsync(
+            Path.Combine(_server.Folder, "compose.yaml"),
+            Composes.Sleeper() + $"\n    restart: \"no\"\n    {key}\n",
+            ct
+        );
 
         (await RunAsync(ct, "deploy", stack, "--yes")).Expect(4);
 

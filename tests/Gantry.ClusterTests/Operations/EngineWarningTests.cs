@@ -16,14 +16,31 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("left");
         await File.WriteAllTextAsync(
-            Path.Combine(_server.Folder, "compose.yaml"), Composes.Sleeper(replicas: 3) + "\n    blkio_config: {weight: 300}\n", ct);
+            Path.Combine(_server.Folder, "compose.yaml"),
+            Composes.Sleeper(replicas: 3) + "\n    blkio_config: {weight: 300}\n",
+            ct
+        );
 
         var deployed = (await RunAsync(ct, "deploy", stack, "--yes")).Expect(0);
 
-        var reported = Assert.Single(deployed.Errors.Split('\n'), line => line.Contains(Discarded, StringComparison.Ordinal));
-        Assert.StartsWith("warning: Service 'main': warning from the engine of here: ", reported, StringComparison.Ordinal);
-        Assert.Contains(Discarded, (await RunAsync(ct, "task", "inspect", $"{stack}_main.1", "-o", "json")).Expect(0).Output, StringComparison.Ordinal);
-        Assert.Contains(Discarded, (await RunAsync(ct, "explain", $"{stack}_main")).Expect(0).Output, StringComparison.Ordinal);
+        var reported = Assert.Single(deployed.Errors.Split('\n'), line =>
+            line.Contains(Discarded, StringComparison.Ordinal)
+        );
+        Assert.StartsWith(
+            "warning: Service 'main': warning from the engine of here: ",
+            reported,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            Discarded,
+            (await RunAsync(ct, "task", "inspect", $"{stack}_main.1", "-o", "json")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            Discarded,
+            (await RunAsync(ct, "explain", $"{stack}_main")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         var events = (await RunAsync(ct, "events", "--filter", "type=task.engine_warned")).Expect(0).Output;
         Assert.Single(events.Split('\n'), line => line.Contains($"{stack}_main", StringComparison.Ordinal));
         await RunAsync(ct, "stack", "rm", stack, "--yes");
@@ -41,13 +58,20 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
         await File.WriteAllTextAsync(
             Path.Combine(_server.Folder, "compose.yaml"),
             $"services: {{db: {{image: '{stack}:1', init: true, command: sleep 100000, volumes: ['above:/var/db', 'kept:/kept']}}}}\nvolumes: {{above: {{}}, kept: {{}}}}\n",
-            ct);
+            ct
+        );
 
         var deployed = await RunAsync(ct, "deploy", stack, "--yes");
 
         await RunAsync(ct, "stack", "rm", stack, "--yes", "--volumes");
         await HostTool.TryRunAsync(ct, "docker", "image", "rm", $"{stack}:1");
-        Assert.Contains(" /var/db/data,", Assert.Single(deployed.Expect(0).Errors.Split('\n'), line => line.Contains("has a volume", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.Contains(
+            " /var/db/data,",
+            Assert.Single(deployed.Expect(0).Errors.Split('\n'), line =>
+                line.Contains("has a volume", StringComparison.Ordinal)
+            ),
+            StringComparison.Ordinal
+        );
     }
 
     private Task<CommandOutcome> RunAsync(CancellationToken ct, params string[] args) =>

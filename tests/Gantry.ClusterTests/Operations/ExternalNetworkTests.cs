@@ -24,16 +24,29 @@ public sealed class ExternalNetworkTests(LocalEngine engine) : IAsyncDisposable
         await server.DeployAndWaitAsync(stack, OnNetwork(Composes.Web(port, replicas: 2), _network), Ct);
 
         var asker = (await server.Cluster.RunningAsync(stack, Ct))[0];
-        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.WaitTimeout, "the name 'web' resolves", Ct);
+        await server.UntilAsync(
+            token => ResolvesAsync(asker.Id, token),
+            Eventually.WaitTimeout,
+            "the name 'web' resolves",
+            Ct
+        );
         await using var caller = new PortCaller(port);
         await caller.UntilAnsweredAsync(4, Ct);
 
         await server.KillAsync(Ct);
         await server.StartAgainAsync(Ct);
 
-        await server.UntilAsync(token => ResolvesAsync(asker.Id, token), Eventually.WaitTimeout, "the name 'web' resolves after the restart", Ct);
+        await server.UntilAsync(
+            token => ResolvesAsync(asker.Id, token),
+            Eventually.WaitTimeout,
+            "the name 'web' resolves after the restart",
+            Ct
+        );
         await caller.UntilAnsweredAsync(20, Ct);
-        Assert.True(caller.Failures.Count == 0, await server.StoryAsync($"The published port failed: {string.Join("; ", caller.Failures)}"));
+        Assert.True(
+            caller.Failures.Count == 0,
+            await server.StoryAsync($"The published port failed: {string.Join("; ", caller.Failures)}")
+        );
     }
 
     [Fact]
@@ -45,7 +58,11 @@ public sealed class ExternalNetworkTests(LocalEngine engine) : IAsyncDisposable
         var ended = await server.DeployAndSeeAsync(stack, OnNetwork(Composes.Sleeper(), "none"), Ct);
 
         Assert.Equal(DeploymentState.Failed, ended.State);
-        Assert.Contains("'none': it is an external network with the driver 'null'", ended.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "'none': it is an external network with the driver 'null'",
+            ended.Reason,
+            StringComparison.Ordinal
+        );
     }
 
     public async ValueTask DisposeAsync()
@@ -56,23 +73,35 @@ public sealed class ExternalNetworkTests(LocalEngine engine) : IAsyncDisposable
 
     private static async Task<bool> ResolvesAsync(string container, CancellationToken ct)
     {
-        var (exitCode, _, _) = await HostTool.TryRunAsync(ct, "docker", "exec", container, "nslookup", "-type=a", "web");
+        var (exitCode, _, _) = await HostTool.TryRunAsync(
+            ct,
+            "docker",
+            "exec",
+            container,
+            "nslookup",
+            "-type=a",
+            "web"
+        );
         return exitCode == 0;
     }
 
-    private static string OnNetwork(string compose, string network) => $"""
-        {compose}
-            networks: [lan]
-        networks:
-          lan:
-            external: true
-            name: {network}
-        """;
+    private static string OnNetwork(string compose, string network) =>
+        $"""
+            {compose}
+                networks: [lan]
+            networks:
+              lan:
+                external: true
+                name: {network}
+            """;
 
     // 10.64.0.0/10: the product's own pool is 10.128.0.0/9.
     private Task<string> MakeAsync()
     {
-        var subnet = string.Create(CultureInfo.InvariantCulture, $"10.{RandomNumberGenerator.GetInt32(64, 128)}.{RandomNumberGenerator.GetInt32(256)}.0/24");
+        var subnet = string.Create(
+            CultureInfo.InvariantCulture,
+            $"10.{RandomNumberGenerator.GetInt32(64, 128)}.{RandomNumberGenerator.GetInt32(256)}.0/24"
+        );
         return HostTool.RunAsync(Ct, "docker", "network", "create", "--subnet", subnet, _network);
     }
 }

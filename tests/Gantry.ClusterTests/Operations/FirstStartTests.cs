@@ -22,8 +22,18 @@ public sealed class FirstStartTests(LocalEngine engine)
         {
             var data = Path.Combine(home.FullName, "data");
             var command = new GantryCommand(home.FullName) { ["GANTRY_CONFIG"] = "/proc/none/config.yaml" };
-            var failed = (await command.RunAsync(
-                ct, "server", "--data-dir", data, "--socket", Path.Combine(home.FullName, "s"), "--engine", $"unix://{engine.Address.SocketPath}")).Expect(1);
+            var failed = (
+                await command.RunAsync(
+                    ct,
+                    "server",
+                    "--data-dir",
+                    data,
+                    "--socket",
+                    Path.Combine(home.FullName, "s"),
+                    "--engine",
+                    $"unix://{engine.Address.SocketPath}"
+                )
+            ).Expect(1);
             Assert.Contains("/proc/none/config.yaml", failed.Errors, StringComparison.Ordinal);
 
             await using var server = await ServerProcess.StartAsync(Place with { DataDirectory = data }, ct);
@@ -44,7 +54,15 @@ public sealed class FirstStartTests(LocalEngine engine)
     public async Task The_id_of_the_node_is_flushed_to_the_disk()
     {
         var ct = TestContext.Current.CancellationToken;
-        string[] tracer = ["strace", "--daemonize", "--follow-forks", "--seccomp-bpf", "--decode-fds=path", "--trace=fsync,fdatasync"];
+        string[] tracer =
+        [
+            "strace",
+            "--daemonize",
+            "--follow-forks",
+            "--seccomp-bpf",
+            "--decode-fds=path",
+            "--trace=fsync,fdatasync",
+        ];
 
         await using var server = await ServerProcess.StartAsync(Place with { Tracer = tracer }, ct);
 
@@ -59,9 +77,15 @@ public sealed class FirstStartTests(LocalEngine engine)
         await using var server = await ServerProcess.StartAsync(Place, ct);
         using var browser = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false });
 
-        using var response = await browser.GetAsync(new UriBuilder("http", server.Https.Host, server.Https.Port, "/stacks/shop", "?tab=logs").Uri, ct);
+        using var response = await browser.GetAsync(
+            new UriBuilder("http", server.Https.Host, server.Https.Port, "/stacks/shop", "?tab=logs").Uri,
+            ct
+        );
 
-        Assert.Equal(new UriBuilder("https", server.Https.Host, server.Https.Port, "/stacks/shop", "?tab=logs").Uri, response.Headers.Location);
+        Assert.Equal(
+            new UriBuilder("https", server.Https.Host, server.Https.Port, "/stacks/shop", "?tab=logs").Uri,
+            response.Headers.Location
+        );
     }
 
     /// <summary>S16.</summary>
@@ -70,25 +94,43 @@ public sealed class FirstStartTests(LocalEngine engine)
     {
         var ct = TestContext.Current.CancellationToken;
         await using var server = await ServerProcess.StartAsync(
-            Place with { ApiListen = $"0.0.0.0:{Ports.Free()}", Variables = new Dictionary<string, string> { ["GANTRY_TLS_SAN"] = "gantry.test, 127.0.0.2" } }, ct);
+            Place with
+            {
+                ApiListen = $"0.0.0.0:{Ports.Free()}",
+                Variables = new Dictionary<string, string> { ["GANTRY_TLS_SAN"] = "gantry.test, 127.0.0.2" },
+            },
+            ct
+        );
         var context = Assert.Single(new CliContextFile(server.ConfigPath).Load().Contexts);
         var api = new Uri(context.Addresses[0]);
         using var handler = SecureClient.Trusting(context.CertificateAuthority!);
-        handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, errors) => (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, errors) =>
+            (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
         using var browser = new HttpClient(handler);
 
         Uri[] addresses = [api, new(api, "/v1/stacks"), new(server.Telemetry, "/metrics")];
         foreach (var address in addresses)
             Assert.Equal(HttpStatusCode.MisdirectedRequest, await StatusAsync(address, "attacker.test"));
         foreach (var host in (string[])["Gantry.test", "localhost", "192.0.2.1", "[::1]"])
-            Assert.Equal([HttpStatusCode.OK, HttpStatusCode.Unauthorized, HttpStatusCode.OK], await Task.WhenAll(addresses.Select(address => StatusAsync(address, host))));
+            Assert.Equal(
+                [HttpStatusCode.OK, HttpStatusCode.Unauthorized, HttpStatusCode.OK],
+                await Task.WhenAll(addresses.Select(address => StatusAsync(address, host)))
+            );
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(new Uri(api, "/v1/link/authority"), "manager.test"));
 
         var authority = Path.Combine(server.Folder, "ca.pem");
         await File.WriteAllTextAsync(authority, context.CertificateAuthority, ct);
-        var command = new GantryCommand(server.Folder) { ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = context.Token! };
+        var command = new GantryCommand(server.Folder)
+        {
+            ["GANTRY_CA_FILE"] = authority,
+            ["GANTRY_TOKEN"] = context.Token!,
+        };
         (await command.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.2:{api.Port}")).Expect(0);
-        Assert.Contains("--tls-san", (await command.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.3:{api.Port}")).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "--tls-san",
+            (await command.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.3:{api.Port}")).Errors,
+            StringComparison.Ordinal
+        );
 
         async Task<HttpStatusCode> StatusAsync(Uri address, string host)
         {
@@ -124,7 +166,8 @@ public sealed class FirstStartTests(LocalEngine engine)
                     RevocationMode = X509RevocationMode.NoCheck,
                 },
             },
-            ct);
+            ct
+        );
         Assert.True(tls.IsAuthenticated);
     }
 
@@ -135,9 +178,22 @@ public sealed class FirstStartTests(LocalEngine engine)
         await using var first = await ServerProcess.StartAsync(Place, ct);
         var command = new GantryCommand(first.Folder);
 
-        var rejected = (await command.RunAsync(
-            ct, "server", "--data-dir", Path.Combine(first.Folder, "other"), "--socket", Path.Combine(first.Folder, "o"),
-            "--api-listen", $"127.0.0.1:{first.Https.Port}", "--telemetry-listen", $"127.0.0.1:{Ports.Free()}", "--dns-listen", "off")).Expect(1);
+        var rejected = (
+            await command.RunAsync(
+                ct,
+                "server",
+                "--data-dir",
+                Path.Combine(first.Folder, "other"),
+                "--socket",
+                Path.Combine(first.Folder, "o"),
+                "--api-listen",
+                $"127.0.0.1:{first.Https.Port}",
+                "--telemetry-listen",
+                $"127.0.0.1:{Ports.Free()}",
+                "--dns-listen",
+                "off"
+            )
+        ).Expect(1);
 
         Assert.Contains($"Cannot listen on 127.0.0.1:{first.Https.Port}", rejected.Errors, StringComparison.Ordinal);
         Assert.Contains("--api-listen", rejected.Errors, StringComparison.Ordinal);

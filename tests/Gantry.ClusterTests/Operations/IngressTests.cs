@@ -16,7 +16,14 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-ingress-");
     private readonly string _stack = RandomStack.Named("ingress");
-    private readonly HttpClient _http = new(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.Zero, UseProxy = false, AllowAutoRedirect = false });
+    private readonly HttpClient _http = new(
+        new SocketsHttpHandler
+        {
+            PooledConnectionLifetime = TimeSpan.Zero,
+            UseProxy = false,
+            AllowAutoRedirect = false,
+        }
+    );
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -54,7 +61,12 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         var slow = GetAsync("/cgi-bin/slow");
 
         await HostTool.RunAsync(Ct, "kill", "-KILL", $"{killed}");
-        await shared.Process.UntilAsync(_ => Task.FromResult(folder.Keeper is { } next && next != killed), Eventually.WaitTimeout, "another keeper runs", Ct);
+        await shared.Process.UntilAsync(
+            _ => Task.FromResult(folder.Keeper is { } next && next != killed),
+            Eventually.WaitTimeout,
+            "another keeper runs",
+            Ct
+        );
 
         await UntilAnsweredAsync("v1");
         Assert.Equal("slow v1", await slow);
@@ -65,9 +77,14 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     {
         (await DeployAsync("v1")).Expect(0);
         await UntilAnsweredAsync("v1");
-        var limit = (await File.ReadAllLinesAsync($"/proc/{GetProcess(await FolderAsync())}/limits", Ct)).First(l => l.StartsWith("Max open files", StringComparison.Ordinal)).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var limit = (await File.ReadAllLinesAsync($"/proc/{GetProcess(await FolderAsync())}/limits", Ct))
+            .First(l => l.StartsWith("Max open files", StringComparison.Ordinal))
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(limit[4], limit[3]);
-        var idle = Enumerable.Range(0, 10_000).Select(_ => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)).ToList();
+        var idle = Enumerable
+            .Range(0, 10_000)
+            .Select(_ => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp))
+            .ToList();
         try
         {
             foreach (var (index, client) in idle.Index())
@@ -93,7 +110,10 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await UntilAnsweredAsync("v1");
         var folder = await FolderAsync();
         var old = GetProcess(folder);
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(shared.Process.Ingress, "/cgi-bin/held")) { Headers = { Host = $"{_stack}.test" } };
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(shared.Process.Ingress, "/cgi-bin/held"))
+        {
+            Headers = { Host = $"{_stack}.test" },
+        };
         using var held = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Ct);
 
         await shared.Process.TerminateAsync(Ct);
@@ -105,7 +125,12 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await shared.Process.TerminateAsync(Ct);
         await HostTool.RunAsync(Ct, "touch", GantryBinary.Path);
         await shared.Process.StartAgainAsync(Ct);
-        await shared.Process.UntilAsync(_ => Task.FromResult(GetProcess(folder) != old), Eventually.WaitTimeout, "another process answers", Ct);
+        await shared.Process.UntilAsync(
+            _ => Task.FromResult(GetProcess(folder) != old),
+            Eventually.WaitTimeout,
+            "another process answers",
+            Ct
+        );
         Assert.Equal("v1", await GetAsync("/"));
         foreach (var container in await shared.Process.Cluster.RunningAsync(_stack, Ct))
             await HostTool.RunAsync(Ct, "docker", "exec", container.Id, "touch", "/go");
@@ -121,26 +146,59 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "key.pem"), key, Ct);
         (await RunAsync("certificate", "create", _stack, "--cert", "cert.pem", "--key", "key.pem")).Expect(0);
         (await DeployAsync("v1", $"tls: {_stack}, plain_http: serve, health: {{path: /}}, ")).Expect(0);
-        await shared.Process.UntilAsync(async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", bought, Ct) == "v1", Eventually.WaitTimeout, "HTTPS answers", Ct);
+        await shared.Process.UntilAsync(
+            async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", bought, Ct) == "v1",
+            Eventually.WaitTimeout,
+            "HTTPS answers",
+            Ct
+        );
 
-        Assert.Equal(1, (await HostTool.TryRunAsync(Ct, "grep", "-rlaF", key.Split('\n')[2], shared.Process.DataDirectory)).ExitCode);
+        Assert.Equal(
+            1,
+            (await HostTool.TryRunAsync(Ct, "grep", "-rlaF", key.Split('\n')[2], shared.Process.DataDirectory)).ExitCode
+        );
         Assert.Contains("here", (await RunAsync("ingress", "ls")).Expect(0).Output, StringComparison.Ordinal);
-        Assert.Contains($"{_stack}.test", (await RunAsync("ingress", "routes")).Expect(0).Output, StringComparison.Ordinal);
-        Assert.Contains($"{_stack}.test", (await RunAsync("ingress", "certs")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{_stack}.test",
+            (await RunAsync("ingress", "routes")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            $"{_stack}.test",
+            (await RunAsync("ingress", "certs")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         (await RunAsync("certificate", "rm", _stack)).Expect(1);
         (await RunAsync("network", "check", $"{_stack}_web")).Expect(0);
 
         (await RunAsync("ingress", "pause", $"{_stack}_web")).Expect(0);
         var config = (await FolderAsync()).Config;
-        await shared.Process.UntilAsync(async ct => (await File.ReadAllTextAsync(config, ct)).Contains("\"isPaused\":true", StringComparison.Ordinal), Eventually.WaitTimeout, "the ingress is paused", Ct);
+        await shared.Process.UntilAsync(
+            async ct =>
+                (await File.ReadAllTextAsync(config, ct)).Contains("\"isPaused\":true", StringComparison.Ordinal),
+            Eventually.WaitTimeout,
+            "the ingress is paused",
+            Ct
+        );
         var waiting = GetAsync("/?waited");
-        Assert.Contains("paused", (await RunAsync("ingress", "routes")).Expect(0).Output, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains(
+            "paused",
+            (await RunAsync("ingress", "routes")).Expect(0).Output,
+            StringComparison.OrdinalIgnoreCase
+        );
         Assert.False(waiting.IsCompleted);
         (await RunAsync("ingress", "resume", $"{_stack}_web")).Expect(0);
         Assert.Equal("v1", await waiting);
 
         var log = Path.Combine(shared.Process.DataDirectory, "ingress-access.log");
-        await shared.Process.UntilAsync(async ct => File.Exists(log) && (await File.ReadAllTextAsync(log, ct)).Contains($"{_stack}_web", StringComparison.Ordinal), Eventually.WaitTimeout, "the requests are logged", Ct);
+        await shared.Process.UntilAsync(
+            async ct =>
+                File.Exists(log)
+                && (await File.ReadAllTextAsync(log, ct)).Contains($"{_stack}_web", StringComparison.Ordinal),
+            Eventually.WaitTimeout,
+            "the requests are logged",
+            Ct
+        );
         await UntilCountedAsync("gantry_ingress_requests_total");
         await UntilCountedAsync("gantry_ingress_seconds_total");
         (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
@@ -153,7 +211,10 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         (await DeployAsync("v1")).Expect(0);
         await UntilAnsweredAsync("v1");
         using var updated = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var clients = Enumerable.Range(0, Clients).Select(_ => Task.Run(() => RequestAsync(updated.Token), Ct)).ToList();
+        var clients = Enumerable
+            .Range(0, Clients)
+            .Select(_ => Task.Run(() => RequestAsync(updated.Token), Ct))
+            .ToList();
 
         (await DeployAsync("v2")).Expect(0);
         await UntilAnsweredAsync("v2");
@@ -191,10 +252,17 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task Https_has_a_certificate_of_the_cluster_and_plain_http_leads_there()
     {
         (await DeployAsync("v1", "tls: internal, ")).Expect(0);
-        await UntilAnsweredAsync($"308: {new Uri(shared.Process.IngressTls, "/").OriginalString.Replace("127.0.0.1", $"{_stack}.test", StringComparison.Ordinal)}");
+        await UntilAnsweredAsync(
+            $"308: {new Uri(shared.Process.IngressTls, "/").OriginalString.Replace("127.0.0.1", $"{_stack}.test", StringComparison.Ordinal)}"
+        );
         var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output;
 
-        await shared.Process.UntilAsync(async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", authority, Ct) == "v1", Eventually.WaitTimeout, "HTTPS answers", Ct);
+        await shared.Process.UntilAsync(
+            async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", authority, Ct) == "v1",
+            Eventually.WaitTimeout,
+            "HTTPS answers",
+            Ct
+        );
     }
 
     /// <summary>No package of Debian has libmsquic: put it on <c>LD_LIBRARY_PATH</c> for the second half.</summary>
@@ -203,7 +271,10 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     {
         (await DeployAsync("v1", "tls: internal, ")).Expect(0);
         var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output;
-        await UntilAsync(HttpVersion.Version20, $"v1 {(QuicConnection.IsSupported ? $"h3=\":{shared.Process.IngressTls.Port}\"" : "")}");
+        await UntilAsync(
+            HttpVersion.Version20,
+            $"v1 {(QuicConnection.IsSupported ? $"h3=\":{shared.Process.IngressTls.Port}\"" : "")}"
+        );
         if (!QuicConnection.IsSupported)
             return;
 
@@ -211,17 +282,32 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         var folder = await FolderAsync();
         var old = GetProcess(folder);
         await HostTool.RunAsync(Ct, "kill", "-HUP", $"{folder.Keeper}");
-        await shared.Process.UntilAsync(_ => Task.FromResult(!Directory.Exists($"/proc/{old}")), Eventually.WaitTimeout, "the old process has ended", Ct);
+        await shared.Process.UntilAsync(
+            _ => Task.FromResult(!Directory.Exists($"/proc/{old}")),
+            Eventually.WaitTimeout,
+            "the old process has ended",
+            Ct
+        );
         await UntilAsync(HttpVersion.Version30, "v1 ");
 
-        Task UntilAsync(Version version, string expected) => shared.Process.UntilAsync(async _ => await RequestAsync(version) == expected, Eventually.WaitTimeout, $"HTTP/{version} answers {expected}", Ct);
+        Task UntilAsync(Version version, string expected) =>
+            shared.Process.UntilAsync(
+                async _ => await RequestAsync(version) == expected,
+                Eventually.WaitTimeout,
+                $"HTTP/{version} answers {expected}",
+                Ct
+            );
 
         // A client of its own each time: one that was refused once does not try HTTP/3 again for minutes.
         async Task<string?> RequestAsync(Version version)
         {
             using var handler = SecureClient.Trusting(authority);
             using var http = new HttpClient(handler);
-            using var request = new HttpRequestMessage(HttpMethod.Get, shared.Process.IngressTls) { Version = version, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
+            using var request = new HttpRequestMessage(HttpMethod.Get, shared.Process.IngressTls)
+            {
+                Version = version,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
             request.Headers.Host = $"{_stack}.test";
             try
             {
@@ -238,7 +324,12 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task The_exported_caddyfile_is_valid()
     {
-        (await DeployAsync("v1", "path: /api, strip_prefix: true, max_body_size: 1m, headers: {request: {X-A: 'a \"b\" {c}'}, response: {Server: ''}}, ")).Expect(0);
+        (
+            await DeployAsync(
+                "v1",
+                "path: /api, strip_prefix: true, max_body_size: 1m, headers: {request: {X-A: 'a \"b\" {c}'}, response: {Server: ''}}, "
+            )
+        ).Expect(0);
         var file = Path.Combine(_project.FullName, "Caddyfile");
         await File.WriteAllTextAsync(file, (await RunAsync("ingress", "export", "caddyfile")).Expect(0).Output, Ct);
 
@@ -262,7 +353,9 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         {
             using var response = await _http.SendAsync(request, Ct);
             var body = (await response.Content.ReadAsStringAsync(Ct)).TrimEnd();
-            return response.IsSuccessStatusCode ? body : $"{(int)response.StatusCode}: {response.Headers.Location?.OriginalString ?? body}";
+            return response.IsSuccessStatusCode
+                ? body
+                : $"{(int)response.StatusCode}: {response.Headers.Location?.OriginalString ?? body}";
         }
         catch (HttpRequestException ex)
         {
@@ -271,19 +364,35 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     private Task<TimeSpan> UntilAnsweredAsync(string expected) =>
-        shared.Process.UntilAsync(async _ => await GetAsync("/") == expected, Eventually.WaitTimeout, $"the ingress answers {expected}", Ct);
+        shared.Process.UntilAsync(
+            async _ => await GetAsync("/") == expected,
+            Eventually.WaitTimeout,
+            $"the ingress answers {expected}",
+            Ct
+        );
 
-    private Task<TimeSpan> UntilCountedAsync(string metric) => shared.Process.UntilAsync(
-        async ct => (await _http.GetStringAsync(new Uri(shared.Process.Telemetry, "/metrics"), ct)).Split('\n')
-            .Any(l => l.StartsWith($"{metric}{{service=\"{_stack}_web\"", StringComparison.Ordinal) && double.Parse(l.Split(' ')[^1], CultureInfo.InvariantCulture) > 0),
-        Eventually.WaitTimeout,
-        $"{metric} counts the requests",
-        Ct);
+    private Task<TimeSpan> UntilCountedAsync(string metric) =>
+        shared.Process.UntilAsync(
+            async ct =>
+                (await _http.GetStringAsync(new Uri(shared.Process.Telemetry, "/metrics"), ct))
+                    .Split('\n')
+                    .Any(l =>
+                        l.StartsWith($"{metric}{{service=\"{_stack}_web\"", StringComparison.Ordinal)
+                        && double.Parse(l.Split(' ')[^1], CultureInfo.InvariantCulture) > 0
+                    ),
+            Eventually.WaitTimeout,
+            $"{metric} counts the requests",
+            Ct
+        );
 
-    private async Task<IngressRuntimeFolder> FolderAsync() => new($"/run/gantry/ingress/{(await shared.Process.Api.NodesAsync(Ct)).Items[0].Id}");
+    private async Task<IngressRuntimeFolder> FolderAsync() =>
+        new($"/run/gantry/ingress/{(await shared.Process.Api.NodesAsync(Ct)).Items[0].Id}");
 
     private static int GetProcess(IngressRuntimeFolder folder) =>
-        int.Parse(Path.GetExtension(new FileInfo(folder.Control).LinkTarget ?? "").TrimStart('.'), CultureInfo.InvariantCulture);
+        int.Parse(
+            Path.GetExtension(new FileInfo(folder.Control).LinkTarget ?? "").TrimStart('.'),
+            CultureInfo.InvariantCulture
+        );
 
     private async Task<CommandOutcome> DeployAsync(string version, string options = "")
     {
@@ -310,5 +419,8 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
-        new GantryCommand(_project.FullName).RunAsync(CancellationToken.None, ["--host", $"unix://{shared.Process.SocketPath}", .. args]);
+        new GantryCommand(_project.FullName).RunAsync(
+            CancellationToken.None,
+            ["--host", $"unix://{shared.Process.SocketPath}", .. args]
+        );
 }

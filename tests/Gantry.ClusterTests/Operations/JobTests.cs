@@ -98,8 +98,14 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
 
         var flaky = await WaitForRunAsync("flaky");
         Assert.Equal((JobRunState.Succeeded, 2), (flaky.State, flaky.Failed));
-        var starts = (await LogsAsync("flaky")).Split('\n').Select(l => double.Parse(l, CultureInfo.InvariantCulture)).ToList();
-        Assert.True(starts is [var first, var second, var third] && second - first > 1 && third - second > 2, string.Join(' ', starts));
+        var starts = (await LogsAsync("flaky"))
+            .Split('\n')
+            .Select(l => double.Parse(l, CultureInfo.InvariantCulture))
+            .ToList();
+        Assert.True(
+            starts is [var first, var second, var third] && second - first > 1 && third - second > 2,
+            string.Join(' ', starts)
+        );
     }
 
     [Fact]
@@ -117,18 +123,29 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         (await DeployAsync(ByHand)).Expect(0);
         (await RunAsync("job", "run", $"{_stack}_report")).Expect(0);
 
-        Assert.Equal([(1, JobTrigger.Deploy, JobRunState.Succeeded), (2, JobTrigger.Manual, JobRunState.Succeeded)], (await HistoryAsync("job", "report")).Select(r => (r.Number, r.Trigger, r.State)));
+        Assert.Equal(
+            [(1, JobTrigger.Deploy, JobRunState.Succeeded), (2, JobTrigger.Manual, JobRunState.Succeeded)],
+            (await HistoryAsync("job", "report")).Select(r => (r.Number, r.Trigger, r.State))
+        );
         var (first, last) = (await LogsAsync("report", "--run", "1"), await LogsAsync("report"));
         Assert.StartsWith("report of ", first, StringComparison.Ordinal);
         Assert.StartsWith("report of ", last, StringComparison.Ordinal);
         Assert.NotEqual(first, last);
 
         (await RunAsync("job", "run", "--detach", $"{_stack}_endless")).Expect(0);
-        await Server.UntilAsync(async token => await Server.Cluster.RunningAsync(_stack, token) is [_], Eventually.WaitTimeout, "the run has a container", Ct);
+        await Server.UntilAsync(
+            async token => await Server.Cluster.RunningAsync(_stack, token) is [_],
+            Eventually.WaitTimeout,
+            "the run has a container",
+            Ct
+        );
         (await RunAsync("job", "cancel", $"{_stack}_endless")).Expect(0);
 
         await UntilNothingRunsAsync("endless");
-        Assert.Equal([("endless", "cancelled"), ("report", "succeeded")], (await JobsAsync("job")).Select(j => (j.Name, j.State)));
+        Assert.Equal(
+            [("endless", "cancelled"), ("report", "succeeded")],
+            (await JobsAsync("job")).Select(j => (j.Name, j.State))
+        );
         (await RunAsync("job", "cancel", $"{_stack}_endless")).Expect(1);
     }
 
@@ -141,8 +158,13 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         (await RunAsync("cron", "trigger", $"{_stack}_tick")).Expect(0);
         (await RunAsync("cron", "trigger", $"{_stack}_tick")).Expect(0);
         await Server.UntilAsync(
-            async token => (await HistoryAsync("cron", "tick")) is [{ Number: 2 }] && (await Server.Cluster.ContainersAsync(token)).Count(c => c.Stack == _stack) == 1,
-            Eventually.WaitTimeout, "only the last run is kept, with its container", Ct);
+            async token =>
+                (await HistoryAsync("cron", "tick")) is [{ Number: 2 }]
+                && (await Server.Cluster.ContainersAsync(token)).Count(c => c.Stack == _stack) == 1,
+            Eventually.WaitTimeout,
+            "only the last run is kept, with its container",
+            Ct
+        );
 
         var next = Assert.Single(await JobsAsync("cron")).NextRun;
         Assert.Equal((1, 1, 0, TimeSpan.FromHours(9)), (next?.Month, next?.Day, next?.Hour, next?.Offset));
@@ -152,18 +174,36 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         Assert.Equal(next, Assert.Single(await JobsAsync("cron")).NextRun);
     }
 
-    private async Task<JobRun> WaitForRunAsync(string job) => (await Eventually.FindAsync(
-        async _ => (await HistoryAsync("job", job)).SingleOrDefault(r => r.HasFinished), Eventually.WaitTimeout, () => Server.StoryAsync($"the run of {job} has finished"), Ct)).Found;
+    private async Task<JobRun> WaitForRunAsync(string job) =>
+        (
+            await Eventually.FindAsync(
+                async _ => (await HistoryAsync("job", job)).SingleOrDefault(r => r.HasFinished),
+                Eventually.WaitTimeout,
+                () => Server.StoryAsync($"the run of {job} has finished"),
+                Ct
+            )
+        ).Found;
 
-    private Task<TimeSpan> UntilNothingRunsAsync(string job) => Server.UntilAsync(
-        async token => (await Server.Cluster.RunningAsync(_stack, token)).All(c => !c.Slot.Contains(job, StringComparison.Ordinal)), Eventually.WaitTimeout, $"no container of {job} runs", Ct);
+    private Task<TimeSpan> UntilNothingRunsAsync(string job) =>
+        Server.UntilAsync(
+            async token =>
+                (await Server.Cluster.RunningAsync(_stack, token)).All(c =>
+                    !c.Slot.Contains(job, StringComparison.Ordinal)
+                ),
+            Eventually.WaitTimeout,
+            $"no container of {job} runs",
+            Ct
+        );
 
-    private async Task<string> LogsAsync(string job, params string[] more) => (await RunAsync(["job", "logs", $"{_stack}_{job}", "--no-prefix", .. more])).Expect(0).Output.Trim();
+    private async Task<string> LogsAsync(string job, params string[] more) =>
+        (await RunAsync(["job", "logs", $"{_stack}_{job}", "--no-prefix", .. more])).Expect(0).Output.Trim();
 
     /// <param name="command">Both <c>job</c> and <c>cron</c> have it.</param>
-    private async Task<IReadOnlyList<JobRun>> HistoryAsync(string command, string job) => await ListAsync(ApiJsonContext.Default.ListResponseJobRun, command, "history", $"{_stack}_{job}");
+    private async Task<IReadOnlyList<JobRun>> HistoryAsync(string command, string job) =>
+        await ListAsync(ApiJsonContext.Default.ListResponseJobRun, command, "history", $"{_stack}_{job}");
 
-    private async Task<IReadOnlyList<JobItem>> JobsAsync(string command) => await ListAsync(ApiJsonContext.Default.ListResponseJobItem, command, "ls", "--stack", _stack);
+    private async Task<IReadOnlyList<JobItem>> JobsAsync(string command) =>
+        await ListAsync(ApiJsonContext.Default.ListResponseJobItem, command, "ls", "--stack", _stack);
 
     private async Task<IReadOnlyList<T>> ListAsync<T>(JsonTypeInfo<ListResponse<T>> type, params string[] args) =>
         JsonSerializer.Deserialize((await RunAsync([.. args, "-o", "json"])).Expect(0).Output, type)!.Items;
@@ -175,5 +215,8 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
     }
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
-        new GantryCommand(_project.FullName).RunAsync(CancellationToken.None, ["--host", $"unix://{Server.SocketPath}", .. args]);
+        new GantryCommand(_project.FullName).RunAsync(
+            CancellationToken.None,
+            ["--host", $"unix://{Server.SocketPath}", .. args]
+        );
 }

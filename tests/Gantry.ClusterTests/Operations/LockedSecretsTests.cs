@@ -30,25 +30,45 @@ public sealed class LockedSecretsTests(LocalEngine engine)
         server.PassphraseFile = null;
         await server.StartAgainAsync(ct);
 
-        Assert.Contains("gantry unlock", (await RunAsync(server, "", "config", "inspect", $"{stack}_conf")).Errors, StringComparison.Ordinal);
-        Assert.Contains("gantry unlock", (await RunAsync(server, "", "secret", "set", "key", "--generate", "8")).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "gantry unlock",
+            (await RunAsync(server, "", "config", "inspect", $"{stack}_conf")).Errors,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "gantry unlock",
+            (await RunAsync(server, "", "secret", "set", "key", "--generate", "8")).Errors,
+            StringComparison.Ordinal
+        );
         (await RunAsync(server, "", "service", "restart", $"{stack}_web", "--detach")).Expect(0);
         await server.UntilAsync(
-            async token => (await server.Api.TasksAsync(stack, all: false, token)).Any(t => t.Observed.Message?.Contains("gantry unlock", StringComparison.Ordinal) is true),
+            async token =>
+                (await server.Api.TasksAsync(stack, all: false, token)).Any(t =>
+                    t.Observed.Message?.Contains("gantry unlock", StringComparison.Ordinal) is true
+                ),
             TimeSpan.FromSeconds(30),
             "the new task waits for the passphrase",
-            ct);
+            ct
+        );
         Assert.Equal(before, await server.Cluster.StartsAsync(stack, ct));
 
-        Assert.Contains("Wrong passphrase", (await RunAsync(server, "open", "unlock", "--passphrase-stdin")).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "Wrong passphrase",
+            (await RunAsync(server, "open", "unlock", "--passphrase-stdin")).Errors,
+            StringComparison.Ordinal
+        );
         (await RunAsync(server, "open sesame", "unlock", "--passphrase-stdin")).Expect(0);
         await server.UntilAsync(
             async token => await server.Cluster.StartsAsync(stack, token) is [var now] && now != before[0],
             TimeSpan.FromSeconds(40),
             "the new task runs",
-            ct);
+            ct
+        );
     }
 
     private static Task<CommandOutcome> RunAsync(ServerProcess server, string input, params string[] args) =>
-        new GantryCommand(server.Folder) { Input = input }.RunAsync(CancellationToken.None, ["--host", $"unix://{server.SocketPath}", .. args]);
+        new GantryCommand(server.Folder) { Input = input }.RunAsync(
+            CancellationToken.None,
+            ["--host", $"unix://{server.SocketPath}", .. args]
+        );
 }

@@ -39,8 +39,23 @@ public sealed class MissedScheduleTests(LocalEngine engine)
         await server.DeployAndWaitAsync(stack, Compose, Ct);
         var announced = (await server.Api.JobAsync($"{stack}_spread", Ct)).NextRun!.Value;
         Assert.NotEqual(TimeSpan.Zero, announced.TimeOfDay);
-        (await new GantryCommand(server.Folder).RunAsync(Ct, "--host", $"unix://{server.SocketPath}", "cron", "trigger", $"{stack}_endless", "--detach")).Expect(0);
-        await server.UntilAsync(async token => await server.Cluster.RunningAsync(stack, token) is [_], Eventually.WaitTimeout, "a run by hand is under way", Ct);
+        (
+            await new GantryCommand(server.Folder).RunAsync(
+                Ct,
+                "--host",
+                $"unix://{server.SocketPath}",
+                "cron",
+                "trigger",
+                $"{stack}_endless",
+                "--detach"
+            )
+        ).Expect(0);
+        await server.UntilAsync(
+            async token => await server.Cluster.RunningAsync(stack, token) is [_],
+            Eventually.WaitTimeout,
+            "a run by hand is under way",
+            Ct
+        );
         var byHand = Assert.Single(await server.Cluster.RunningAsync(stack, Ct));
         await server.TerminateAsync(Ct);
 
@@ -53,13 +68,30 @@ public sealed class MissedScheduleTests(LocalEngine engine)
         Assert.Equal(JobRunState.Skipped, (await RunAsync("never")).State);
         Assert.Equal(JobRunState.Cancelled, (await RunAsync("endless")).State);
         await server.UntilAsync(
-            async token => (await server.Cluster.RunningAsync(stack, token)).Where(c => c.Slot.Contains("endless", StringComparison.Ordinal)).ToList() is [var scheduled] && scheduled.Id != byHand.Id,
-            Eventually.WaitTimeout, "the run of the schedule has replaced the one by hand", Ct);
+            async token =>
+                (await server.Cluster.RunningAsync(stack, token))
+                    .Where(c => c.Slot.Contains("endless", StringComparison.Ordinal))
+                    .ToList()
+                    is [var scheduled]
+                && scheduled.Id != byHand.Id,
+            Eventually.WaitTimeout,
+            "the run of the schedule has replaced the one by hand",
+            Ct
+        );
         var spread = await RunAsync("spread", r => r.ScheduledFor == new DateTimeOffset(due.Date, TimeSpan.Zero));
         Assert.InRange(spread.CreatedAt, due, due + Eventually.WaitTimeout);
 
-        async Task<JobRun> RunAsync(string service, Func<JobRun, bool>? which = null) => (await Eventually.FindAsync(
-            async token => (await server.Api.RunsAsync($"{stack}_{service}", token)).FirstOrDefault(r => r.HasFinished && which?.Invoke(r) is not false),
-            Eventually.WaitTimeout, () => server.StoryAsync($"a run of {service} has finished"), Ct)).Found;
+        async Task<JobRun> RunAsync(string service, Func<JobRun, bool>? which = null) =>
+            (
+                await Eventually.FindAsync(
+                    async token =>
+                        (await server.Api.RunsAsync($"{stack}_{service}", token)).FirstOrDefault(r =>
+                            r.HasFinished && which?.Invoke(r) is not false
+                        ),
+                    Eventually.WaitTimeout,
+                    () => server.StoryAsync($"a run of {service} has finished"),
+                    Ct
+                )
+            ).Found;
     }
 }

@@ -20,12 +20,20 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         var stack = RandomStack.Named("kept");
         await _server.Api.DeployAsync(stack, Marking(), Ct);
         var (first, mark) = await MarkAsync(stack);
-        Assert.Contains($"dev.gantry.stack:{stack}", await IdentityAsync("volume", $"{stack}_data"), StringComparison.Ordinal);
+        Assert.Contains(
+            $"dev.gantry.stack:{stack}",
+            await IdentityAsync("volume", $"{stack}_data"),
+            StringComparison.Ordinal
+        );
 
         await GantryAsync("service", "update", "--force", "--detach", $"{stack}_main");
         var (second, markAfterUpdate) = await MarkAsync(stack, otherThan: first);
         await GantryAsync("stack", "rm", stack, "--yes");
-        await ListsAsync(stack, volume => volume.Contains("\"kept\":true", StringComparison.Ordinal), "its volume is listed as kept");
+        await ListsAsync(
+            stack,
+            volume => volume.Contains("\"kept\":true", StringComparison.Ordinal),
+            "its volume is listed as kept"
+        );
         Assert.Empty((await _server.Api.DeployAsync(stack, Marking(), Ct)).Warnings);
         var (_, markAfterRemoval) = await MarkAsync(stack, otherThan: second);
 
@@ -42,18 +50,36 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     {
         var stack = RandomStack.Named("rest");
         var (data, cache) = ($"{stack}_data", $"{stack}_cache");
-        await _server.DeployAndWaitAsync(stack, Composes.Shell("exec sleep 3600", "stop_signal: SIGKILL", "volumes: [data:/data, cache:/cache]") + "\nvolumes: {data: {}, cache: {}}", Ct);
+        await _server.DeployAndWaitAsync(
+            stack,
+            Composes.Shell("exec sleep 3600", "stop_signal: SIGKILL", "volumes: [data:/data, cache:/cache]")
+                + "\nvolumes: {data: {}, cache: {}}",
+            Ct
+        );
 
         await GantryAsync(1, "volume", "rm", data, "--yes");
         await GantryAsync("volume", "prune", "--yes");
         Assert.Equal((true, true), await ExistAsync());
 
         await GantryAsync("stack", "rm", stack, "--yes");
-        await ListsAsync(stack, volume => volume.Contains("\"kept\":true", StringComparison.Ordinal), "its volumes are listed as kept");
+        await ListsAsync(
+            stack,
+            volume => volume.Contains("\"kept\":true", StringComparison.Ordinal),
+            "its volumes are listed as kept"
+        );
         await GantryAsync("volume", "rm", data, "--yes");
         Assert.Equal((false, true), await ExistAsync());
 
-        var user = await HostTool.RunAsync(Ct, "docker", "create", "--network", "none", "-v", $"{cache}:/cache", "busybox:1.36");
+        var user = await HostTool.RunAsync(
+            Ct,
+            "docker",
+            "create",
+            "--network",
+            "none",
+            "-v",
+            $"{cache}:/cache",
+            "busybox:1.36"
+        );
         try
         {
             await GantryAsync("volume", "prune", "--yes");
@@ -67,7 +93,8 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         await GantryAsync("volume", "prune", "--yes");
         Assert.Equal((false, false), await ExistAsync());
 
-        async Task<(bool Data, bool Cache)> ExistAsync() => (await IdentityAsync("volume", data) is not null, await IdentityAsync("volume", cache) is not null);
+        async Task<(bool Data, bool Cache)> ExistAsync() =>
+            (await IdentityAsync("volume", data) is not null, await IdentityAsync("volume", cache) is not null);
     }
 
     [Fact]
@@ -82,18 +109,43 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
             var created = await IdentityAsync("volume", volume);
 
             // The worker tells with its next heartbeat what there is.
-            var used = $"volume {volume}: uses the existing volume on here, which was not created by Gantry and is never removed";
+            var used =
+                $"volume {volume}: uses the existing volume on here, which was not created by Gantry and is never removed";
             await _server.UntilAsync(
-                async _ => (await GantryAsync("plan", "-f", $"{stack}.yaml", stack)).Contains(used, StringComparison.Ordinal), Eventually.WaitTimeout, used, Ct);
+                async _ =>
+                    (await GantryAsync("plan", "-f", $"{stack}.yaml", stack)).Contains(used, StringComparison.Ordinal),
+                Eventually.WaitTimeout,
+                used,
+                Ct
+            );
             await GantryAsync("deploy", "-f", $"{stack}.yaml", "--detach", stack);
             var (_, mark) = await MarkAsync(stack);
             var stays = $"volume {volume}: exists on here and was not created by Gantry: kept with its data";
-            Assert.Contains(stays, await GantryAsync("stack", "rm", stack, "--volumes", "--dry-run"), StringComparison.Ordinal);
+            Assert.Contains(
+                stays,
+                await GantryAsync("stack", "rm", stack, "--volumes", "--dry-run"),
+                StringComparison.Ordinal
+            );
 
             await GantryAsync("stack", "rm", stack, "--volumes", "--yes");
 
             Assert.Equal(created, await IdentityAsync("volume", volume));
-            Assert.Equal(mark, await HostTool.RunAsync(Ct, "docker", "run", "--rm", "--network", "none", "-v", $"{volume}:/data", "busybox:1.36", "cat", "/data/mark"));
+            Assert.Equal(
+                mark,
+                await HostTool.RunAsync(
+                    Ct,
+                    "docker",
+                    "run",
+                    "--rm",
+                    "--network",
+                    "none",
+                    "-v",
+                    $"{volume}:/data",
+                    "busybox:1.36",
+                    "cat",
+                    "/data/mark"
+                )
+            );
         }
         finally
         {
@@ -110,12 +162,17 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         await HostTool.RunAsync(Ct, "docker", "volume", "create", volume);
         try
         {
-            await Task.WhenAll(_server.DeployAndWaitAsync(first, compose, Ct), _server.DeployAndWaitAsync(second, compose, Ct));
+            await Task.WhenAll(
+                _server.DeployAndWaitAsync(first, compose, Ct),
+                _server.DeployAndWaitAsync(second, compose, Ct)
+            );
             var (_, mark) = await MarkAsync(first);
             var (container, seen) = await MarkAsync(second);
             Assert.Equal(mark, seen);
             var users = await GantryAsync("volume", "inspect", volume);
-            Assert.All((string[])[first, second], stack => Assert.Contains($"{stack}_main", users, StringComparison.Ordinal));
+            Assert.All((string[])[first, second], stack =>
+                Assert.Contains($"{stack}_main", users, StringComparison.Ordinal)
+            );
 
             await GantryAsync("stack", "rm", first, "--volumes", "--yes");
             await GantryAsync(1, "volume", "rm", volume, "--yes");
@@ -144,7 +201,11 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
             var ended = await _server.DeployAndSeeAsync(stack, Composes.Sleeper(), Ct);
             await GantryAsync("stack", "rm", stack, "--yes");
 
-            Assert.Contains($"'{network}': a network with this name already exists, but was not created by Gantry. Remove it, or declare it as external in the compose file", ended.Reason, StringComparison.Ordinal);
+            Assert.Contains(
+                $"'{network}': a network with this name already exists, but was not created by Gantry. Remove it, or declare it as external in the compose file",
+                ended.Reason,
+                StringComparison.Ordinal
+            );
             Assert.Equal(created, await IdentityAsync("network", network));
         }
         finally
@@ -157,27 +218,51 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     private async Task<string> VolumesAsync(string stack)
     {
         using var list = JsonDocument.Parse(await _server.Api.GetTextAsync("/v1/volumes", Ct));
-        return string.Concat(list.RootElement.GetProperty("items").EnumerateArray().Where(v => v.GetProperty("name").GetString() == $"{stack}_data"));
+        return string.Concat(
+            list.RootElement.GetProperty("items")
+                .EnumerateArray()
+                .Where(v => v.GetProperty("name").GetString() == $"{stack}_data")
+        );
     }
 
     // A heartbeat that was on its way may know less than the stack's removal.
     private Task<TimeSpan> ListsAsync(string stack, Func<string, bool> claim, string message) =>
         _server.UntilAsync(async _ => claim(await VolumesAsync(stack)), Eventually.WaitTimeout, message, Ct);
 
-    private static string Marking() => Composes.Shell(Marks, "stop_signal: SIGKILL", "volumes: [data:/data]") + "\nvolumes:\n  data:\n";
+    private static string Marking() =>
+        Composes.Shell(Marks, "stop_signal: SIGKILL", "volumes: [data:/data]") + "\nvolumes:\n  data:\n";
 
     private Task<string> GantryAsync(params string[] words) => GantryAsync(0, words);
 
     private async Task<string> GantryAsync(int exitCode, params string[] words) =>
-        (await new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" }.RunAsync(Ct, words)).Expect(exitCode).Output;
+        (
+            await new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" }.RunAsync(
+                Ct,
+                words
+            )
+        )
+            .Expect(exitCode)
+            .Output;
 
     /// <returns>The container of the stack, and what it finds in its volume.</returns>
     private async Task<(string Container, string Mark)> MarkAsync(string stack, string? otherThan = null)
     {
         var (container, _) = await Eventually.FindAsync(
-            async token => await _server.Cluster.RunningAsync(stack, token) is [var only] && only.Id != otherThan ? only : null,
-            Eventually.WaitTimeout, () => _server.StoryAsync($"one new container of {stack} runs"), Ct);
-        var mark = await HostTool.RunAsync(Ct, "docker", "exec", container.Id, "sh", "-c", "until test -s /data/mark; do sleep 0.1; done; cat /data/mark");
+            async token =>
+                await _server.Cluster.RunningAsync(stack, token) is [var only] && only.Id != otherThan ? only : null,
+            Eventually.WaitTimeout,
+            () => _server.StoryAsync($"one new container of {stack} runs"),
+            Ct
+        );
+        var mark = await HostTool.RunAsync(
+            Ct,
+            "docker",
+            "exec",
+            container.Id,
+            "sh",
+            "-c",
+            "until test -s /data/mark; do sleep 0.1; done; cat /data/mark"
+        );
         return (container.Id, mark);
     }
 
@@ -185,7 +270,14 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     private static async Task<string?> IdentityAsync(string kind, string name)
     {
         var (exitCode, output, _) = await HostTool.TryRunAsync(
-            Ct, "docker", kind, "inspect", "-f", kind == "volume" ? "{{.Labels}}" : "{{.Id}}", name);
+            Ct,
+            "docker",
+            kind,
+            "inspect",
+            "-f",
+            kind == "volume" ? "{{.Labels}}" : "{{.Id}}",
+            name
+        );
         return exitCode == 0 ? output : null;
     }
 }

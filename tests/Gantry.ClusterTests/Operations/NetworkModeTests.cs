@@ -28,16 +28,32 @@ public sealed class NetworkModeTests(SharedServer shared) : IClassFixture<Shared
               none: {image: busybox:1.36, network_mode: none, command: [sleep, "3600"], stop_signal: SIGKILL}
               bridge: {image: busybox:1.36, network_mode: bridge, command: [sleep, "3600"], stop_signal: SIGKILL}
             """,
-            Ct);
+            Ct
+        );
 
         var containers = (await _server.Cluster.RunningAsync(stack, Ct)).ToDictionary(c => c.Slot, c => c.Id);
-        Assert.Equal(await HostTool.RunAsync(Ct, "readlink", "/proc/self/ns/net"), await InsideAsync("host", "readlink /proc/self/ns/net"));
+        Assert.Equal(
+            await HostTool.RunAsync(Ct, "readlink", "/proc/self/ns/net"),
+            await InsideAsync("host", "readlink /proc/self/ns/net")
+        );
         Assert.Equal("lo", await InsideAsync("none", "ls /sys/class/net"));
         Assert.Equal("eth0", await InsideAsync("bridge", "ls /sys/class/net | grep -v lo"));
         foreach (var mode in new[] { "host", "none", "bridge" })
-            Assert.Equal(mode, await HostTool.RunAsync(Ct, "docker", "inspect", "--format", "{{range $name, $_ := .NetworkSettings.Networks}}{{$name}}{{end}}", containers[$"{stack}_{mode}.1"]));
+            Assert.Equal(
+                mode,
+                await HostTool.RunAsync(
+                    Ct,
+                    "docker",
+                    "inspect",
+                    "--format",
+                    "{{range $name, $_ := .NetworkSettings.Networks}}{{$name}}{{end}}",
+                    containers[$"{stack}_{mode}.1"]
+                )
+            );
 
         async Task<string> InsideAsync(string service, string script) =>
-            (await HostTool.RunAsync(Ct, "docker", "exec", containers[$"{stack}_{service}.1"], "sh", "-c", script)).Trim();
+            (
+                await HostTool.RunAsync(Ct, "docker", "exec", containers[$"{stack}_{service}.1"], "sh", "-c", script)
+            ).Trim();
     }
 }

@@ -3,7 +3,10 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>A network whose file says which addresses it has, with IPv6: names still answer, at the address that the file gives the node.</summary>
+/// <summary>
+/// A network whose file says which addresses it has, with IPv6: names still answer, at the address that the file gives
+/// the node.
+/// </summary>
 public sealed class NetworkSubnetCalculatorTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const string Compose = """
@@ -48,7 +51,11 @@ public sealed class NetworkSubnetCalculatorTests(SharedServer shared) : IClassFi
 
         // Here nobody but the node's address on this network can answer names.
         var other = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct), c => c.Slot == $"{stack}_other.1").Id;
-        Assert.Contains("via 10.211.77.254", await HostTool.RunAsync(Ct, "docker", "exec", other, "ip", "route", "get", "192.0.2.1"), StringComparison.Ordinal);
+        Assert.Contains(
+            "via 10.211.77.254",
+            await HostTool.RunAsync(Ct, "docker", "exec", other, "ip", "route", "get", "192.0.2.1"),
+            StringComparison.Ordinal
+        );
         await HostTool.RunAsync(Ct, "docker", "exec", other, "ping", "-c", "1", "-W", "5", "main");
         await HostTool.RunAsync(Ct, "docker", "exec", other, "ping", "-c", "1", "-W", "5", "fd77:1:2:3::9");
 

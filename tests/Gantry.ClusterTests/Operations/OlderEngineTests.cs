@@ -18,19 +18,37 @@ public sealed class OlderEngineTests(SharedServer shared) : IClassFixture<Shared
         var stack = RandomStack.Named("older");
         await File.WriteAllTextAsync(
             Path.Combine(_server.Folder, $"{stack}.yaml"),
-            Composes.Shell("exec sleep 3600", "stop_signal: SIGKILL", "healthcheck: {test: 'true', interval: 1s, start_period: 5s, start_interval: 500ms}"),
-            Ct);
+            Composes.Shell(
+                "exec sleep 3600",
+                "stop_signal: SIGKILL",
+                "healthcheck: {test: 'true', interval: 1s, start_period: 5s, start_interval: 500ms}"
+            ),
+            Ct
+        );
 
         var strict = await RunAsync("deploy", "--strict", "-f", $"{stack}.yaml", stack);
         var deployed = (await RunAsync("deploy", "-f", $"{stack}.yaml", stack)).Expect(0);
 
-        var warning = $"healthcheck.start_interval needs Docker API 1.44 (Docker Engine 25.0) and is ignored on older nodes (here has {version})";
+        var warning =
+            $"healthcheck.start_interval needs Docker API 1.44 (Docker Engine 25.0) and is ignored on older nodes (here has {version})";
         Assert.Equal(isOlder, strict.ExitCode != 0);
         Assert.Equal(isOlder, strict.Errors.Contains(warning, StringComparison.Ordinal));
         Assert.Equal(isOlder, deployed.Errors.Contains(warning, StringComparison.Ordinal));
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "it is healthy", Ct);
+        await _server.UntilAsync(
+            token => _server.IsInServiceAsync(stack, token),
+            Eventually.WaitTimeout,
+            "it is healthy",
+            Ct
+        );
         var container = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct)).Id;
-        var check = await HostTool.RunAsync(Ct, "docker", "inspect", "--format", "{{json .Config.Healthcheck}}", container);
+        var check = await HostTool.RunAsync(
+            Ct,
+            "docker",
+            "inspect",
+            "--format",
+            "{{json .Config.Healthcheck}}",
+            container
+        );
         Assert.Contains("\"Interval\":1000000000", check, StringComparison.Ordinal);
         Assert.Equal(isOlder, !check.Contains("StartInterval", StringComparison.Ordinal));
     }

@@ -26,7 +26,11 @@ public sealed class OtherMachineTests : IAsyncLifetime
     [Fact]
     public async Task A_task_elsewhere_is_asked_as_one_here_and_what_is_missing_of_a_machine_that_is_cut_off_is_named()
     {
-        await _cluster.Server.DeployAndWaitAsync(_stack, Composes.Shell("echo works; exec sleep 3600", "stop_signal: SIGKILL", "deploy: {replicas: 3}"), Ct);
+        await _cluster.Server.DeployAndWaitAsync(
+            _stack,
+            Composes.Shell("echo works; exec sleep 3600", "stop_signal: SIGKILL", "deploy: {replicas: 3}"),
+            Ct
+        );
         var tasks = await _cluster.Server.Api.TasksAsync(_stack, all: false, Ct);
         Assert.Equal(["m1", "m2", "m3"], tasks.Select(t => t.Node).Order());
         var there = tasks.Single(t => t.Node == "m2").Name;
@@ -43,14 +47,23 @@ public sealed class OtherMachineTests : IAsyncLifetime
         // Nobody knows yet that it is away.
         Assert.Equal(["m1", "m3"], await UsedOnAsync(exitCode: 12));
         await Eventually.HoldsAsync(
-            async token => (await _cluster.NodesAsync(token))?["m2"] == NodeState.Down, Eventually.WaitTimeout, () => _cluster.StoryAsync("m2 is down"), Ct);
+            async token => (await _cluster.NodesAsync(token))?["m2"] == NodeState.Down,
+            Eventually.WaitTimeout,
+            () => _cluster.StoryAsync("m2 is down"),
+            Ct
+        );
         var logs = await RunAsync("logs", _stack);
         Assert.True(Lines(logs, exitCode: 12) >= 2, logs.Output);
         Assert.StartsWith($"error: Some logs of {there} are missing: Node m2, ", logs.Errors, StringComparison.Ordinal);
 
         // Once another task has its slot nothing of what runs is missing.
         await Eventually.HoldsAsync(
-            async token => (await _cluster.Server.Api.TasksAsync(_stack, all: false, token)).Count(t => t.InService) == 3, Eventually.WaitTimeout, () => _cluster.StoryAsync("all slots are filled again"), Ct);
+            async token =>
+                (await _cluster.Server.Api.TasksAsync(_stack, all: false, token)).Count(t => t.InService) == 3,
+            Eventually.WaitTimeout,
+            () => _cluster.StoryAsync("all slots are filled again"),
+            Ct
+        );
         Assert.Equal(["m1", "m3"], (await UsedOnAsync(exitCode: 0)).Distinct());
     }
 
@@ -68,5 +81,8 @@ public sealed class OtherMachineTests : IAsyncLifetime
     }
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
-        new GantryCommand(_home.FullName) { Input = "typed\n" }.RunAsync(Ct, ["--host", $"unix://{_cluster.Server.SocketPath}", .. args]);
+        new GantryCommand(_home.FullName) { Input = "typed\n" }.RunAsync(
+            Ct,
+            ["--host", $"unix://{_cluster.Server.SocketPath}", .. args]
+        );
 }

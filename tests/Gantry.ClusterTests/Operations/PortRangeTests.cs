@@ -15,7 +15,10 @@ public sealed class PortRangeTests(SharedServer shared) : IClassFixture<SharedSe
         var stack = RandomStack.Named("range");
         var port = Ports.Free();
         var compose = Composes.Shell(
-            "mkdir /www; echo here > /www/index.html; exec httpd -f -p 80 -h /www", "stop_signal: SIGKILL", $"ports: ['127.0.0.1:{port}-{Math.Min(port + 9, 65_535)}:80']");
+            "mkdir /www; echo here > /www/index.html; exec httpd -f -p 80 -h /www",
+            "stop_signal: SIGKILL",
+            $"ports: ['127.0.0.1:{port}-{Math.Min(port + 9, 65_535)}:80']"
+        );
 
         await _server.DeployAndWaitAsync(stack, compose, Ct);
 

@@ -34,7 +34,9 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
     {
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await RunAsync("stack", "rm", _stack, "--yes");
-        foreach (var container in (await Server.Cluster.ContainersAsync(timeoutCts.Token)).Where(c => c.Stack == _stack))
+        foreach (
+            var container in (await Server.Cluster.ContainersAsync(timeoutCts.Token)).Where(c => c.Stack == _stack)
+        )
             await HostTool.TryRunAsync(timeoutCts.Token, "docker", "rm", "-f", container.Id);
         foreach (var tag in (string[])["v1", "v2"])
             await HostTool.TryRunAsync(timeoutCts.Token, "docker", "image", "rm", Image(tag));
@@ -60,13 +62,28 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
 
         var container = (await Server.Cluster.RunningAsync(_stack, Ct)).Single();
         AssertUnreadable("docker inspect", await HostTool.RunAsync(Ct, "docker", "inspect", container.Id, Image("v1")));
-        foreach (var path in (string[])["/v1/registries", $"/v1/stacks/{_stack}", "/v1/services", "/v1/tasks?all=true", "/v1/deployments", "/v1/events", "/v1/nodes"])
+        foreach (
+            var path in (string[])
+                [
+                    "/v1/registries",
+                    $"/v1/stacks/{_stack}",
+                    "/v1/services",
+                    "/v1/tasks?all=true",
+                    "/v1/deployments",
+                    "/v1/events",
+                    "/v1/nodes",
+                ]
+        )
             AssertUnreadable(path, await Server.Api.GetTextAsync(path, Ct));
         AssertUnreadable("the log", Server.Log);
         Assert.Equal("", await HoldersOfPasswordAsync(Server.DataDirectory));
 
         (await RunAsync("registry", "rm", _registry.Host)).Expect(0);
-        Assert.DoesNotContain(_registry.Host, (await RunAsync("registry", "ls")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            _registry.Host,
+            (await RunAsync("registry", "ls")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         (await RunAsync("registry", "rm", _registry.Host)).Expect(NotFound);
     }
 
@@ -77,7 +94,11 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
 
         Assert.Contains($"rejected the login of {User}", rejected.Errors, StringComparison.Ordinal);
         Assert.DoesNotContain("a-wrong-guess", rejected.Errors + Server.Log, StringComparison.Ordinal);
-        Assert.DoesNotContain(_registry.Host, (await RunAsync("registry", "ls")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            _registry.Host,
+            (await RunAsync("registry", "ls")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -93,10 +114,16 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         // A deploy brings along what docker's own configuration knows, and that is out of date.
         var stale = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:an-old-one"));
         var configuration = Directory.CreateDirectory(Path.Combine(Home, "stale")).FullName;
-        await File.WriteAllTextAsync(Path.Combine(configuration, "config.json"), $$"""{"auths": {"{{_registry.Host}}": {"auth": "{{stale}}"} } }""", Ct);
+        await File.WriteAllTextAsync(
+            Path.Combine(configuration, "config.json"),
+            $$"""{"auths": {"{{_registry.Host}}": {"auth": "{{stale}}"} } }""",
+            Ct
+        );
         await WriteComposeAsync("v2");
         var command = new GantryCommand(Home) { ["DOCKER_CONFIG"] = configuration };
-        var failed = (await command.RunAsync(Ct, "deploy", _stack, "--yes", "--host", $"unix://{Server.SocketPath}")).Expect(DeploymentFailed);
+        var failed = (
+            await command.RunAsync(Ct, "deploy", _stack, "--yes", "--host", $"unix://{Server.SocketPath}")
+        ).Expect(DeploymentFailed);
 
         var task = await Server.TaskAsync(_stack, t => t.Revision == 2 && t.State == "failed", Ct);
         Assert.Contains("unauthorized", task.Observed.Message, StringComparison.Ordinal);
@@ -108,16 +135,28 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
 
     private string Image(string tag) => $"{_registry.Host}/team/app:{tag}";
 
-    private Task<CommandOutcome> LoginAsync(string password) => new GantryCommand(Home) { Input = password + "\n" }.RunAsync(
-        Ct, "registry", "login", _registry.Host, "-u", User, "--password-stdin", "--host", $"unix://{Server.SocketPath}");
+    private Task<CommandOutcome> LoginAsync(string password) =>
+        new GantryCommand(Home) { Input = password + "\n" }.RunAsync(
+            Ct,
+            "registry",
+            "login",
+            _registry.Host,
+            "-u",
+            User,
+            "--password-stdin",
+            "--host",
+            $"unix://{Server.SocketPath}"
+        );
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
         new GantryCommand(Home).RunAsync(CancellationToken.None, [.. args, "--host", $"unix://{Server.SocketPath}"]);
 
-    private Task WriteComposeAsync(string tag) => File.WriteAllTextAsync(
-        Path.Combine(Home, "compose.yaml"),
-        Composes.Sleeper().Replace("busybox:1.36", Image(tag), StringComparison.Ordinal),
-        Ct);
+    private Task WriteComposeAsync(string tag) =>
+        File.WriteAllTextAsync(
+            Path.Combine(Home, "compose.yaml"),
+            Composes.Sleeper().Replace("busybox:1.36", Image(tag), StringComparison.Ordinal),
+            Ct
+        );
 
     private async Task<bool> SeePullAsync(CancellationToken seeing)
     {
@@ -139,14 +178,19 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
     // By another program: the server holds locks that only .NET heeds.
     private async Task<string> HoldersOfPasswordAsync(string folder)
     {
-        var (_, holders, errors) = await HostTool.TryRunAsync(Ct, ["grep", "-rlaF", .. Forms.SelectMany(f => (string[])["-e", f]), folder]);
+        var (_, holders, errors) = await HostTool.TryRunAsync(
+            Ct,
+            ["grep", "-rlaF", .. Forms.SelectMany(f => (string[])["-e", f]), folder]
+        );
         Assert.Equal("", errors);
         return holders;
     }
 
     private void AssertUnreadable(string place, string text)
     {
-        Assert.All(Forms, form => Assert.False(text.Contains(form, StringComparison.Ordinal), $"The password can be read in {place}."));
+        Assert.All(Forms, form =>
+            Assert.False(text.Contains(form, StringComparison.Ordinal), $"The password can be read in {place}.")
+        );
     }
 
     private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text)).TrimEnd('=');

@@ -7,7 +7,10 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>S31: who may only deploy cannot choose where nodes send requests, and a registry's name is judged by the address that it has on the node.</summary>
+/// <summary>
+/// S31: who may only deploy cannot choose where nodes send requests, and a registry's name is judged by the address
+/// that it has on the node.
+/// </summary>
 public sealed class RegistryAddressTests(LocalEngine engine)
 {
     private const int DeploymentFailed = 4;
@@ -17,7 +20,10 @@ public sealed class RegistryAddressTests(LocalEngine engine)
     [Fact]
     public async Task A_deployer_gets_no_connection_to_a_program_on_the_node_neither_as_a_registry_nor_by_one_of_their_own()
     {
-        await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.Address.SocketPath), Ct);
+        await using var server = await ServerProcess.StartAsync(
+            new ServerPlace(engine.Engine, engine.Address.SocketPath),
+            Ct
+        );
         await server.UntilItsNodeIsReadyAsync(Ct);
         using var program = TcpListener.Create(0);
         program.Start();
@@ -27,8 +33,14 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         var compose = Path.Combine(server.Folder, "compose.yaml");
 
         // The node's own check lets the machine's name pass.
-        foreach (var host in (string[])["127.0.0.1", "0.0.0.0", "2130706433", "0x7f000001", "localhost", Dns.GetHostName()])
-            Assert.Contains($"--allow-add 'image.registry={host}:{port}'", (await PlanAsync(deployer, host)).Errors, StringComparison.Ordinal);
+        foreach (
+            var host in (string[])["127.0.0.1", "0.0.0.0", "2130706433", "0x7f000001", "localhost", Dns.GetHostName()]
+        )
+            Assert.Contains(
+                $"--allow-add 'image.registry={host}:{port}'",
+                (await PlanAsync(deployer, host)).Errors,
+                StringComparison.Ordinal
+            );
         Assert.False(program.Pending());
 
         var allowed = PlanAsync(admin, "127.0.0.1");
@@ -50,13 +62,36 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         await using var names = new OneNameServer(resolver, "registry.test", IPAddress.Loopback);
         var files = Directory.CreateTempSubdirectory("gc-names-");
         await File.WriteAllTextAsync(Path.Combine(files.FullName, "resolv.conf"), $"nameserver {resolver}\n", Ct);
-        await File.WriteAllTextAsync(Path.Combine(files.FullName, "hosts"), $"127.0.0.1 localhost alias.test\n127.0.1.1\tchosen.test {Dns.GetHostName()} # no localhost\n169.254.1.1 provider.test\n", Ct);
-        string[] withTheseFiles = ["unshare", "--mount", "sh", "-ec", $"for file in resolv.conf hosts; do mount --bind {files.FullName}/$file /etc/$file; done; exec \"$@\"", "sh"];
-        await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.Address.SocketPath) { Tracer = withTheseFiles }, Ct);
+        await File.WriteAllTextAsync(
+            Path.Combine(files.FullName, "hosts"),
+            $"127.0.0.1 localhost alias.test\n127.0.1.1\tchosen.test {Dns.GetHostName()} # no localhost\n169.254.1.1 provider.test\n",
+            Ct
+        );
+        string[] withTheseFiles =
+        [
+            "unshare",
+            "--mount",
+            "sh",
+            "-ec",
+            $"for file in resolv.conf hosts; do mount --bind {files.FullName}/$file /etc/$file; done; exec \"$@\"",
+            "sh",
+        ];
+        await using var server = await ServerProcess.StartAsync(
+            new ServerPlace(engine.Engine, engine.Address.SocketPath) { Tracer = withTheseFiles },
+            Ct
+        );
         await server.UntilItsNodeIsReadyAsync(Ct);
-        var command = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}", Input = "a password" };
+        var command = new GantryCommand(server.Folder)
+        {
+            ["GANTRY_HOST"] = $"unix://{server.SocketPath}",
+            Input = "a password",
+        };
 
-        Assert.Contains("resolves to this node's loopback", await LoginAsync("registry.test"), StringComparison.Ordinal);
+        Assert.Contains(
+            "resolves to this node's loopback",
+            await LoginAsync("registry.test"),
+            StringComparison.Ordinal
+        );
         Assert.Contains("resolves to this node's loopback", await LoginAsync("alias.test"), StringComparison.Ordinal);
         Assert.Contains("link-local", await LoginAsync("provider.test"), StringComparison.Ordinal);
         Assert.Contains("https://chosen.test:5000/v2/", await LoginAsync("chosen.test"), StringComparison.Ordinal);
@@ -64,32 +99,57 @@ public sealed class RegistryAddressTests(LocalEngine engine)
 
         var compose = Path.Combine(files.FullName, "compose.yaml");
         await File.WriteAllTextAsync(compose, "services: {web: {image: 'registry.test:5000/app:1'}}", Ct);
-        var deploy = (await command.RunAsync(Ct, "deploy", RandomStack.Named("names"), "-f", compose, "--yes")).Expect(DeploymentFailed);
+        var deploy = (await command.RunAsync(Ct, "deploy", RandomStack.Named("names"), "-f", compose, "--yes")).Expect(
+            DeploymentFailed
+        );
         Assert.Contains("resolves to this node's loopback", deploy.Output + deploy.Errors, StringComparison.Ordinal);
         files.Delete(recursive: true);
 
-        async Task<string> LoginAsync(string name) => (await command.RunAsync(Ct, "registry", "login", $"{name}:5000", "-u", "ana", "--password-stdin")).Errors;
+        async Task<string> LoginAsync(string name) =>
+            (await command.RunAsync(Ct, "registry", "login", $"{name}:5000", "-u", "ana", "--password-stdin")).Errors;
     }
 
     [Fact]
     public async Task A_deployers_registry_is_never_asked_so_it_can_neither_redirect_the_engine_nor_change_its_address()
     {
-        await using var server = await ServerProcess.StartAsync(new ServerPlace(engine.Engine, engine.Address.SocketPath), Ct);
+        await using var server = await ServerProcess.StartAsync(
+            new ServerPlace(engine.Engine, engine.Address.SocketPath),
+            Ct
+        );
         await server.UntilItsNodeIsReadyAsync(Ct);
         using var program = new TcpListener(IPAddress.Loopback, 0);
         using var registry = TcpListener.Create(0);
         program.Start();
         registry.Start();
         var compose = Path.Combine(server.Folder, "compose.yaml");
-        await File.WriteAllTextAsync(compose, $"services: {{web: {{image: '{Dns.GetHostName()}:{((IPEndPoint)registry.LocalEndpoint).Port}/app:1'}}}}", Ct);
+        await File.WriteAllTextAsync(
+            compose,
+            $"services: {{web: {{image: '{Dns.GetHostName()}:{((IPEndPoint)registry.LocalEndpoint).Port}/app:1'}}}}",
+            Ct
+        );
         string[] plan = ["deploy", "asked", "-f", compose, "--dry-run", "--resolve-image", "always"];
 
-        Assert.Contains("--allow-add 'image.registry=", (await (await server.DeployerAsync(Ct)).RunAsync(Ct, plan)).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "--allow-add 'image.registry=",
+            (await (await server.DeployerAsync(Ct)).RunAsync(Ct, plan)).Errors,
+            StringComparison.Ordinal
+        );
         Assert.False(registry.Pending() || program.Pending());
 
         // That is what the rule is for: the engine follows a registry that an operator has named.
-        await File.WriteAllTextAsync(compose, (await File.ReadAllTextAsync(compose, Ct)).Replace(Dns.GetHostName(), "127.0.0.1", StringComparison.Ordinal), Ct);
-        var allowed = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" }.RunAsync(Ct, plan);
+        await File.WriteAllTextAsync(
+            compose,
+            (await File.ReadAllTextAsync(compose, Ct)).Replace(
+                Dns.GetHostName(),
+                "127.0.0.1",
+                StringComparison.Ordinal
+            ),
+            Ct
+        );
+        var allowed = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" }.RunAsync(
+            Ct,
+            plan
+        );
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var redirecting = RedirectAsync(stopCts.Token);
         (await program.AcceptSocketAsync(Ct).AsTask().WaitAsync(Eventually.WaitTimeout, Ct)).Dispose();
@@ -105,7 +165,12 @@ public sealed class RegistryAddressTests(LocalEngine engine)
             {
                 using var asking = await registry.AcceptSocketAsync(ct);
                 await asking.ReceiveAsync(new byte[8192], ct);
-                await asking.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 307 Temporary Redirect\r\nLocation: http://{program.LocalEndpoint}/\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"), ct);
+                await asking.SendAsync(
+                    Encoding.ASCII.GetBytes(
+                        $"HTTP/1.1 307 Temporary Redirect\r\nLocation: http://{program.LocalEndpoint}/\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+                    ),
+                    ct
+                );
             }
         }
     }

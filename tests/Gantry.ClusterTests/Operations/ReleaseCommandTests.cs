@@ -23,9 +23,18 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
 
         (await RunAsync("deployment", "pause", _project.Name)).Expect(0);
 
-        Assert.Contains("paused", (await RunAsync("deployment", "watch", _project.Name)).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "paused",
+            (await RunAsync("deployment", "watch", _project.Name)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         (await RunAsync("service", "scale", $"{Web}=4")).Expect(0);
-        await shared.Process.UntilAsync(async token => (await _project.RunningAsync(token)).Contains("4 v1"), Eventually.WaitTimeout, "the further task is there, and old", Ct);
+        await shared.Process.UntilAsync(
+            async token => (await _project.RunningAsync(token)).Contains("4 v1"),
+            Eventually.WaitTimeout,
+            "the further task is there, and old",
+            Ct
+        );
         Assert.Contains("3 v1", await _project.RunningAsync(Ct));
 
         (await RunAsync("deployment", "resume", _project.Name)).Expect(0);
@@ -43,7 +52,12 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
         (await _project.DeployAsync(Compose("v1"))).Expect(0);
         var before = await _project.ContainersAsync(Ct);
         (await _project.DeployAsync(Compose("v2"), "--detach")).Expect(0);
-        await shared.Process.UntilAsync(async token => (await _project.RunningAsync(token)).Contains("1 v2"), Eventually.WaitTimeout, "the rollout has begun", Ct);
+        await shared.Process.UntilAsync(
+            async token => (await _project.RunningAsync(token)).Contains("1 v2"),
+            Eventually.WaitTimeout,
+            "the rollout has begun",
+            Ct
+        );
 
         (await RunAsync("deployment", "abort", _project.Name)).Expect(0);
 
@@ -66,23 +80,29 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
 
         (await _project.DeployAsync(Compose("v2", "parallelism: 0"), "--message", "ticket 4711")).Expect(0);
         Assert.Equal(["1 v2", "2 v2", "3 v2"], await _project.RunningAsync(Ct));
-        Assert.Equal("service web: environment: ~VERSION", (await RunAsync("stack", "diff", _project.Name)).Expect(0).Output.Trim());
+        Assert.Equal(
+            "service web: environment: ~VERSION",
+            (await RunAsync("stack", "diff", _project.Name)).Expect(0).Output.Trim()
+        );
         var history = (await RunAsync("stack", "history", _project.Name)).Expect(0).Output.Trim().Split('\n');
         Assert.Equal(["REVISION", "2", "1"], history.Select(line => line.Split(' ')[0]));
         Assert.Contains("succeeded   ticket 4711", history[1], StringComparison.Ordinal);
     }
 
-    /// <param name="update">Of <c>update_config</c>. By default a command comes in time before the second task is replaced.</param>
-    private static string Compose(string version, string update = "delay: 3s") => $$$"""
-        services:
-          web:
-            image: busybox:1.36
-            command: sleep infinity
-            stop_signal: SIGKILL
-            environment: {VERSION: {{{version}}}}
-            healthcheck: {test: "true", interval: 500ms, timeout: 30s}
-            deploy: {replicas: 3, update_config: {{{{update}}}}}
-        """;
+    /// <param name="update">
+    /// Of <c>update_config</c>. By default a command comes in time before the second task is replaced.
+    /// </param>
+    private static string Compose(string version, string update = "delay: 3s") =>
+        $$$"""
+            services:
+              web:
+                image: busybox:1.36
+                command: sleep infinity
+                stop_signal: SIGKILL
+                environment: {VERSION: {{{version}}}}
+                healthcheck: {test: "true", interval: 500ms, timeout: 30s}
+                deploy: {replicas: 3, update_config: {{{{update}}}}}
+            """;
 
     private Task<CommandOutcome> RunAsync(params string[] args) => _project.RunAsync(args);
 }

@@ -21,27 +21,45 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
     [Fact]
     public async Task A_pre_deploy_command_runs_once_before_any_task_is_replaced_and_gives_the_release_up_when_it_fails()
     {
-        static string Version(string version) => $$$"""
-            services:
-              web:
-                image: busybox:1.36
-                command: [sh, -c, "echo start $$VERSION >> /log/all; exec sleep infinity"]
-                stop_signal: SIGKILL
-                environment: {VERSION: {{{version}}}}
-                healthcheck: {test: "true", interval: 500ms, timeout: 30s}
-                volumes: [log:/log]
-                deploy: {replicas: 2}
-                x-gantry: {release: {pre_deploy: [sh, -c, "echo migrate $$VERSION >> /log/all; test $$VERSION != bad"]}}
-            volumes: {log: {}}
-            """;
+        static string Version(string version) =>
+            $$$"""
+                services:
+                  web:
+                    image: busybox:1.36
+                    command: [sh, -c, "echo start $$VERSION >> /log/all; exec sleep infinity"]
+                    stop_signal: SIGKILL
+                    environment: {VERSION: {{{version}}}}
+                    healthcheck: {test: "true", interval: 500ms, timeout: 30s}
+                    volumes: [log:/log]
+                    deploy: {replicas: 2}
+                    x-gantry: {release: {pre_deploy: [sh, -c, "echo migrate $$VERSION >> /log/all; test $$VERSION != bad"]}}
+                volumes: {log: {}}
+                """;
         (await _project.DeployAsync(Version("v1"))).Expect(0);
         (await _project.DeployAsync(Version("v2"))).Expect(0);
 
         var failed = (await _project.DeployAsync(Version("bad"))).Expect(4);
 
-        Assert.Contains($"{_project.Name}_web-pre-deploy.1 failed: Exited with code 1.", failed.Errors, StringComparison.Ordinal);
-        Assert.Contains("\"exitCode\": 1", (await _project.RunAsync("deployment", "inspect", _project.Name)).Expect(0).Output, StringComparison.Ordinal);
-        List<string> story = ["migrate v1", "start v1", "start v1", "migrate v2", "start v2", "start v2", "migrate bad"];
+        Assert.Contains(
+            $"{_project.Name}_web-pre-deploy.1 failed: Exited with code 1.",
+            failed.Errors,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "\"exitCode\": 1",
+            (await _project.RunAsync("deployment", "inspect", _project.Name)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
+        List<string> story =
+        [
+            "migrate v1",
+            "start v1",
+            "start v1",
+            "migrate v2",
+            "start v2",
+            "start v2",
+            "migrate bad",
+        ];
         Assert.Equal(story, await LogAsync());
 
         // The version that goes on needs no migration of the one that was given up.
@@ -56,30 +74,40 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
         // An engine that lacks a capability itself can run nothing privileged.
         var isPrivileged = EngineKeyStack.IsMet(EngineNeed.EveryCapability);
         var hook = $"by 0:7 in /etc with {(isPrivileged ? 1 : 0)}";
-        string Version(string version) => $$$"""
-            services:
-              web:
-                image: busybox:1.36
-                command: [sh, -c, "trap 'echo signal $$VERSION >> /log/all; exit' TERM; while :; do sleep 0.1; done"]
-                environment: {VERSION: {{{version}}}}
-                volumes: [log:/log]
-                post_start: [{command: [sh, -c, "echo post_start $$VERSION >> /log/all; echo no database; test $$VERSION != bad"]}]
-                pre_stop:
-                  - command: [sh, -c, "echo pre_stop $$VERSION by $$(id -u):$$(id -g) in $$(pwd) $$WITH $$(grep -c 'CapEff.*ffffffff' /proc/self/status) >> /log/all"]
-                    user: "0:7"
-                    working_dir: /etc
-                    environment: {WITH: with}
-                    privileged: {{{(isPrivileged ? "true" : "false")}}}
-                deploy: {replicas: 2, update_config: {order: start-first}}
-            volumes: {log: {}}
-            """;
+        string Version(string version) =>
+            $$$"""
+                services:
+                  web:
+                    image: busybox:1.36
+                    command: [sh, -c, "trap 'echo signal $$VERSION >> /log/all; exit' TERM; while :; do sleep 0.1; done"]
+                    environment: {VERSION: {{{version}}}}
+                    volumes: [log:/log]
+                    post_start: [{command: [sh, -c, "echo post_start $$VERSION >> /log/all; echo no database; test $$VERSION != bad"]}]
+                    pre_stop:
+                      - command: [sh, -c, "echo pre_stop $$VERSION by $$(id -u):$$(id -g) in $$(pwd) $$WITH $$(grep -c 'CapEff.*ffffffff' /proc/self/status) >> /log/all"]
+                        user: "0:7"
+                        working_dir: /etc
+                        environment: {WITH: with}
+                        privileged: {{{(isPrivileged ? "true" : "false")}}}
+                    deploy: {replicas: 2, update_config: {order: start-first}}
+                volumes: {log: {}}
+                """;
         (await _project.DeployAsync(Version("v1"))).Expect(0);
 
         var failed = (await _project.DeployAsync(Version("bad"))).Expect(4);
 
-        Assert.Contains("failed: Exit code 1: no database. The update was rolled back.", failed.Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "failed: Exit code 1: no database. The update was rolled back.",
+            failed.Errors,
+            StringComparison.Ordinal
+        );
         List<string> story = ["post_start v1", "post_start v1", "post_start bad", $"pre_stop bad {hook}", "signal bad"];
-        await shared.Process.UntilAsync(async _ => story.SequenceEqual(await LogAsync()), Eventually.WaitTimeout, "the failed container is stopped", Ct);
+        await shared.Process.UntilAsync(
+            async _ => story.SequenceEqual(await LogAsync()),
+            Eventually.WaitTimeout,
+            "the failed container is stopped",
+            Ct
+        );
 
         (await _project.RunAsync("service", "scale", $"{_project.Name}_web=1")).Expect(0);
         story.AddRange([$"pre_stop v1 {hook}", "signal v1"]);
@@ -95,14 +123,14 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
     {
         var ports = Ports.Free(3);
         var services = Drains.Zip(ports, (drain, port) => $$$"""
-              s{{{drain}}}:
-                image: busybox:1.36
-                command: nc -ll -p 8080 -e cat
-                stop_signal: SIGKILL
-                environment: {VERSION: {{{drain}}}}
-                ports: ["127.0.0.1:{{{port}}}:8080"]
-                x-gantry: {release: {drain: {{{drain}}}}}
-            """);
+                  s{{{drain}}}:
+                    image: busybox:1.36
+                    command: nc -ll -p 8080 -e cat
+                    stop_signal: SIGKILL
+                    environment: {VERSION: {{{drain}}}}
+                    ports: ["127.0.0.1:{{{port}}}:8080"]
+                    x-gantry: {release: {drain: {{{drain}}}}}
+                """);
         (await _project.DeployAsync($"services:\n{string.Join('\n', services)}")).Expect(0);
         var clients = new List<TcpClient>();
         try
@@ -114,15 +142,32 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
                 Assert.True(await IsServedAsync(clients[^1]));
             }
 
-            (await _project.RunAsync(["service", "scale", "--detach", .. Drains.Select(drain => $"{_project.Name}_s{drain}=0")])).Expect(0);
+            (
+                await _project.RunAsync([
+                    "service",
+                    "scale",
+                    "--detach",
+                    .. Drains.Select(drain => $"{_project.Name}_s{drain}=0"),
+                ])
+            ).Expect(0);
 
-            await shared.Process.UntilAsync(async token => (await _project.RunningAsync(token)).SequenceEqual(["1 10m"]), Eventually.WaitTimeout, "two of the tasks have been stopped", Ct);
+            await shared.Process.UntilAsync(
+                async token => (await _project.RunningAsync(token)).SequenceEqual(["1 10m"]),
+                Eventually.WaitTimeout,
+                "two of the tasks have been stopped",
+                Ct
+            );
             var ends = (await _project.ContainersAsync(Ct)).ToDictionary(c => c.Version, c => c.EndedAt);
             Assert.True(ends["2s"] - ends["0s"] >= TimeSpan.FromSeconds(1), $"{ends["0s"]:O} {ends["2s"]:O}");
             Assert.True(await IsServedAsync(clients[2]));
 
             clients[2].Close();
-            await shared.Process.UntilAsync(async token => await _project.RunningAsync(token) is [], Eventually.WaitTimeout, "the last task has nobody left to serve", Ct);
+            await shared.Process.UntilAsync(
+                async token => await _project.RunningAsync(token) is [],
+                Eventually.WaitTimeout,
+                "the last task has nobody left to serve",
+                Ct
+            );
         }
         finally
         {
@@ -140,5 +185,21 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
     }
 
     private async Task<string[]> LogAsync() =>
-        (await HostTool.RunAsync(Ct, "docker", "run", "--rm", "--network", "none", "--volume", $"{_project.Name}_log:/log", "busybox:1.36", "cat", "/log/all")).Trim().Split('\n');
+        (
+            await HostTool.RunAsync(
+                Ct,
+                "docker",
+                "run",
+                "--rm",
+                "--network",
+                "none",
+                "--volume",
+                $"{_project.Name}_log:/log",
+                "busybox:1.36",
+                "cat",
+                "/log/all"
+            )
+        )
+            .Trim()
+            .Split('\n');
 }

@@ -5,7 +5,10 @@ using Gantry.Model.Api;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>How new versions replace old ones on a real engine, as <c>update_config</c>, <c>rollback_config</c> and <c>x-gantry.release</c> say.</summary>
+/// <summary>
+/// How new versions replace old ones on a real engine, as <c>update_config</c>, <c>rollback_config</c> and
+/// <c>x-gantry.release</c> say.
+/// </summary>
 public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly StackProject _project = new(shared.Process, "strategy");
@@ -19,13 +22,18 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
     [Fact]
     public async Task A_canary_stops_at_each_step_until_it_is_promoted_or_its_pause_is_over()
     {
-        const string Canary = "x-gantry: {release: {strategy: canary, steps: [{percent: 30}, {percent: 60, pause: 1s}]}}";
+        const string Canary =
+            "x-gantry: {release: {strategy: canary, steps: [{percent: 30}, {percent: 60, pause: 1s}]}}";
         (await _project.DeployAsync(Compose("v1", Canary))).Expect(0);
 
         (await _project.DeployAsync(Compose("v2", Canary), "--detach")).Expect(0);
 
         // Following it ends where only a person can go on.
-        Assert.Contains("canary at 30 %", (await _project.RunAsync("deployment", "watch", _project.Name)).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "canary at 30 %",
+            (await _project.RunAsync("deployment", "watch", _project.Name)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         var state = (await _project.RunAsync("deployment", "inspect", _project.Name)).Expect(0).Output;
         Assert.Contains("canary at 30 %", state, StringComparison.Ordinal);
         Assert.Contains("\"needsUser\": true", state, StringComparison.Ordinal);
@@ -33,9 +41,16 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
 
         (await _project.RunAsync("deployment", "promote", _project.Name)).Expect(0);
 
-        Assert.Contains("canary at 60 %", (await _project.RunAsync("deployment", "watch", _project.Name)).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "canary at 60 %",
+            (await _project.RunAsync("deployment", "watch", _project.Name)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         Assert.Equal(["1 v2", "2 v2", "3 v2"], await _project.RunningAsync(Ct));
-        var starts = (await _project.ContainersAsync(Ct)).Where(c => c.Version == "v2").Select(c => c.StartedAt).ToList();
+        var starts = (await _project.ContainersAsync(Ct))
+            .Where(c => c.Version == "v2")
+            .Select(c => c.StartedAt)
+            .ToList();
         Assert.True(starts[2] - starts[1] >= TimeSpan.FromSeconds(1), $"{starts[1]:O} {starts[2]:O}");
     }
 
@@ -43,12 +58,14 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
     public async Task A_blue_green_release_switches_when_all_new_tasks_work_and_one_that_fails_never_serves()
     {
         var port = Ports.Free();
-        string Version(string version, string keepOld) => Compose(
-            version,
-            "deploy: {replicas: 2}",
-            $"ports: [\"127.0.0.1:{port}:8080\"]",
-            """command: [sh, -c, "mkdir /www; echo $$VERSION > /www/index.html; exec httpd -f -p 8080 -h /www"]""",
-            $"x-gantry: {{release: {{strategy: blue-green, keep_old: {keepOld}}}}}");
+        string Version(string version, string keepOld) =>
+            Compose(
+                version,
+                "deploy: {replicas: 2}",
+                $"ports: [\"127.0.0.1:{port}:8080\"]",
+                """command: [sh, -c, "mkdir /www; echo $$VERSION > /www/index.html; exec httpd -f -p 8080 -h /www"]""",
+                $"x-gantry: {{release: {{strategy: blue-green, keep_old: {keepOld}}}}}"
+            );
         (await _project.DeployAsync(Version("v1", "1m"))).Expect(0);
 
         (await _project.DeployAsync(Version("v2", "1m"))).Expect(0);
@@ -66,7 +83,11 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
         (await _project.DeployAsync(Version("v3", "1s"))).Expect(0);
         await UntilRunningAsync("1 v3", "2 v3");
         var containers = await _project.ContainersAsync(Ct);
-        Assert.True(containers.Where(c => c.Version == "v2").Min(c => c.EndedAt) - containers.Where(c => c.Version == "v3").Max(c => c.StartedAt) >= TimeSpan.FromSeconds(1));
+        Assert.True(
+            containers.Where(c => c.Version == "v2").Min(c => c.EndedAt)
+                - containers.Where(c => c.Version == "v3").Max(c => c.StartedAt)
+                >= TimeSpan.FromSeconds(1)
+        );
     }
 
     [Fact]
@@ -74,18 +95,34 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
     {
         (await _project.DeployAsync(Compose("v1"))).Expect(0);
 
-        (await _project.DeployAsync(Compose("bad2", "deploy: {replicas: 3, update_config: {failure_action: pause}}"))).Expect(4);
+        (
+            await _project.DeployAsync(Compose("bad2", "deploy: {replicas: 3, update_config: {failure_action: pause}}"))
+        ).Expect(4);
 
         await UntilRunningAsync("1 bad2", "2 v1", "3 v1");
-        Assert.Contains("degraded: ", (await _project.RunAsync("service", "ls")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "degraded: ",
+            (await _project.RunAsync("service", "ls")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
 
         // Another attempt, which accepts that one of three tasks fails: its old one serves on.
-        (await _project.DeployAsync(Compose("bad2", "deploy: {replicas: 3, update_config: {max_failure_ratio: 0.4}}"), "--detach")).Expect(0);
+        (
+            await _project.DeployAsync(
+                Compose("bad2", "deploy: {replicas: 3, update_config: {max_failure_ratio: 0.4}}"),
+                "--detach"
+            )
+        ).Expect(0);
         await UntilReplacedAsync("3 v1", "3 bad2");
         Assert.Contains("2 v1", await _project.RunningAsync(Ct));
 
         // Any number may fail.
-        (await _project.DeployAsync(Compose("bad1", "deploy: {replicas: 3, update_config: {failure_action: continue}}"), "--detach")).Expect(0);
+        (
+            await _project.DeployAsync(
+                Compose("bad1", "deploy: {replicas: 3, update_config: {failure_action: continue}}"),
+                "--detach"
+            )
+        ).Expect(0);
         await UntilReplacedAsync("3 bad2", "3 bad1");
         Assert.Contains("1 bad2", await _project.RunningAsync(Ct));
     }
@@ -93,7 +130,8 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
     [Fact]
     public async Task A_failed_update_returns_as_its_rollback_config_says()
     {
-        const string Rules = "deploy: {replicas: 3, update_config: {parallelism: 2, order: start-first, delay: 2s}, rollback_config: {parallelism: 1, order: stop-first, delay: 1s, monitor: 2s}}";
+        const string Rules =
+            "deploy: {replicas: 3, update_config: {parallelism: 2, order: start-first, delay: 2s}, rollback_config: {parallelism: 1, order: stop-first, delay: 1s, monitor: 2s}}";
         (await _project.DeployAsync(Compose("v1", Rules))).Expect(0);
 
         (await _project.DeployAsync(Compose("bad3", Rules))).Expect(4);
@@ -102,25 +140,47 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
         var containers = await _project.ContainersAsync(Ct);
         var slots = containers.Where(c => c.Slot != "3").GroupBy(c => c.Slot).Select(g => g.ToList()).ToList();
         Assert.All(slots, slot => Assert.Equal(["v1", "bad3", "v1"], slot.Select(c => c.Version)));
-        Assert.True(slots.Max(slot => slot[1].StartedAt) < slots.Min(slot => slot[0].EndedAt), "Both new tasks start before an old one stops.");
-        Assert.All(slots, slot => Assert.True(slot[1].EndedAt <= slot[2].StartedAt, "A task stops before the restored one starts."));
-        Assert.True((slots[1][2].StartedAt - slots[0][2].StartedAt).Duration() >= TimeSpan.FromSeconds(1), "They return one after the other, with a delay.");
-        Assert.True(containers.Single(c => c is { Slot: "3", Version: "bad3" }).StartedAt - slots.Max(slot => slot[1].StartedAt) >= TimeSpan.FromSeconds(2), "The third is updated after a delay.");
-        var record = JsonSerializer.Deserialize((await _project.RunAsync("deployment", "inspect", _project.Name)).Expect(0).Output, ApiJsonContext.Default.Deployment);
-        Assert.True(record?.FinishedAt - slots.Max(slot => slot[2].StartedAt) >= TimeSpan.FromSeconds(2), "The restored tasks are watched for a while.");
+        Assert.True(
+            slots.Max(slot => slot[1].StartedAt) < slots.Min(slot => slot[0].EndedAt),
+            "Both new tasks start before an old one stops."
+        );
+        Assert.All(slots, slot =>
+            Assert.True(slot[1].EndedAt <= slot[2].StartedAt, "A task stops before the restored one starts.")
+        );
+        Assert.True(
+            (slots[1][2].StartedAt - slots[0][2].StartedAt).Duration() >= TimeSpan.FromSeconds(1),
+            "They return one after the other, with a delay."
+        );
+        Assert.True(
+            containers.Single(c => c is { Slot: "3", Version: "bad3" }).StartedAt - slots.Max(slot => slot[1].StartedAt)
+                >= TimeSpan.FromSeconds(2),
+            "The third is updated after a delay."
+        );
+        var record = JsonSerializer.Deserialize(
+            (await _project.RunAsync("deployment", "inspect", _project.Name)).Expect(0).Output,
+            ApiJsonContext.Default.Deployment
+        );
+        Assert.True(
+            record?.FinishedAt - slots.Max(slot => slot[2].StartedAt) >= TimeSpan.FromSeconds(2),
+            "The restored tasks are watched for a while."
+        );
     }
 
     /// <param name="rule">With each the rollback goes on although the first task that is restored fails.</param>
     [Theory]
     [InlineData("failure_action: continue")]
     [InlineData("max_failure_ratio: 0.4")]
-    public async Task A_version_that_cannot_return_yet_is_tried_again_where_its_rollback_config_accepts_failures(string rule)
+    public async Task A_version_that_cannot_return_yet_is_tried_again_where_its_rollback_config_accepts_failures(
+        string rule
+    )
     {
-        string Version(string version) => Compose(
-            version,
-            $"deploy: {{replicas: 3, update_config: {{order: start-first}}, rollback_config: {{order: start-first, {rule}}}}}",
-            "volumes: [data:/data]",
-            """command: [sh, -c, "if test $$VERSION = v1; then test ! -e /data/newer || exit 1; else touch /data/newer; fi; exec sleep infinity"]""") + "\nvolumes: {data: {}}";
+        string Version(string version) =>
+            Compose(
+                version,
+                $"deploy: {{replicas: 3, update_config: {{order: start-first}}, rollback_config: {{order: start-first, {rule}}}}}",
+                "volumes: [data:/data]",
+                """command: [sh, -c, "if test $$VERSION = v1; then test ! -e /data/newer || exit 1; else touch /data/newer; fi; exec sleep infinity"]"""
+            ) + "\nvolumes: {data: {}}";
         (await _project.DeployAsync(Version("v1"))).Expect(0);
 
         (await _project.DeployAsync(Version("bad2"), "--detach")).Expect(0);
@@ -133,30 +193,49 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
                 newer = slot.Find(c => c is { Version: "bad2", IsRunning: true });
                 return slot.Exists(c => c is { Version: "v1", IsRunning: false } && c.StartedAt > newer?.StartedAt);
             },
-            Eventually.WaitTimeout, "the old version has failed to return", Ct);
+            Eventually.WaitTimeout,
+            "the old version has failed to return",
+            Ct
+        );
         await HostTool.RunAsync(Ct, "docker", "exec", newer!.Id, "rm", "/data/newer");
         await UntilRunningAsync("1 v1", "2 v1", "3 v1");
     }
 
     /// <summary>Three tasks; of a version <c>bad2</c> the second never gets healthy.</summary>
     /// <param name="more">Further keys of the service, one a line.</param>
-    private static string Compose(string version, params string[] more) => $$$"""
-        services:
-          web:
-            image: busybox:1.36
-            stop_signal: SIGKILL
-            environment: {VERSION: {{{version}}}, SLOT: "{{.Task.Slot}}"}
-            healthcheck: {test: "test $$VERSION != bad$$SLOT", interval: 500ms, timeout: 30s, retries: 1}
-            {{{(more.Any(key => key.StartsWith("command:", StringComparison.Ordinal)) ? "" : "command: sleep infinity")}}}
-            {{{(more.Any(key => key.StartsWith("deploy:", StringComparison.Ordinal)) ? "" : "deploy: {replicas: 3}")}}}
-            {{{string.Join("\n    ", more)}}}
-        """;
+    private static string Compose(string version, params string[] more) =>
+        $$$"""
+            services:
+              web:
+                image: busybox:1.36
+                stop_signal: SIGKILL
+                environment: {VERSION: {{{version}}}, SLOT: "{{.Task.Slot}}"}
+                healthcheck: {test: "test $$VERSION != bad$$SLOT", interval: 500ms, timeout: 30s, retries: 1}
+                {{{(
+                more.Any(key => key.StartsWith("command:", StringComparison.Ordinal)) ? "" : "command: sleep infinity"
+            )}}}
+                {{{(
+                more.Any(key => key.StartsWith("deploy:", StringComparison.Ordinal)) ? "" : "deploy: {replicas: 3}"
+            )}}}
+                {{{string.Join("\n    ", more)}}}
+            """;
 
-    private Task<TimeSpan> UntilRunningAsync(params string[] running) => shared.Process.UntilAsync(
-        async token => (await _project.RunningAsync(token)).SequenceEqual(running), Eventually.WaitTimeout, $"these run: {string.Join(", ", running)}", Ct);
+    private Task<TimeSpan> UntilRunningAsync(params string[] running) =>
+        shared.Process.UntilAsync(
+            async token => (await _project.RunningAsync(token)).SequenceEqual(running),
+            Eventually.WaitTimeout,
+            $"these run: {string.Join(", ", running)}",
+            Ct
+        );
 
-    private Task<TimeSpan> UntilReplacedAsync(string old, string next) => shared.Process.UntilAsync(
-        async token => await _project.RunningAsync(token) is var running && running.Contains(next) && !running.Contains(old), Eventually.WaitTimeout, $"{next} has replaced {old}", Ct);
+    private Task<TimeSpan> UntilReplacedAsync(string old, string next) =>
+        shared.Process.UntilAsync(
+            async token =>
+                await _project.RunningAsync(token) is var running && running.Contains(next) && !running.Contains(old),
+            Eventually.WaitTimeout,
+            $"{next} has replaced {old}",
+            Ct
+        );
 
     private static async Task<List<string>> SendRequestsAsync(int port, CancellationToken ct)
     {

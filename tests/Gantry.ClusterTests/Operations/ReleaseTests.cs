@@ -31,7 +31,10 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     {
         (await DeployAsync("v1")).Expect(0);
         using var updated = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var clients = Enumerable.Range(0, Clients).Select(_ => Task.Run(() => SendRequestsAsync(updated.Token), Ct)).ToList();
+        var clients = Enumerable
+            .Range(0, Clients)
+            .Select(_ => Task.Run(() => SendRequestsAsync(updated.Token), Ct))
+            .ToList();
         foreach (var version in new[] { "v2", "v3", "v4" })
             (await DeployAsync(version)).Expect(0);
         await updated.CancelAsync();
@@ -47,9 +50,17 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task Old_tasks_keep_their_ports_while_an_update_with_others_runs_or_fails()
     {
         var host = $"{_stack}.test";
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { Host = host, ConnectionClose = true } };
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false })
+        {
+            DefaultRequestHeaders = { Host = host, ConnectionClose = true },
+        };
         (await DeployWithAsync($"{_port}:80", 80)).Expect(0);
-        await shared.Process.UntilAsync(async _ => await AnswerAsync(shared.Process.Ingress) == "80", Eventually.WaitTimeout, "the ingress answers", Ct);
+        await shared.Process.UntilAsync(
+            async _ => await AnswerAsync(shared.Process.Ingress) == "80",
+            Eventually.WaitTimeout,
+            "the ingress answers",
+            Ct
+        );
 
         var update = DeployWithAsync($"{_port}:81", 81);
         Assert.Equal(["80", "81"], await AnswersUntilAsync(update));
@@ -61,7 +72,9 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
 
         async Task<CommandOutcome> DeployWithAsync(string published, int port, string before = "true")
         {
-            await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), $$"""
+            await File.WriteAllTextAsync(
+                Path.Combine(_project.FullName, "compose.yaml"),
+                $$"""
                 services:
                   web:
                     image: busybox:1.36
@@ -71,7 +84,9 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
                     healthcheck: {test: "wget -q -O /dev/null 127.0.0.1:{{port}}", interval: 1s, timeout: 30s, start_period: 1m}
                     deploy: {replicas: 2, update_config: {parallelism: 1, monitor: 1s} }
                     x-gantry: {ingress: {host: {{host}}, port: {{port}} } }
-                """, Ct);
+                """,
+                Ct
+            );
             return await RunAsync("deploy", _stack, "-f", "compose.yaml", "--yes");
         }
 
@@ -79,7 +94,10 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
         {
             SortedSet<string> answers = [];
             while (!end.IsCompleted)
-                answers.UnionWith([await AnswerAsync(new Uri($"http://127.0.0.1:{_port}")), await AnswerAsync(shared.Process.Ingress)]);
+                answers.UnionWith([
+                    await AnswerAsync(new Uri($"http://127.0.0.1:{_port}")),
+                    await AnswerAsync(shared.Process.Ingress),
+                ]);
             return answers;
         }
 
@@ -142,7 +160,8 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
 
     private async Task<CommandOutcome> DeployAsync(string version)
     {
-        var script = $"mkdir -p /www/cgi-bin; echo {version} > /www/index.html; "
+        var script =
+            $"mkdir -p /www/cgi-bin; echo {version} > /www/index.html; "
             + $"printf '#!/bin/sh\\necho; sleep 2; echo slow {version}' > /www/cgi-bin/slow; chmod +x /www/cgi-bin/slow; exec httpd -f -p 8080 -h /www";
         var compose = $$"""
             services:
@@ -159,5 +178,8 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
-        new GantryCommand(_project.FullName).RunAsync(CancellationToken.None, ["--host", $"unix://{shared.Process.SocketPath}", .. args]);
+        new GantryCommand(_project.FullName).RunAsync(
+            CancellationToken.None,
+            ["--host", $"unix://{shared.Process.SocketPath}", .. args]
+        );
 }

@@ -54,7 +54,8 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
                 hasBegun = true;
                 return line.Contains(stack, StringComparison.Ordinal);
             },
-            ct);
+            ct
+        );
 
         Assert.True(hasBegun, "The head of the list comes before anything happens.");
         Assert.Equal(Interrupted, exitCode);
@@ -68,17 +69,65 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
         var (user, password) = (RandomStack.Named("ana"), "a-long-password\n");
         var person = new GantryCommand(home);
         var typing = new GantryCommand(home) { Input = password };
-        (await typing.RunAsync(ct, "--host", $"unix://{_server.SocketPath}", "user", "create", user, "--role", "viewer", "--password-stdin")).Expect(0);
-        var ca = JsonSerializer.Deserialize(await _server.Api.GetTextAsync("/v1/ca", ct), ApiJsonContext.Default.CaItem)!;
+        (
+            await typing.RunAsync(
+                ct,
+                "--host",
+                $"unix://{_server.SocketPath}",
+                "user",
+                "create",
+                user,
+                "--role",
+                "viewer",
+                "--password-stdin"
+            )
+        ).Expect(0);
+        var ca = JsonSerializer.Deserialize(
+            await _server.Api.GetTextAsync("/v1/ca", ct),
+            ApiJsonContext.Default.CaItem
+        )!;
 
-        (await typing.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", new string('0', 64))).Expect(Unreachable);
-        (await new GantryCommand(home) { Input = "wrong\n" }.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", ca.Fingerprint)).Expect(Unauthorised);
-        (await typing.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", ca.Fingerprint)).Expect(0);
+        (
+            await typing.RunAsync(
+                ct,
+                "login",
+                Host,
+                "-u",
+                user,
+                "--password-stdin",
+                "--ca-fingerprint",
+                new string('0', 64)
+            )
+        ).Expect(Unreachable);
+        (
+            await new GantryCommand(home) { Input = "wrong\n" }.RunAsync(
+                ct,
+                "login",
+                Host,
+                "-u",
+                user,
+                "--password-stdin",
+                "--ca-fingerprint",
+                ca.Fingerprint
+            )
+        ).Expect(Unauthorised);
+        (
+            await typing.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", ca.Fingerprint)
+        ).Expect(0);
         Assert.Equal("here", (await person.RunAsync(ct, "node", "ls", "-o", "name")).Expect(0).Output.Trim());
         (await person.RunAsync(ct, "node", "drain", "here")).Expect(Unauthorised);
 
-        (await new GantryCommand(home) { Input = $"{password}another-long-password\n" }.RunAsync(ct, "user", "password", "--password-stdin")).Expect(0);
-        (await typing.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", ca.Fingerprint)).Expect(Unauthorised);
+        (
+            await new GantryCommand(home) { Input = $"{password}another-long-password\n" }.RunAsync(
+                ct,
+                "user",
+                "password",
+                "--password-stdin"
+            )
+        ).Expect(0);
+        (
+            await typing.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", ca.Fingerprint)
+        ).Expect(Unauthorised);
 
         (await person.RunAsync(ct, "logout")).Expect(0);
         (await person.RunAsync(ct, "node", "ls")).Expect(Unauthorised);
@@ -91,19 +140,36 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
         var authority = Path.Combine(_server.Folder, "ca.pem");
         await File.WriteAllTextAsync(authority, Context.CertificateAuthority, ct);
         var none = new GantryCommand(_server.Folder) { ["GANTRY_CA_FILE"] = authority };
-        var invalid = new GantryCommand(_server.Folder) { ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = "gantry_" + new string('0', 64) };
+        var invalid = new GantryCommand(_server.Folder)
+        {
+            ["GANTRY_CA_FILE"] = authority,
+            ["GANTRY_TOKEN"] = "gantry_" + new string('0', 64),
+        };
         var right = new GantryCommand(_server.Folder) { ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = Token };
 
         var withNone = (await none.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(Unauthorised);
         var withWrong = (await invalid.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(Unauthorised);
         (await right.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(0);
-        (await right.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password", "--host", Host)).Expect(0);
-        var key = (await right.RunAsync(ct, "key", "create", "ci", "--user", "ci", "--host", Host)).Expect(0).Output.Trim();
-        var signing = new GantryCommand(_server.Folder) { ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = key, Input = "a value" };
+        (
+            await right.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password", "--host", Host)
+        ).Expect(0);
+        var key = (await right.RunAsync(ct, "key", "create", "ci", "--user", "ci", "--host", Host))
+            .Expect(0)
+            .Output.Trim();
+        var signing = new GantryCommand(_server.Folder)
+        {
+            ["GANTRY_CA_FILE"] = authority,
+            ["GANTRY_TOKEN"] = key,
+            Input = "a value",
+        };
         (await signing.RunAsync(ct, "config", "set", "signed", "--dry-run", "--host", Host)).Expect(0);
-        var away = (await right.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.1:{Ports.Free()}")).Expect(Unreachable);
+        var away = (await right.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.1:{Ports.Free()}")).Expect(
+            Unreachable
+        );
 
-        Assert.All([withNone, withWrong], rejected => Assert.Contains("token", rejected.Errors, StringComparison.Ordinal));
+        Assert.All([withNone, withWrong], rejected =>
+            Assert.Contains("token", rejected.Errors, StringComparison.Ordinal)
+        );
         Assert.DoesNotContain("0000000000", withWrong.Errors, StringComparison.Ordinal);
         Assert.Contains("Cannot reach", away.Errors, StringComparison.Ordinal);
     }
@@ -114,8 +180,12 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
         var ct = TestContext.Current.CancellationToken;
         var command = new GantryCommand(_server.Folder) { ["GANTRY_CONFIG"] = _server.ConfigPath };
         string[] context = ["--context", Context.Name];
-        (await command.RunAsync(ct, ["user", "create", "eve", "--role", "viewer", "--no-password", .. context])).Expect(0);
-        command["GANTRY_TOKEN"] = (await command.RunAsync(ct, ["token", "create", "t", "--user", "eve", .. context])).Expect(0).Output.Trim();
+        (await command.RunAsync(ct, ["user", "create", "eve", "--role", "viewer", "--no-password", .. context])).Expect(
+            0
+        );
+        command["GANTRY_TOKEN"] = (await command.RunAsync(ct, ["token", "create", "t", "--user", "eve", .. context]))
+            .Expect(0)
+            .Output.Trim();
 
         foreach (var server in (string[][])[context, ["--host", $"unix://{_server.SocketPath}"]])
         {
@@ -132,7 +202,11 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     public async Task A_create_never_replaces_what_exists(string create, string update)
     {
         var ct = TestContext.Current.CancellationToken;
-        var command = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}", Input = "a value" };
+        var command = new GantryCommand(_server.Folder)
+        {
+            ["GANTRY_HOST"] = $"unix://{_server.SocketPath}",
+            Input = "a value",
+        };
 
         (await command.RunAsync(ct, create.Split(' '))).Expect(0);
 

@@ -30,7 +30,9 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
     {
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await RunAsync("stack", "rm", _stack, "--yes");
-        foreach (var container in (await Server.Cluster.ContainersAsync(timeoutCts.Token)).Where(c => c.Stack == _stack))
+        foreach (
+            var container in (await Server.Cluster.ContainersAsync(timeoutCts.Token)).Where(c => c.Stack == _stack)
+        )
             await HostTool.TryRunAsync(timeoutCts.Token, "docker", "rm", "-f", container.Id);
         foreach (var name in _digests.Select(d => $"{Repository}@{d}").Prepend(Image))
             await HostTool.TryRunAsync(timeoutCts.Token, "docker", "image", "rm", name);
@@ -41,10 +43,24 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
     public async Task A_tag_that_was_pushed_anew_is_run_when_a_deploy_asks_for_it_and_not_before()
     {
         await PushAsync();
-        (await new GantryCommand(Server.Folder) { Input = _registry.Login.Password + "\n" }.RunAsync(
-            Ct, "registry", "login", _registry.Host, "-u", _registry.Login.UserName!, "--password-stdin", "--host", Host)).Expect(0);
+        (
+            await new GantryCommand(Server.Folder) { Input = _registry.Login.Password + "\n" }.RunAsync(
+                Ct,
+                "registry",
+                "login",
+                _registry.Host,
+                "-u",
+                _registry.Login.UserName!,
+                "--password-stdin",
+                "--host",
+                Host
+            )
+        ).Expect(0);
         await File.WriteAllTextAsync(
-            Path.Combine(Server.Folder, "compose.yaml"), Composes.Sleeper(replicas: 2).Replace("busybox:1.36", Image, StringComparison.Ordinal), Ct);
+            Path.Combine(Server.Folder, "compose.yaml"),
+            Composes.Sleeper(replicas: 2).Replace("busybox:1.36", Image, StringComparison.Ordinal),
+            Ct
+        );
         await DeployAsync();
         var first = await StartsAsync();
         Assert.Equal([_digests[0]], await DigestsThatRunAsync());
@@ -54,7 +70,11 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
         Assert.Equal(first, await StartsAsync());
 
         var message = $"image {Image} now resolves to {_digests[1][..19]}… in its registry";
-        Assert.Contains(message, (await RunAsync("plan", _stack, "--resolve-image", "always")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            message,
+            (await RunAsync("plan", _stack, "--resolve-image", "always")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         await DeployAsync("--resolve-image", "always");
         var second = await StartsAsync();
         Assert.Equal(2, second.Except(first).Count());
@@ -66,7 +86,11 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
 
         await _registry.StopAsync();
         var unanswered = await DeployAsync("--resolve-image", "always");
-        Assert.Contains($"warning: Could not resolve image {Image} to a digest in its registry", unanswered.Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            $"warning: Could not resolve image {Image} to a digest in its registry",
+            unanswered.Errors,
+            StringComparison.Ordinal
+        );
         Assert.Contains("connection refused", unanswered.Errors, StringComparison.Ordinal);
         Assert.DoesNotContain(_registry.Login.Password!, unanswered.Errors + Server.Log, StringComparison.Ordinal);
         Assert.Equal("", (await DeployAsync("--resolve-image", "never")).Errors);
@@ -77,7 +101,8 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
 
     private async Task PushAsync() => _digests.Add(await _registry.PushAsync("team/web", "1", Ct, Ballast));
 
-    private async Task<CommandOutcome> DeployAsync(params string[] more) => (await RunAsync(["deploy", _stack, "--yes", .. more])).Expect(0);
+    private async Task<CommandOutcome> DeployAsync(params string[] more) =>
+        (await RunAsync(["deploy", _stack, "--yes", .. more])).Expect(0);
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
         new GantryCommand(Server.Folder).RunAsync(CancellationToken.None, [.. args, "--host", Host]);
@@ -90,7 +115,15 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
         foreach (var container in await Server.Cluster.RunningAsync(_stack, Ct))
         {
             var image = (await Server.Cluster.InspectAsync(container.Id, Ct)).Image;
-            var names = await HostTool.RunAsync(Ct, "docker", "image", "inspect", image, "--format", "{{join .RepoDigests \" \"}}");
+            var names = await HostTool.RunAsync(
+                Ct,
+                "docker",
+                "image",
+                "inspect",
+                image,
+                "--format",
+                "{{join .RepoDigests \" \"}}"
+            );
             digests.UnionWith(names.Trim().Split(' ').Select(n => n.Split('@')[1]));
         }
 

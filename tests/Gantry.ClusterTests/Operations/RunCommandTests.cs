@@ -39,7 +39,15 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
     [Fact]
     public async Task A_command_has_what_the_service_has_and_its_exit_code_is_returned()
     {
-        var ended = (await RunAsync("run", $"{_stack}_web", "sh", "-c", "echo $GREETING; cat /run/secrets/password; wget -q -O - http://web/hostname; exit 7")).Expect(7);
+        var ended = (
+            await RunAsync(
+                "run",
+                $"{_stack}_web",
+                "sh",
+                "-c",
+                "echo $GREETING; cat /run/secrets/password; wget -q -O - http://web/hostname; exit 7"
+            )
+        ).Expect(7);
 
         var web = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
         Assert.Equal(["hello", "t0ken" + web.Id[..12]], ended.Output.Trim().Split('\n'));
@@ -52,24 +60,39 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
         var file = Path.Combine(_home.FullName, "backup");
 
         var sums = await HostTool.RunAsync(
-            Ct, "sh", "-c", $"\"$0\" --host unix://{shared.Process.SocketPath} run {_stack}_web sh -c 'head -c 40000000 /dev/urandom | tee /copy; md5sum </copy >&2' 2>&1 >{file}; md5sum <{file}", GantryBinary.Path);
+            Ct,
+            "sh",
+            "-c",
+            $"\"$0\" --host unix://{shared.Process.SocketPath} run {_stack}_web sh -c 'head -c 40000000 /dev/urandom | tee /copy; md5sum </copy >&2' 2>&1 >{file}; md5sum <{file}",
+            GantryBinary.Path
+        );
 
         Assert.Matches(@"\A([0-9a-f]{32})  -\n\1  -\z", sums);
     }
 
     [Fact]
     public async Task A_command_that_does_not_exist_says_so() =>
-        Assert.Contains("executable file not found", (await RunAsync("run", $"{_stack}_web", "nonesuch")).Expect(125).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "executable file not found",
+            (await RunAsync("run", $"{_stack}_web", "nonesuch")).Expect(125).Errors,
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public async Task A_deploy_lets_a_command_finish()
     {
-        var name = (await RunAsync("run", "--detach", $"{_stack}_web", "sh", "-c", "sleep 3; echo finished")).Expect(0).Output.Trim();
+        var name = (await RunAsync("run", "--detach", $"{_stack}_web", "sh", "-c", "sleep 3; echo finished"))
+            .Expect(0)
+            .Output.Trim();
 
         await DeployAsync(Compose.Replace("hello", "bonjour", StringComparison.Ordinal));
 
         await shared.Process.UntilAsync(
-            async _ => (await RunAsync("job", "logs", name)).Output.Contains("finished", StringComparison.Ordinal), TimeSpan.FromSeconds(30), "the command has finished", Ct);
+            async _ => (await RunAsync("job", "logs", name)).Output.Contains("finished", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(30),
+            "the command has finished",
+            Ct
+        );
     }
 
     private async Task DeployAsync(string compose)
@@ -79,5 +102,8 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
     }
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
-        new GantryCommand(_home.FullName).RunAsync(CancellationToken.None, ["--host", $"unix://{shared.Process.SocketPath}", .. args]);
+        new GantryCommand(_home.FullName).RunAsync(
+            CancellationToken.None,
+            ["--host", $"unix://{shared.Process.SocketPath}", .. args]
+        );
 }

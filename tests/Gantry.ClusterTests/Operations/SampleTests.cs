@@ -30,7 +30,11 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
         var bad = (await DeployAsync("rolling-update", ("VERSION", "bad"))).Expect(4);
 
         Assert.Contains("rolled back", bad.Errors, StringComparison.Ordinal);
-        Assert.Contains("this version does not start", (await RunAsync([], "deployment", "inspect", _stack)).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "this version does not start",
+            (await RunAsync([], "deployment", "inspect", _stack)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         Assert.Equal(["2", "2", "2", "2"], await VersionsAsync());
     }
 
@@ -57,8 +61,16 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
 
         (await RunAsync([], "cron", "trigger", job)).Expect(0);
 
-        Assert.Contains("report of ", (await RunAsync([], "job", "logs", job)).Expect(0).Output, StringComparison.Ordinal);
-        Assert.Contains("manual", (await RunAsync([], "cron", "history", job)).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "report of ",
+            (await RunAsync([], "job", "logs", job)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "manual",
+            (await RunAsync([], "cron", "history", job)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         (await RunAsync([], "cron", "suspend", job)).Expect(0);
         Assert.Contains("suspended", (await RunAsync([], "cron", "ls")).Expect(0).Output, StringComparison.Ordinal);
     }
@@ -73,8 +85,16 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
         (await RunAsync([], "service", "restart", $"{_stack}_web")).Expect(0);
 
         await shared.Process.UntilAsync(
-            async ct => (await shared.Process.Cluster.RunningAsync(_stack, ct)).Count == 6, TimeSpan.FromSeconds(30), "three pairs run", Ct);
-        Assert.Contains("the volume has 1 file", (await RunAsync([], "logs", $"{_stack}_probe")).Output, StringComparison.Ordinal);
+            async ct => (await shared.Process.Cluster.RunningAsync(_stack, ct)).Count == 6,
+            TimeSpan.FromSeconds(30),
+            "three pairs run",
+            Ct
+        );
+        Assert.Contains(
+            "the volume has 1 file",
+            (await RunAsync([], "logs", $"{_stack}_probe")).Output,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -83,20 +103,39 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
         (await DeployAsync("ingress-tls", ("HOST", "shop.test"))).Expect(0);
         var authority = "";
         await shared.Process.UntilAsync(
-            async _ => (authority = (await RunAsync([], "certificate", "inspect", "internal-ca", "--pem")).Output).Length > 0, TimeSpan.FromSeconds(30), "the cluster has a CA for websites", Ct);
+            async _ =>
+                (authority = (await RunAsync([], "certificate", "inspect", "internal-ca", "--pem")).Output).Length > 0,
+            TimeSpan.FromSeconds(30),
+            "the cluster has a CA for websites",
+            Ct
+        );
 
         foreach (var (path, expected) in new[] { ("/", "hello from the web"), ("/api/", "hello from the api") })
         {
             await shared.Process.UntilAsync(
-                async _ => await SecureClient.GetAsync(shared.Process, "shop.test", path, authority, Ct) == expected, TimeSpan.FromSeconds(30), $"{path} answers", Ct);
+                async _ => await SecureClient.GetAsync(shared.Process, "shop.test", path, authority, Ct) == expected,
+                TimeSpan.FromSeconds(30),
+                $"{path} answers",
+                Ct
+            );
         }
     }
 
-    private async Task UntilSaidAsync(string text, string service = "web") => await shared.Process.UntilAsync(
-        async _ => (await RunAsync([], "logs", $"{_stack}_{service}")).Output.Contains(text, StringComparison.Ordinal), TimeSpan.FromSeconds(30), text, Ct);
+    private async Task UntilSaidAsync(string text, string service = "web") =>
+        await shared.Process.UntilAsync(
+            async _ =>
+                (await RunAsync([], "logs", $"{_stack}_{service}")).Output.Contains(text, StringComparison.Ordinal),
+            TimeSpan.FromSeconds(30),
+            text,
+            Ct
+        );
 
-    private async Task<string[]> VersionsAsync() => await Task.WhenAll((await shared.Process.Cluster.RunningAsync(_stack, Ct)).Select(async c =>
-        (await HostTool.RunAsync(Ct, "docker", "exec", c.Id, "sh", "-c", "echo $VERSION")).Trim()));
+    private async Task<string[]> VersionsAsync() =>
+        await Task.WhenAll(
+            (await shared.Process.Cluster.RunningAsync(_stack, Ct)).Select(async c =>
+                (await HostTool.RunAsync(Ct, "docker", "exec", c.Id, "sh", "-c", "echo $VERSION")).Trim()
+            )
+        );
 
     private Task<CommandOutcome> DeployAsync(string sample, params (string Name, string Value)[] variables) =>
         RunAsync(variables, "deploy", _stack, "-f", Path.Combine(Samples(), sample, "compose.yaml"), "--yes");
@@ -109,5 +148,6 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
         return command.RunAsync(CancellationToken.None, ["--host", $"unix://{shared.Process.SocketPath}", .. args]);
     }
 
-    private static string Samples([CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here) ?? "", "..", "..", "..", "samples"));
+    private static string Samples([CallerFilePath] string here = "") =>
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here) ?? "", "..", "..", "..", "samples"));
 }

@@ -17,18 +17,48 @@ public sealed class SeccompProfileTests(SharedServer shared) : IClassFixture<Sha
         await File.WriteAllTextAsync(
             Path.Combine(_server.Folder, $"{stack}.json"),
             """{"defaultAction": "SCMP_ACT_ALLOW", "syscalls": [{"names": ["mkdir", "mkdirat"], "action": "SCMP_ACT_ERRNO"}]}""",
-            Ct);
+            Ct
+        );
         await File.WriteAllTextAsync(
             Path.Combine(_server.Folder, $"{stack}.yaml"),
-            Composes.Shell("mkdir /made; touch /touched && echo touched; exec sleep 3600", "stop_signal: SIGKILL", $"security_opt: ['seccomp=./{stack}.json']"),
-            Ct);
+            Composes.Shell(
+                "mkdir /made; touch /touched && echo touched; exec sleep 3600",
+                "stop_signal: SIGKILL",
+                $"security_opt: ['seccomp=./{stack}.json']"
+            ),
+            Ct
+        );
 
-        (await new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" }.RunAsync(Ct, "deploy", "-f", $"{stack}.yaml", stack)).Expect(0);
+        (
+            await new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" }.RunAsync(
+                Ct,
+                "deploy",
+                "-f",
+                $"{stack}.yaml",
+                stack
+            )
+        ).Expect(0);
 
-        await _server.UntilAsync(token => _server.IsInServiceAsync(stack, token), Eventually.WaitTimeout, "it runs", Ct);
+        await _server.UntilAsync(
+            token => _server.IsInServiceAsync(stack, token),
+            Eventually.WaitTimeout,
+            "it runs",
+            Ct
+        );
         var container = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct)).Id;
         await _server.UntilAsync(
-            async token => (await HostTool.RunAsync(token, "docker", "logs", container)).Contains("touched", StringComparison.Ordinal), Eventually.WaitTimeout, "it tells", Ct);
-        Assert.NotEqual(0, (await HostTool.TryRunAsync(Ct, "docker", "exec", container, "test", "-d", "/made")).ExitCode);
+            async token =>
+                (await HostTool.RunAsync(token, "docker", "logs", container)).Contains(
+                    "touched",
+                    StringComparison.Ordinal
+                ),
+            Eventually.WaitTimeout,
+            "it tells",
+            Ct
+        );
+        Assert.NotEqual(
+            0,
+            (await HostTool.TryRunAsync(Ct, "docker", "exec", container, "test", "-d", "/made")).ExitCode
+        );
     }
 }

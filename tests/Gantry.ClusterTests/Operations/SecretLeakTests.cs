@@ -30,7 +30,12 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     // As text, as the API and the store write bytes, and as a debugger would show them.
-    private static string[] Forms => [Canary, Convert.ToBase64String(Encoding.UTF8.GetBytes(Canary))[..^4], Convert.ToHexStringLower(Encoding.UTF8.GetBytes(Canary))];
+    private static string[] Forms =>
+        [
+            Canary,
+            Convert.ToBase64String(Encoding.UTF8.GetBytes(Canary))[..^4],
+            Convert.ToHexStringLower(Encoding.UTF8.GetBytes(Canary)),
+        ];
 
     [Fact]
     public async Task A_secret_is_in_clear_only_in_its_containers()
@@ -45,37 +50,49 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
         await WriteAsync("earlier.yaml", "secrets: {file: {file: ./other}}");
 
         var reported = new StringBuilder();
-        foreach (var args in (string[][])
-        [
-            ["secret", "set", "hand", "other"],
-            ["secret", "set", "hand", "file"],
-            ["plan", stack, "-f", "compose.yaml", "-o", "json"],
-            ["deploy", stack, "-f", "compose.yaml", "-f", "earlier.yaml", "--yes", "--detach"],
-            ["deploy", stack, "-f", "compose.yaml", "--yes"],
-            ["stack", "diff", stack],
-            ["secret", "rollback", "hand"],
-            ["service", "restart", $"{stack}_web"],
-            ["secret", "rotate-key"],
-            ["plan", stack, "-f", "compose.yaml"],
-            ["secret", "ls", "-o", "json"],
-            ["secret", "inspect", "hand", $"{stack}_file", $"{stack}_variable"],
-            ["secret", "versions", "hand", "-o", "json"],
-            ["secret", "used-by", "hand", "-o", "json"],
-            ["config", "inspect", $"{stack}_conf"],
-            ["service", "inspect", $"{stack}_web"],
-            ["task", "inspect", $"{stack}_web.1"],
-            ["stack", "ls", "-o", "json"],
-            ["deployment", "ls", "-o", "json"],
-            ["events", "-o", "json"],
-        ])
+        foreach (
+            var args in (string[][])
+                [
+                    ["secret", "set", "hand", "other"],
+                    ["secret", "set", "hand", "file"],
+                    ["plan", stack, "-f", "compose.yaml", "-o", "json"],
+                    ["deploy", stack, "-f", "compose.yaml", "-f", "earlier.yaml", "--yes", "--detach"],
+                    ["deploy", stack, "-f", "compose.yaml", "--yes"],
+                    ["stack", "diff", stack],
+                    ["secret", "rollback", "hand"],
+                    ["service", "restart", $"{stack}_web"],
+                    ["secret", "rotate-key"],
+                    ["plan", stack, "-f", "compose.yaml"],
+                    ["secret", "ls", "-o", "json"],
+                    ["secret", "inspect", "hand", $"{stack}_file", $"{stack}_variable"],
+                    ["secret", "versions", "hand", "-o", "json"],
+                    ["secret", "used-by", "hand", "-o", "json"],
+                    ["config", "inspect", $"{stack}_conf"],
+                    ["service", "inspect", $"{stack}_web"],
+                    ["task", "inspect", $"{stack}_web.1"],
+                    ["stack", "ls", "-o", "json"],
+                    ["deployment", "ls", "-o", "json"],
+                    ["events", "-o", "json"],
+                ]
+        )
         {
             var outcome = (await RunAsync(server, args)).Expect(0);
             reported.Append(outcome.Output).Append(outcome.Errors);
         }
 
         var container = Assert.Single(await server.Cluster.RunningAsync(stack, Ct));
-        Assert.Equal($"{Canary} {Canary} other {Canary} password = {Canary}", await HostTool.RunAsync(
-            Ct, "docker", "exec", container.Id, "sh", "-c", "cd /run/secrets; echo -n \"$(cat file) $(cat variable) $(cat hand) $(cat /conf)\""));
+        Assert.Equal(
+            $"{Canary} {Canary} other {Canary} password = {Canary}",
+            await HostTool.RunAsync(
+                Ct,
+                "docker",
+                "exec",
+                container.Id,
+                "sh",
+                "-c",
+                "cd /run/secrets; echo -n \"$(cat file) $(cat variable) $(cat hand) $(cat /conf)\""
+            )
+        );
 
         AssertHidden("the output of gantry", reported.ToString());
         AssertHidden("the server's log", server.Log);
@@ -92,21 +109,38 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
     private static async Task AssertHiddenInFilesAsync(string folder)
     {
         // The server holds its lock file, which is empty.
-        var files = Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).Where(f => Path.GetExtension(f) != ".lock").ToList();
+        var files = Directory
+            .EnumerateFiles(folder, "*", SearchOption.AllDirectories)
+            .Where(f => Path.GetExtension(f) != ".lock")
+            .ToList();
         Assert.Contains(files, f => Path.GetFileName(f) == "state.db");
         foreach (var file in files)
         {
-            await using var open = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            await using var open = new FileStream(
+                file,
+                FileMode.Open,
+                FileAccess.Read,
+                FileShare.ReadWrite | FileShare.Delete
+            );
             using var text = new StreamReader(open, Encoding.Latin1);
             AssertHidden(file, await text.ReadToEndAsync(Ct));
         }
     }
 
     private static void AssertHidden(string place, string text) =>
-        Assert.All(Forms, form => Assert.False(text.Contains(form, StringComparison.OrdinalIgnoreCase), $"{place} contains the secret as {form}"));
+        Assert.All(Forms, form =>
+            Assert.False(
+                text.Contains(form, StringComparison.OrdinalIgnoreCase),
+                $"{place} contains the secret as {form}"
+            )
+        );
 
-    private Task WriteAsync(string name, string text) => File.WriteAllTextAsync(Path.Combine(_project.FullName, name), text, Ct);
+    private Task WriteAsync(string name, string text) =>
+        File.WriteAllTextAsync(Path.Combine(_project.FullName, name), text, Ct);
 
     private Task<CommandOutcome> RunAsync(ServerProcess server, string[] args) =>
-        new GantryCommand(_project.FullName) { ["CANARY"] = Canary }.RunAsync(Ct, ["--host", $"unix://{server.SocketPath}", .. args]);
+        new GantryCommand(_project.FullName) { ["CANARY"] = Canary }.RunAsync(
+            Ct,
+            ["--host", $"unix://{server.SocketPath}", .. args]
+        );
 }

@@ -77,22 +77,50 @@ public sealed class SecretPluginTests(SharedServer shared) : IClassFixture<Share
             Assert.Equal($"is {value}", await HostTool.RunAsync(Ct, "docker", "exec", container.Id, "cat", "/conf"));
             using var request = JsonDocument.Parse(value.Split(' ', 2)[1]);
             Assert.Equal(
-                [$"{_stack}_key", """{"path":"db","team":"blue"}""", $"{_stack}_web", $$"""{"com.docker.stack.namespace":"{{_stack}}"}""", await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{slice .Name 1}}", container.Id)],
-                ((string[])["SecretName", "SecretLabels", "ServiceName", "ServiceLabels", "TaskName"]).Select(name => $"{request.RootElement.GetProperty(name)}"));
+                [
+                    $"{_stack}_key",
+                    """{"path":"db","team":"blue"}""",
+                    $"{_stack}_web",
+                    $$"""{"com.docker.stack.namespace":"{{_stack}}"}""",
+                    await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{slice .Name 1}}", container.Id),
+                ],
+                ((string[])["SecretName", "SecretLabels", "ServiceName", "ServiceLabels", "TaskName"]).Select(name =>
+                    $"{request.RootElement.GetProperty(name)}"
+                )
+            );
             values.Add(value.Split(' ')[0]);
         }
 
         Assert.Equal(2, values.Distinct().Count());
-        Assert.DoesNotContain($"{_stack}_key", (await RunAsync("secret", "ls")).Expect(0).Output, StringComparison.Ordinal);
-        Assert.Equal(1, (await HostTool.TryRunAsync(Ct, "grep", "-rla", "c4n4ry", shared.Process.DataDirectory)).ExitCode);
-        Assert.Contains("already up to date", (await DeployAsync(Plugin, "db", "replicas: 2")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            $"{_stack}_key",
+            (await RunAsync("secret", "ls")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            1,
+            (await HostTool.TryRunAsync(Ct, "grep", "-rla", "c4n4ry", shared.Process.DataDirectory)).ExitCode
+        );
+        Assert.Contains(
+            "already up to date",
+            (await DeployAsync(Plugin, "db", "replicas: 2")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task A_deploy_says_when_the_plugin_is_missing_is_disabled_or_has_no_such_value()
     {
-        Assert.Contains("Run 'docker plugin install absent' there", await FailureAsync("absent", "db"), StringComparison.Ordinal);
-        Assert.Contains($"Run 'docker plugin enable {Plugin}' there", await FailureAsync(Plugin, "db"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Run 'docker plugin install absent' there",
+            await FailureAsync("absent", "db"),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            $"Run 'docker plugin enable {Plugin}' there",
+            await FailureAsync(Plugin, "db"),
+            StringComparison.Ordinal
+        );
         await HostTool.RunAsync(Ct, "docker", "plugin", "enable", Plugin);
         Assert.Contains("no value at nowhere", await FailureAsync(Plugin, "nowhere"), StringComparison.Ordinal);
 
@@ -119,5 +147,8 @@ public sealed class SecretPluginTests(SharedServer shared) : IClassFixture<Share
     }
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
-        new GantryCommand(_project.FullName) { ["GANTRY_HOST"] = $"unix://{shared.Process.SocketPath}" }.RunAsync(CancellationToken.None, args);
+        new GantryCommand(_project.FullName) { ["GANTRY_HOST"] = $"unix://{shared.Process.SocketPath}" }.RunAsync(
+            CancellationToken.None,
+            args
+        );
 }

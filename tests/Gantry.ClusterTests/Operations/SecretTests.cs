@@ -60,7 +60,11 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         Assert.Equal("canary-one t0ken hello t0ken", await ReadAsync(first.Id));
         Assert.Equal("400 1000 1000", await ExecAsync(first.Id, "stat -c '%a %u %g' /etc/token"));
         Assert.NotEqual("0", await ExecAsync(first.Id, "echo x 2>/dev/null > /run/secrets/password; echo $?"));
-        Assert.DoesNotContain("canary", await HostTool.RunAsync(Ct, "docker", "inspect", first.Id), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "canary",
+            await HostTool.RunAsync(Ct, "docker", "inspect", first.Id),
+            StringComparison.Ordinal
+        );
 
         Assert.Contains("already up to date", (await DeployAsync()).Expect(0).Output, StringComparison.Ordinal);
 
@@ -94,26 +98,68 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         (await DeployAsync()).Expect(0);
 
         var container = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct)).Id;
-        Assert.Equal("ramfs\nramfs\n440 7 8", await ExecAsync(container, "stat -f -c %T /run/secrets/password /etc/greeting; stat -c '%a %u %g' /etc/greeting"));
-        foreach (var attempt in (string[])["echo x >/run/secrets/password", "chmod 666 /etc/greeting", "rm -f /etc/greeting"])
-            Assert.NotEqual(0, (await HostTool.TryRunAsync(Ct, "docker", "exec", "--user", "0", container, "sh", "-c", attempt)).ExitCode);
-        var files = (await HostTool.RunAsync(Ct, "docker", "inspect", "--format", "{{range .Mounts}}{{println .Source}}{{end}}", container)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.Equal(
+            "ramfs\nramfs\n440 7 8",
+            await ExecAsync(
+                container,
+                "stat -f -c %T /run/secrets/password /etc/greeting; stat -c '%a %u %g' /etc/greeting"
+            )
+        );
+        foreach (
+            var attempt in (string[])["echo x >/run/secrets/password", "chmod 666 /etc/greeting", "rm -f /etc/greeting"]
+        )
+            Assert.NotEqual(
+                0,
+                (
+                    await HostTool.TryRunAsync(Ct, "docker", "exec", "--user", "0", container, "sh", "-c", attempt)
+                ).ExitCode
+            );
+        var files = (
+            await HostTool.RunAsync(
+                Ct,
+                "docker",
+                "inspect",
+                "--format",
+                "{{range .Mounts}}{{println .Source}}{{end}}",
+                container
+            )
+        ).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal([true, true], files.Select(File.Exists));
-        Assert.Equal(("blue", "blue"), (await TeamAsync("secret", $"{_stack}_password"), await TeamAsync("config", $"mine-{_stack}")));
+        Assert.Equal(
+            ("blue", "blue"),
+            (await TeamAsync("secret", $"{_stack}_password"), await TeamAsync("config", $"mine-{_stack}"))
+        );
 
         // Labels alone replace no container, and a value that is refused changes nothing.
         await File.WriteAllTextAsync(compose, file.Replace("blue", "red", StringComparison.Ordinal), Ct);
         (await DeployAsync()).Expect(0);
-        Assert.Equal(("red", "red"), (await TeamAsync("secret", $"{_stack}_password"), await TeamAsync("config", $"mine-{_stack}")));
-        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "password.txt"), new string('x', (500 * 1024) + 1), Ct);
+        Assert.Equal(
+            ("red", "red"),
+            (await TeamAsync("secret", $"{_stack}_password"), await TeamAsync("config", $"mine-{_stack}"))
+        );
+        await File.WriteAllTextAsync(
+            Path.Combine(_project.FullName, "password.txt"),
+            new string('x', (500 * 1024) + 1),
+            Ct
+        );
         Assert.Contains($"{_stack}_password", (await DeployAsync()).Expect(7).Errors, StringComparison.Ordinal);
         Assert.Equal(container, Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct)).Id);
 
         (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
-        await shared.Process.UntilAsync(_ => Task.FromResult(!files.Any(File.Exists)), Eventually.WaitTimeout, "the files are gone", Ct);
+        await shared.Process.UntilAsync(
+            _ => Task.FromResult(!files.Any(File.Exists)),
+            Eventually.WaitTimeout,
+            "the files are gone",
+            Ct
+        );
 
         async Task<string?> TeamAsync(string kind, string name) =>
-            JsonSerializer.Deserialize((await RunAsync(kind, "inspect", name)).Expect(0).Output, ApiJsonContext.Default.SecretItem)?.Labels.GetValueOrDefault("team");
+            JsonSerializer
+                .Deserialize(
+                    (await RunAsync(kind, "inspect", name)).Expect(0).Output,
+                    ApiJsonContext.Default.SecretItem
+                )
+                ?.Labels.GetValueOrDefault("team");
     }
 
     [Fact]
@@ -138,7 +184,8 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             configs:
               key: *key
             """,
-            Ct);
+            Ct
+        );
         foreach (var kind in kinds)
         {
             (await RunWithInputAsync("one", kind, "set", name)).Expect(0);
@@ -149,17 +196,32 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         (await DeployAsync()).Expect(0);
         foreach (var kind in kinds)
         {
-            Assert.Contains($"{_stack}_web.1", (await RunAsync(kind, "used-by", name)).Expect(0).Output, StringComparison.Ordinal);
+            Assert.Contains(
+                $"{_stack}_web.1",
+                (await RunAsync(kind, "used-by", name)).Expect(0).Output,
+                StringComparison.Ordinal
+            );
             (await RunAsync(kind, "rollback", name)).Expect(0);
         }
 
         await shared.Process.UntilAsync(
-            async token => await shared.Process.Cluster.RunningAsync(_stack, token) is [var next] && await ExecAsync(next.Id, "cat /run/secrets/key /key") == "oneone",
-            Eventually.WaitTimeout, "both old values are back", Ct);
+            async token =>
+                await shared.Process.Cluster.RunningAsync(_stack, token) is [var next]
+                && await ExecAsync(next.Id, "cat /run/secrets/key /key") == "oneone",
+            Eventually.WaitTimeout,
+            "both old values are back",
+            Ct
+        );
         foreach (var kind in kinds)
         {
             await shared.Process.UntilAsync(
-                async _ => (await RunAsync(kind, "prune", name, "--yes")).Expect(0) is not null && await VersionsAsync(kind) is [3], Eventually.WaitTimeout, "the old versions are gone", Ct);
+                async _ =>
+                    (await RunAsync(kind, "prune", name, "--yes")).Expect(0) is not null
+                    && await VersionsAsync(kind) is [3],
+                Eventually.WaitTimeout,
+                "the old versions are gone",
+                Ct
+            );
             (await RunAsync(kind, "rm", name)).Expect(1);
         }
 
@@ -174,7 +236,12 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         async Task<IReadOnlyList<int>> VersionsAsync(string kind)
         {
             var list = (await RunAsync(kind, "versions", name, "-o", "json")).Expect(0).Output;
-            return [.. JsonSerializer.Deserialize(list, ApiJsonContext.Default.ListResponseSecretVersionItem)!.Items.Select(v => v.Version)];
+            return
+            [
+                .. JsonSerializer
+                    .Deserialize(list, ApiJsonContext.Default.ListResponseSecretVersionItem)!
+                    .Items.Select(v => v.Version),
+            ];
         }
     }
 
@@ -182,7 +249,8 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
     public async Task A_secret_set_by_hand_reaches_the_services_that_use_it_and_cannot_be_removed_under_them()
     {
         var name = $"{_stack}-key";
-        var file = $"services: {{web: {{image: busybox:1.36, command: sleep infinity, stop_signal: SIGKILL, secrets: [key]}}}}\nsecrets: {{key: {{external: true, name: {name}}}}}";
+        var file =
+            $"services: {{web: {{image: busybox:1.36, command: sleep infinity, stop_signal: SIGKILL, secrets: [key]}}}}\nsecrets: {{key: {{external: true, name: {name}}}}}";
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), file, Ct);
         Assert.Contains($"gantry secret set {name}", (await DeployAsync()).Errors, StringComparison.Ordinal);
 
@@ -191,27 +259,51 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         var first = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
         Assert.Equal("canary-one", await ExecAsync(first.Id, "cat /run/secrets/key"));
 
-        Assert.Contains("version 2", (await RunAsync("secret", "set", name, "--generate", "20")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "version 2",
+            (await RunAsync("secret", "set", name, "--generate", "20")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         await shared.Process.UntilAsync(
-            async token => await shared.Process.Cluster.RunningAsync(_stack, token) is [var next] && next.Id != first.Id && (await ExecAsync(next.Id, "cat /run/secrets/key")).Length == 20,
+            async token =>
+                await shared.Process.Cluster.RunningAsync(_stack, token) is [var next]
+                && next.Id != first.Id
+                && (await ExecAsync(next.Id, "cat /run/secrets/key")).Length == 20,
             TimeSpan.FromSeconds(30),
             "the new value is there",
-            Ct);
+            Ct
+        );
         Assert.Contains("is used by", (await RunAsync("secret", "rm", name)).Errors, StringComparison.Ordinal);
 
         var second = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
-        Assert.Contains("with the value of version 1", (await RunAsync("secret", "rollback", name)).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "with the value of version 1",
+            (await RunAsync("secret", "rollback", name)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         await shared.Process.UntilAsync(
-            async token => await shared.Process.Cluster.RunningAsync(_stack, token) is [var next] && next.Id != second.Id && await ExecAsync(next.Id, "cat /run/secrets/key") == "canary-one",
+            async token =>
+                await shared.Process.Cluster.RunningAsync(_stack, token) is [var next]
+                && next.Id != second.Id
+                && await ExecAsync(next.Id, "cat /run/secrets/key") == "canary-one",
             TimeSpan.FromSeconds(30),
             "the old value is back",
-            Ct);
-        Assert.Contains($"{_stack}_web.1", (await RunAsync("secret", "used-by", name)).Expect(0).Output, StringComparison.Ordinal);
+            Ct
+        );
+        Assert.Contains(
+            $"{_stack}_web.1",
+            (await RunAsync("secret", "used-by", name)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         await shared.Process.UntilAsync(
-            async _ => (await RunAsync("secret", "prune", name, "--yes")).Expect(0).Output.Contains("Removed versions 1, 2", StringComparison.Ordinal),
+            async _ =>
+                (await RunAsync("secret", "prune", name, "--yes"))
+                    .Expect(0)
+                    .Output.Contains("Removed versions 1, 2", StringComparison.Ordinal),
             TimeSpan.FromSeconds(30),
             "the update is done and needs the old versions no more",
-            Ct);
+            Ct
+        );
 
         (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
         (await RunAsync("secret", "rm", name)).Expect(0);
@@ -242,10 +334,14 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         (await RunWithInputAsync(Broken, "secret", "set", name)).Expect(0);
 
         await shared.Process.UntilAsync(
-            async _ => (await RunAsync("deployment", "ls", _stack)).Expect(0).Output.Contains("The health check failed", StringComparison.Ordinal),
+            async _ =>
+                (await RunAsync("deployment", "ls", _stack))
+                    .Expect(0)
+                    .Output.Contains("The health check failed", StringComparison.Ordinal),
             TimeSpan.FromSeconds(30),
             "the update has failed",
-            Ct);
+            Ct
+        );
         var restored = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
         Assert.Equal(Working, await ExecAsync(restored.Id, "cat /run/secrets/key"));
         Assert.DoesNotContain("c4n4ry", shared.Process.Log, StringComparison.Ordinal);
@@ -271,18 +367,35 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "login"), "user-{{.Task.Slot}}", Ct);
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), Templated, Ct);
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "conf"), "a\nb {{range .Service.Labels}}", Ct);
-        Assert.Contains($"Line 2 of the config {_stack}_conf contains {{{{range .Service.Labels}}}}", (await DeployAsync()).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            $"Line 2 of the config {_stack}_conf contains {{{{range .Service.Labels}}}}",
+            (await DeployAsync()).Errors,
+            StringComparison.Ordinal
+        );
 
-        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "conf"), "{{.Service.Name}} {{env \"ROLE\"}} {{.Service.Labels.zone}} {{secret \"password\"}} {{.Node.Platform.OS}}", Ct);
+        await File.WriteAllTextAsync(
+            Path.Combine(_project.FullName, "conf"),
+            "{{.Service.Name}} {{env \"ROLE\"}} {{.Service.Labels.zone}} {{secret \"password\"}} {{.Node.Platform.OS}}",
+            Ct
+        );
         (await DeployAsync()).Expect(0);
 
         var files = new List<string>();
         foreach (var container in await shared.Process.Cluster.RunningAsync(_stack, Ct))
             files.Add(await ExecAsync(container.Id, "echo \"$(cat /conf) $(cat /run/secrets/login) $(cat /token)\""));
-        Assert.Equal([$"{_stack}_web web 1 eu canary-one linux user-1 t0ken", $"{_stack}_web web 2 eu canary-one linux user-2 t0ken"], files.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            [
+                $"{_stack}_web web 1 eu canary-one linux user-1 t0ken",
+                $"{_stack}_web web 2 eu canary-one linux user-2 t0ken",
+            ],
+            files.Order(StringComparer.Ordinal)
+        );
     }
 
-    /// <summary>In what the server keeps, and in what the engine keeps of the stack's containers: their files, logs and settings.</summary>
+    /// <summary>
+    /// In what the server keeps, and in what the engine keeps of the stack's containers: their files, logs and
+    /// settings.
+    /// </summary>
     private async Task<string> FilesWithAsync(string text)
     {
         List<string> folders = [shared.Process.DataDirectory];
@@ -290,7 +403,16 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         foreach (var container in (await shared.Process.Cluster.ContainersAsync(Ct)).Where(c => c.Stack == _stack))
         {
             folders.Add(Path.Combine(root, "containers", container.Id));
-            folders.Add(await HostTool.RunAsync(Ct, "docker", "inspect", "--format", "{{.GraphDriver.Data.UpperDir}}", container.Id));
+            folders.Add(
+                await HostTool.RunAsync(
+                    Ct,
+                    "docker",
+                    "inspect",
+                    "--format",
+                    "{{.GraphDriver.Data.UpperDir}}",
+                    container.Id
+                )
+            );
         }
 
         // Exit code 1: nothing found. With 2 a folder could not be read.
@@ -299,14 +421,20 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         return files;
     }
 
-    private static Task<string> ReadAsync(string container) => ExecAsync(container, "cat /run/secrets/password; echo -n ' '; cat /etc/token; echo -n ' '; cat /etc/greeting");
+    private static Task<string> ReadAsync(string container) =>
+        ExecAsync(container, "cat /run/secrets/password; echo -n ' '; cat /etc/token; echo -n ' '; cat /etc/greeting");
 
-    private static async Task<string> ExecAsync(string container, string script) => (await HostTool.RunAsync(Ct, "docker", "exec", container, "sh", "-c", script)).Trim();
+    private static async Task<string> ExecAsync(string container, string script) =>
+        (await HostTool.RunAsync(Ct, "docker", "exec", container, "sh", "-c", script)).Trim();
 
-    private Task<CommandOutcome> DeployAsync() => RunAsync("deploy", _stack, "-f", Path.Combine(_project.FullName, "compose.yaml"), "--yes");
+    private Task<CommandOutcome> DeployAsync() =>
+        RunAsync("deploy", _stack, "-f", Path.Combine(_project.FullName, "compose.yaml"), "--yes");
 
     private Task<CommandOutcome> RunAsync(params string[] args) => RunWithInputAsync("", args);
 
     private Task<CommandOutcome> RunWithInputAsync(string input, params string[] args) =>
-        new GantryCommand(_project.FullName) { ["TOKEN"] = "t0ken", Input = input }.RunAsync(CancellationToken.None, ["--host", $"unix://{shared.Process.SocketPath}", .. args]);
+        new GantryCommand(_project.FullName) { ["TOKEN"] = "t0ken", Input = input }.RunAsync(
+            CancellationToken.None,
+            ["--host", $"unix://{shared.Process.SocketPath}", .. args]
+        );
 }

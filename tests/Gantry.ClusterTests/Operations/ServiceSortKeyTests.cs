@@ -32,18 +32,47 @@ public sealed class ServiceSortKeyTests(SharedServer shared) : IClassFixture<Sha
 
         (await RunAsync(ct, "deploy", stack, "--yes")).Expect(0);
 
-        await _server.UntilAsync(async token => (await RunAsync(token, "logs", $"{stack}_serviceB")).Output.Contains("both are found", StringComparison.Ordinal), Eventually.WaitTimeout, "it finds both", ct);
+        await _server.UntilAsync(
+            async token =>
+                (await RunAsync(token, "logs", $"{stack}_serviceB")).Output.Contains(
+                    "both are found",
+                    StringComparison.Ordinal
+                ),
+            Eventually.WaitTimeout,
+            "it finds both",
+            ct
+        );
         foreach (var name in (string[])["wazuh.indexer", $"{stack}_wazuh.indexer", $"{stack}_wazuh.indexer.1"])
         {
-            Assert.Contains("I am the indexer", (await RunAsync(ct, "logs", name)).Expect(0).Output, StringComparison.Ordinal);
+            Assert.Contains(
+                "I am the indexer",
+                (await RunAsync(ct, "logs", name)).Expect(0).Output,
+                StringComparison.Ordinal
+            );
             Assert.Equal("ours\n", (await RunAsync(ct, "exec", name, "--", "echo", "ours")).Expect(0).Output);
-            Assert.Contains("wazuh.indexer", (await RunAsync(ct, "explain", name)).Expect(0).Output, StringComparison.Ordinal);
+            Assert.Contains(
+                "wazuh.indexer",
+                (await RunAsync(ct, "explain", name)).Expect(0).Output,
+                StringComparison.Ordinal
+            );
         }
 
-        Assert.Contains("wazuh.indexer.1", (await RunAsync(ct, "service", "ps", $"{stack}_wazuh.indexer")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "wazuh.indexer.1",
+            (await RunAsync(ct, "service", "ps", $"{stack}_wazuh.indexer")).Expect(0).Output,
+            StringComparison.Ordinal
+        );
         (await RunAsync(ct, "service", "scale", $"{stack}_serviceB=2")).Expect(0);
-        Assert.Contains("Task '", (await RunAsync(ct, "exec", $"{stack}_wazuh.indexer.7", "true")).Errors, StringComparison.Ordinal);
-        Assert.Contains("Service or task '", (await RunAsync(ct, "explain", $"{stack}_wazuh.index")).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "Task '",
+            (await RunAsync(ct, "exec", $"{stack}_wazuh.indexer.7", "true")).Errors,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "Service or task '",
+            (await RunAsync(ct, "explain", $"{stack}_wazuh.index")).Errors,
+            StringComparison.Ordinal
+        );
         (await RunAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);
     }
 
@@ -55,14 +84,36 @@ public sealed class ServiceSortKeyTests(SharedServer shared) : IClassFixture<Sha
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.Named("self");
-        var compose = $"services: {{web: {{image: 'busybox:1.36', command: httpd -f -p 80 -h /etc, stop_signal: SIGKILL}}}}\n{network}";
+        var compose =
+            $"services: {{web: {{image: 'busybox:1.36', command: httpd -f -p 80 -h /etc, stop_signal: SIGKILL}}}}\n{network}";
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "self.yaml"), compose, ct);
         (await RunAsync(ct, "deploy", stack, "-f", "self.yaml", "--yes")).Expect(0);
 
         for (var i = 0; i < 2; i++)
-            Assert.NotEmpty((await RunAsync(ct, "exec", $"{stack}_web.1", "--", "timeout", "3", "wget", "-qO-", "http://web/hostname")).Expect(0).Output);
+            Assert.NotEmpty(
+                (
+                    await RunAsync(
+                        ct,
+                        "exec",
+                        $"{stack}_web.1",
+                        "--",
+                        "timeout",
+                        "3",
+                        "wget",
+                        "-qO-",
+                        "http://web/hostname"
+                    )
+                )
+                    .Expect(0)
+                    .Output
+            );
         var answer = (await RunAsync(ct, "exec", $"{stack}_web.1", "--", "nslookup", "-type=a", "web")).Output;
-        Assert.True(NodeSubnetCalculator.GetVirtualRange(shared.AddressPool)?.Contains(IPAddress.Parse(answer.TrimEnd().Split(' ')[^1])), answer);
+        Assert.True(
+            NodeSubnetCalculator
+                .GetVirtualRange(shared.AddressPool)
+                ?.Contains(IPAddress.Parse(answer.TrimEnd().Split(' ')[^1])),
+            answer
+        );
         (await RunAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);
     }
 

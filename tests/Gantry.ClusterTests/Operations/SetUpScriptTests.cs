@@ -4,8 +4,9 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>
-/// What <c>gantry node add</c> runs on a machine that this one is not: without Docker, or with systemd. The shell and its files are
-/// real, in a mount namespace of their own; the package manager and the service manager write down what they are asked.
+/// What <c>gantry node add</c> runs on a machine that this one is not: without Docker, or with systemd. The shell and
+/// its files are real, in a mount namespace of their own; the package manager and the service manager write down what
+/// they are asked.
 /// </summary>
 public sealed class SetUpScriptTests : IDisposable
 {
@@ -28,22 +29,35 @@ public sealed class SetUpScriptTests : IDisposable
         StandIn("rc-update", "");
         StandIn("docker", "[ -e \"$HERE/started\" ] && echo 28.0.0", isToldOf: false);
 
-        var version = await RunAsync(RemoteScript.InstallDocker, "for file in $(command -v dockerd); do mount --bind /dev/null $file; done", "", [installer]);
+        var version = await RunAsync(
+            RemoteScript.InstallDocker,
+            "for file in $(command -v dockerd); do mount --bind /dev/null $file; done",
+            "",
+            [installer]
+        );
 
         Assert.Equal("28.0.0\n", version);
         Assert.True(File.Exists(Path.Combine(_folder.FullName, "installed")));
-        Assert.Equal($"{asked}|rc-update add docker default|rc-service docker start", string.Join('|', await File.ReadAllLinesAsync(Asked, Ct)));
+        Assert.Equal(
+            $"{asked}|rc-update add docker default|rc-service docker start",
+            string.Join('|', await File.ReadAllLinesAsync(Asked, Ct))
+        );
     }
 
     [Fact]
     public async Task Systemd_is_given_the_unit_and_the_token_for_nobody_else_to_read()
     {
         StandIn("systemctl", "");
-        const string emptied = "for folder in /etc/gantry /etc/systemd/system; do mkdir -p $folder; mount -t tmpfs none $folder; done";
+        const string emptied =
+            "for folder in /etc/gantry /etc/systemd/system; do mkdir -p $folder; mount -t tmpfs none $folder; done";
 
         var rawText = await RunAsync(
-            RemoteScript.StartWithSystemd, emptied, "gantry-join-1-secret\n[Unit]\nDescription=Gantry worker\n", ["https://192.0.2.1:4000", "web 1"],
-            then: "cat /etc/gantry/worker.env /etc/systemd/system/gantry-worker.service; stat -c '%a %n' /etc/gantry/* /etc/systemd/system/*");
+            RemoteScript.StartWithSystemd,
+            emptied,
+            "gantry-join-1-secret\n[Unit]\nDescription=Gantry worker\n",
+            ["https://192.0.2.1:4000", "web 1"],
+            then: "cat /etc/gantry/worker.env /etc/systemd/system/gantry-worker.service; stat -c '%a %n' /etc/gantry/* /etc/systemd/system/*"
+        );
 
         Assert.Equal(
             """
@@ -56,8 +70,12 @@ public sealed class SetUpScriptTests : IDisposable
             644 /etc/systemd/system/gantry-worker.service
 
             """,
-            rawText);
-        Assert.Equal("systemctl daemon-reload\nsystemctl enable gantry-worker\nsystemctl restart --no-block gantry-worker\n", await File.ReadAllTextAsync(Asked, Ct));
+            rawText
+        );
+        Assert.Equal(
+            "systemctl daemon-reload\nsystemctl enable gantry-worker\nsystemctl restart --no-block gantry-worker\n",
+            await File.ReadAllTextAsync(Asked, Ct)
+        );
     }
 
     private void StandIn(string name, string then, bool isToldOf = true)
@@ -68,12 +86,21 @@ public sealed class SetUpScriptTests : IDisposable
     }
 
     /// <param name="before">Makes the machine what it should be; gone afterwards.</param>
-    private async Task<string> RunAsync(RemoteScript script, string before, string input, string[] arguments, string then = "")
+    private async Task<string> RunAsync(
+        RemoteScript script,
+        string before,
+        string input,
+        string[] arguments,
+        string then = ""
+    )
     {
         var here = _folder.FullName;
         await File.WriteAllTextAsync($"{here}/input", input, Ct);
         await File.WriteAllTextAsync(
-            $"{here}/all.sh", $"set -e\n{before}\nexport HERE={here} PATH={here}/bin:$PATH\n{script.BuildCommandLine(arguments, throughSudo: false)} <{here}/input\n{then}\n", Ct);
+            $"{here}/all.sh",
+            $"set -e\n{before}\nexport HERE={here} PATH={here}/bin:$PATH\n{script.BuildCommandLine(arguments, throughSudo: false)} <{here}/input\n{then}\n",
+            Ct
+        );
         var (exitCode, output, errors) = await HostTool.TryRunAsync(Ct, "unshare", "--mount", "sh", $"{here}/all.sh");
         Assert.True(exitCode == 0, errors);
         return output;

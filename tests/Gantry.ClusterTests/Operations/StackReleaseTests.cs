@@ -39,31 +39,34 @@ public sealed class StackReleaseTests(SharedServer shared) : IClassFixture<Share
         await RunsAsync("1 app1", "1 worker1");
     }
 
-    private Task<TimeSpan> RunsAsync(params string[] expected) => shared.Process.UntilAsync(
-        async token => (await _project.RunningAsync(token)).Order().SequenceEqual(expected),
-        Eventually.WaitTimeout,
-        $"these run: {string.Join(", ", expected)}",
-        Ct);
+    private Task<TimeSpan> RunsAsync(params string[] expected) =>
+        shared.Process.UntilAsync(
+            async token => (await _project.RunningAsync(token)).Order().SequenceEqual(expected),
+            Eventually.WaitTimeout,
+            $"these run: {string.Join(", ", expected)}",
+            Ct
+        );
 
     /// <param name="version">The migration refuses a schema that is newer than this.</param>
-    private static string Compose(int version, string release = "") => $$$"""
-        x-box: &box
-          image: busybox:1.36
-          command: sleep infinity
-          stop_signal: SIGKILL
-          healthcheck: {test: "true", interval: 500ms, timeout: 30s}
-        services:
-          app:
-            <<: *box
-            environment: {VERSION: app{{{version}}}}
-            volumes: [schema:/s]
-            x-gantry:
-              release:
-                pre_deploy: [sh, -c, "[ $$(cat /s/v || echo 0) -le {{{version}}} ] && echo {{{version}}} >/s/v"]
-                {{{release}}}
-          worker:
-            <<: *box
-            environment: {VERSION: worker{{{version}}}}
-        volumes: {schema: {}}
-        """;
+    private static string Compose(int version, string release = "") =>
+        $$$"""
+            x-box: &box
+              image: busybox:1.36
+              command: sleep infinity
+              stop_signal: SIGKILL
+              healthcheck: {test: "true", interval: 500ms, timeout: 30s}
+            services:
+              app:
+                <<: *box
+                environment: {VERSION: app{{{version}}}}
+                volumes: [schema:/s]
+                x-gantry:
+                  release:
+                    pre_deploy: [sh, -c, "[ $$(cat /s/v || echo 0) -le {{{version}}} ] && echo {{{version}}} >/s/v"]
+                    {{{release}}}
+              worker:
+                <<: *box
+                environment: {VERSION: worker{{{version}}}}
+            volumes: {schema: {}}
+            """;
 }

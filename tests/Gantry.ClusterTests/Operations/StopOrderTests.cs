@@ -15,7 +15,9 @@ public sealed class StopOrderTests(SharedServer shared) : IClassFixture<SharedSe
         var stack = RandomStack.Named("order");
         var folder = Directory.CreateDirectory(Path.Combine(shared.Process.Folder, stack)).FullName;
         var command = new GantryCommand(folder) { ["GANTRY_HOST"] = $"unix://{shared.Process.SocketPath}" };
-        await shared.Process.DeployAndWaitAsync(stack, $"""
+        await shared.Process.DeployAndWaitAsync(
+            stack,
+            $"""
             services:
               db:
                 image: busybox:1.36
@@ -31,7 +33,9 @@ public sealed class StopOrderTests(SharedServer shared) : IClassFixture<SharedSe
                 depends_on: [migrate]
                 command: [sh, -c, "trap 'sleep 2; wget -q -O /out/answer db; exit' TERM; sleep 100000 & wait"]
                 volumes: ["{folder}:/out"]
-            """, Ct);
+            """,
+            Ct
+        );
 
         (await command.RunAsync(Ct, ["stack", .. verb, stack])).Expect(0);
 

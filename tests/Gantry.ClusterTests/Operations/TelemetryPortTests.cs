@@ -8,7 +8,10 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>What the telemetry port of the built program answers, the API's documentation from within it too.</summary>
 public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixture<SharedServer>, IDisposable
 {
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = shared.Process.Telemetry };
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
+    {
+        BaseAddress = shared.Process.Telemetry,
+    };
 
     private ServerProcess Server => shared.Process;
 
@@ -26,14 +29,22 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
                 using var ready = await _http.GetAsync("/ready", token);
                 return ready.StatusCode == HttpStatusCode.OK;
             },
-            Eventually.WaitTimeout, "it is ready", Ct);
+            Eventually.WaitTimeout,
+            "it is ready",
+            Ct
+        );
 
         using var document = JsonDocument.Parse(await _http.GetStringAsync("/ready", Ct));
         Assert.True(document.RootElement.GetProperty("ready").GetBoolean());
         Assert.Equal(
             ["data directory", "worker", "engine", "published ports", "secrets"],
-            document.RootElement.GetProperty("checks").EnumerateArray().Select(c => c.GetProperty("name").GetString()));
-        Assert.Contains("\ngantry_nodes{state=\"ready\"} 1\n", await _http.GetStringAsync("/metrics", Ct), StringComparison.Ordinal);
+            document.RootElement.GetProperty("checks").EnumerateArray().Select(c => c.GetProperty("name").GetString())
+        );
+        Assert.Contains(
+            "\ngantry_nodes{state=\"ready\"} 1\n",
+            await _http.GetStringAsync("/metrics", Ct),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -45,18 +56,26 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
         Assert.Equal(HttpStatusCode.OK, page.StatusCode);
 
         // What it would fetch from elsewhere, a browser refuses.
-        Assert.StartsWith("default-src 'self';", Assert.Single(page.Headers.GetValues("Content-Security-Policy")), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "default-src 'self';",
+            Assert.Single(page.Headers.GetValues("Content-Security-Policy")),
+            StringComparison.Ordinal
+        );
         List<Uri> parts = [.. Reference().Matches(html).Select(m => new Uri(address, m.Groups["to"].Value))];
         Assert.Contains(parts, p => p.AbsolutePath.EndsWith(".css", StringComparison.Ordinal));
         foreach (var part in parts)
         {
             var text = await OwnTextAsync(part);
             if (part.AbsolutePath.EndsWith(".css", StringComparison.Ordinal))
-                Assert.All(StyleReference().Matches(text), m => Assert.StartsWith("data:", m.Groups["to"].Value, StringComparison.Ordinal));
+                Assert.All(StyleReference().Matches(text), m =>
+                    Assert.StartsWith("data:", m.Groups["to"].Value, StringComparison.Ordinal)
+                );
         }
 
         var start = await OwnTextAsync(parts[^1]);
-        using var document = JsonDocument.Parse(await OwnTextAsync(new Uri(address, DocumentAddress().Match(start).Groups["to"].Value)));
+        using var document = JsonDocument.Parse(
+            await OwnTextAsync(new Uri(address, DocumentAddress().Match(start).Groups["to"].Value))
+        );
         Assert.StartsWith("3.", document.RootElement.GetProperty("openapi").GetString(), StringComparison.Ordinal);
         Assert.True(document.RootElement.GetProperty("paths").TryGetProperty("/v1/stacks/{name}", out _));
     }
@@ -67,7 +86,10 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
     {
         Assert.Equal(Server.Telemetry.Authority, address.Authority);
         using var response = await _http.GetAsync(address, Ct);
-        Assert.True(response.StatusCode == HttpStatusCode.OK, $"{address} is answered with {(int)response.StatusCode}.");
+        Assert.True(
+            response.StatusCode == HttpStatusCode.OK,
+            $"{address} is answered with {(int)response.StatusCode}."
+        );
         return await response.Content.ReadAsStringAsync(Ct);
     }
 

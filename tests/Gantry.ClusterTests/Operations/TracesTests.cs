@@ -16,11 +16,21 @@ public sealed class TracesTests(LocalEngine engine)
         await using var server = await ServerProcess.StartAsync(engine, Ct);
         Assert.Empty(await server.Cluster.TracesAsync(Ct));
         await server.DeployAndWaitAsync(first, Composes.Web(port, replicas: 1), Ct);
-        await server.UntilAsync(async token => (await server.Cluster.RulesAsync(token)).Count == 2, Eventually.WaitTimeout, "a table and a rule are there", Ct);
+        await server.UntilAsync(
+            async token => (await server.Cluster.RulesAsync(token)).Count == 2,
+            Eventually.WaitTimeout,
+            "a table and a rule are there",
+            Ct
+        );
 
         await server.Api.TryRemoveAsync(first, Ct);
 
-        await server.UntilAsync(async token => (await server.Cluster.TracesAsync(token)).Count == 0, Eventually.WaitTimeout, "nothing of the cluster is left", Ct);
+        await server.UntilAsync(
+            async token => (await server.Cluster.TracesAsync(token)).Count == 0,
+            Eventually.WaitTimeout,
+            "nothing of the cluster is left",
+            Ct
+        );
         await server.DeployAndWaitAsync(second, Composes.Web(port, replicas: 1), Ct);
         await using var caller = new PortCaller(port);
         await caller.UntilAnsweredAsync(3, Ct);
@@ -36,7 +46,12 @@ public sealed class TracesTests(LocalEngine engine)
         {
             cluster = server.Cluster;
             await server.DeployAndWaitAsync(stack, compose, Ct);
-            await server.UntilAsync(async token => (await cluster.TracesAsync(token)).Count == 6, Eventually.WaitTimeout, "table, rule, containers, network and volume are there", Ct);
+            await server.UntilAsync(
+                async token => (await cluster.TracesAsync(token)).Count == 6,
+                Eventually.WaitTimeout,
+                "table, rule, containers, network and volume are there",
+                Ct
+            );
         }
 
         Assert.Empty(await cluster.TracesAsync(Ct));

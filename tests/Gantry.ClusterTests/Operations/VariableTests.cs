@@ -19,7 +19,11 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
     [InlineData("HERE", "nosuch")]
     [InlineData(Nowhere, "nosuch", "--host", "HERE")]
     [InlineData(Nowhere, "nosuch", "--context", "here")]
-    public async Task The_server_is_that_of_a_flag_or_of_GANTRY_HOST_or_of_GANTRY_CONTEXT(string? host, string? context, params string[] flags)
+    public async Task The_server_is_that_of_a_flag_or_of_GANTRY_HOST_or_of_GANTRY_CONTEXT(
+        string? host,
+        string? context,
+        params string[] flags
+    )
     {
         var command = Client(host, context);
 
@@ -33,14 +37,22 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
     [InlineData(null, "nosuch", 9)]
     [InlineData("HERE", null, 11, "--host", Nowhere)]
     [InlineData("HERE", "here", 9, "--context", "nosuch")]
-    public async Task What_names_no_server_is_not_passed_over(string? host, string? context, int exitCode, params string[] flags) =>
-        (await Client(host, context).RunAsync(Ct, ["node", "ls", .. flags.Select(WithSocket)])).Expect(exitCode);
+    public async Task What_names_no_server_is_not_passed_over(
+        string? host,
+        string? context,
+        int exitCode,
+        params string[] flags
+    ) => (await Client(host, context).RunAsync(Ct, ["node", "ls", .. flags.Select(WithSocket)])).Expect(exitCode);
 
     [Fact]
     public async Task A_server_takes_its_settings_from_variables_and_a_flag_wins()
     {
         var ports = Ports.Free(2);
-        var (data, socket, api) = (Path.Combine(_server.Folder, "own"), Path.Combine(_server.Folder, "own.sock"), $"127.0.0.1:{ports[0]}");
+        var (data, socket, api) = (
+            Path.Combine(_server.Folder, "own"),
+            Path.Combine(_server.Folder, "own.sock"),
+            $"127.0.0.1:{ports[0]}"
+        );
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var telemetry = HttpStatusCode.NoContent;
         var command = new GantryCommand(_server.Folder)
@@ -66,21 +78,32 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
                 telemetry = response.StatusCode;
                 return true;
             },
-            Ct);
+            Ct
+        );
 
         Assert.Equal((0, HttpStatusCode.OK), (exitCode, telemetry));
         Assert.True(File.Exists(Path.Combine(data, "state.db")));
-        Assert.Contains($"https://gantry.test:{ports[0]}", await File.ReadAllTextAsync(Path.Combine(_server.Folder, "own.yaml"), Ct), StringComparison.Ordinal);
+        Assert.Contains(
+            $"https://gantry.test:{ports[0]}",
+            await File.ReadAllTextAsync(Path.Combine(_server.Folder, "own.yaml"), Ct),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task A_variable_that_cannot_work_is_refused_and_a_flag_wins_over_it()
     {
-        var command = new GantryCommand(_server.Folder) { ["GANTRY_ENGINE"] = "tcp://127.0.0.1:2375", ["GANTRY_SOCKET"] = _server.SocketPath };
+        var command = new GantryCommand(_server.Folder)
+        {
+            ["GANTRY_ENGINE"] = "tcp://127.0.0.1:2375",
+            ["GANTRY_SOCKET"] = _server.SocketPath,
+        };
         string[] server = ["server", "--data-dir", Path.Combine(_server.Folder, "refused")];
 
         var invalid = (await command.RunAsync(Ct, server)).Expect(2);
-        var right = (await command.RunAsync(Ct, [.. server, "--engine", $"unix://{engine.Address.SocketPath}"])).Expect(1);
+        var right = (await command.RunAsync(Ct, [.. server, "--engine", $"unix://{engine.Address.SocketPath}"])).Expect(
+            1
+        );
 
         Assert.Contains("tcp://127.0.0.1:2375", invalid.Errors, StringComparison.Ordinal);
         Assert.Contains("Another Gantry server already listens", right.Errors, StringComparison.Ordinal);
@@ -104,17 +127,33 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
             advertise: file.test
             name: file
             """,
-            Ct);
-        var command = new GantryCommand(_server.Folder) { ["GANTRY_ADVERTISE"] = "variable.test", ["GANTRY_CONFIG"] = Path.Combine(_server.Folder, "filed.yaml") };
+            Ct
+        );
+        var command = new GantryCommand(_server.Folder)
+        {
+            ["GANTRY_ADVERTISE"] = "variable.test",
+            ["GANTRY_CONFIG"] = Path.Combine(_server.Folder, "filed.yaml"),
+        };
 
         var exitCode = await command.WatchAsync(
             ["server", "--config", file, "--name", "flag"],
-            line => Task.FromResult(line.Contains($"Node flag started: control API on {_server.Folder}/filed.sock and 127.0.0.1:{ports[0]}", StringComparison.Ordinal)),
-            Ct);
+            line =>
+                Task.FromResult(
+                    line.Contains(
+                        $"Node flag started: control API on {_server.Folder}/filed.sock and 127.0.0.1:{ports[0]}",
+                        StringComparison.Ordinal
+                    )
+                ),
+            Ct
+        );
 
         Assert.Equal(0, exitCode);
         Assert.True(File.Exists(Path.Combine(_server.Folder, "filed", "state.db")));
-        Assert.Contains($"https://variable.test:{ports[0]}", await File.ReadAllTextAsync(Path.Combine(_server.Folder, "filed.yaml"), Ct), StringComparison.Ordinal);
+        Assert.Contains(
+            $"https://variable.test:{ports[0]}",
+            await File.ReadAllTextAsync(Path.Combine(_server.Folder, "filed.yaml"), Ct),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -133,18 +172,22 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
         else
             await File.WriteAllTextAsync(file, text, Ct);
 
-        var outcome = await new GantryCommand(_server.Folder).RunAsync(Ct, ["server", "--config", file, "--data-dir", Path.Combine(_server.Folder, "wrong")]);
+        var outcome = await new GantryCommand(_server.Folder).RunAsync(
+            Ct,
+            ["server", "--config", file, "--data-dir", Path.Combine(_server.Folder, "wrong")]
+        );
 
         Assert.Contains(reason, outcome.Expect(2).Errors, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(_server.Folder, "wrong")));
     }
 
-    private GantryCommand Client(string? host, string? context) => new(_server.Folder)
-    {
-        ["GANTRY_CONFIG"] = _server.ConfigPath,
-        ["GANTRY_HOST"] = WithSocket(host ?? ""),
-        ["GANTRY_CONTEXT"] = context ?? "",
-    };
+    private GantryCommand Client(string? host, string? context) =>
+        new(_server.Folder)
+        {
+            ["GANTRY_CONFIG"] = _server.ConfigPath,
+            ["GANTRY_HOST"] = WithSocket(host ?? ""),
+            ["GANTRY_CONTEXT"] = context ?? "",
+        };
 
     private string WithSocket(string text) => text == "HERE" ? $"unix://{_server.SocketPath}" : text;
 }

@@ -12,7 +12,8 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
         touch -h -d '2001-02-03 04:05:06' sub/empty sub/a sub/soft run .hidden 'with space' broken && touch -d '2002-02-03 04:05:06' sub .
         """;
 
-    private const string Listing = "cd /data && find . | sort | while read -r f; do stat -c '%n %F %a %u:%g %h %Y' \"$f\"; readlink \"$f\" || true; done; cat sub/a sub/hard run 2>/dev/null || true";
+    private const string Listing =
+        "cd /data && find . | sort | while read -r f; do stat -c '%n %F %a %u:%g %h %Y' \"$f\"; readlink \"$f\" || true; done; cat sub/a sub/hard run 2>/dev/null || true";
 
     private readonly ServerProcess _server = shared.Process;
     private readonly string _volume = $"{RandomStack.Named("copy")}_data";
@@ -28,7 +29,9 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
             var before = await ShellAsync(Listing);
 
             await GantryAsync(0, "volume", "backup", _volume);
-            await ShellAsync("cd /data && rm -r sub run && echo more >new && mkdir other && touch other/file && chmod 777 .");
+            await ShellAsync(
+                "cd /data && rm -r sub run && echo more >new && mkdir other && touch other/file && chmod 777 ."
+            );
             await GantryAsync(0, "volume", "restore", _volume, "--yes");
 
             Assert.Equal(before, await ShellAsync(Listing));
@@ -47,8 +50,14 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
 
             await GantryAsync(0, "volume", "backup", _volume, link);
             Assert.Equal(file, new FileInfo(link).LinkTarget);
-            await Task.WhenAll(GantryAsync(0, "volume", "backup", _volume, pipe), HostTool.RunAsync(Ct, "cp", pipe, file));
-            await Task.WhenAll(GantryAsync(0, "volume", "restore", _volume, pipe, "--yes"), HostTool.RunAsync(Ct, "cp", file, pipe));
+            await Task.WhenAll(
+                GantryAsync(0, "volume", "backup", _volume, pipe),
+                HostTool.RunAsync(Ct, "cp", pipe, file)
+            );
+            await Task.WhenAll(
+                GantryAsync(0, "volume", "restore", _volume, pipe, "--yes"),
+                HostTool.RunAsync(Ct, "cp", file, pipe)
+            );
 
             await HostTool.RunAsync(Ct, "test", "-p", pipe);
             await GantryAsync(1, "volume", "backup", _volume, _server.Folder);
@@ -89,7 +98,19 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
 
             await GantryAsync(1, "volume", "restore", _volume, "cut.tar", "--yes");
             await GantryAsync(1, "volume", "restore", _volume, "damaged.tar", "--yes");
-            var user = await HostTool.RunAsync(Ct, "docker", "run", "-d", "--network", "none", "-v", $"{_volume}:/data", LocalEngine.Busybox, "sleep", "3600");
+            var user = await HostTool.RunAsync(
+                Ct,
+                "docker",
+                "run",
+                "-d",
+                "--network",
+                "none",
+                "-v",
+                $"{_volume}:/data",
+                LocalEngine.Busybox,
+                "sleep",
+                "3600"
+            );
             await GantryAsync(1, "volume", "restore", _volume, "good.tar", "--yes");
             await HostTool.RunAsync(Ct, "docker", "rm", "-f", user);
 
@@ -102,14 +123,51 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
     {
         await WithVolumeAsync(async () =>
         {
-            var user = await HostTool.RunAsync(Ct, "docker", "run", "-d", "--network", "none", "-v", $"{_volume}:/data", LocalEngine.Busybox, "sh", "-c", "while true; do date +%s >/data/now; sleep 0.1; done");
+            var user = await HostTool.RunAsync(
+                Ct,
+                "docker",
+                "run",
+                "-d",
+                "--network",
+                "none",
+                "-v",
+                $"{_volume}:/data",
+                LocalEngine.Busybox,
+                "sh",
+                "-c",
+                "while true; do date +%s >/data/now; sleep 0.1; done"
+            );
 
             await GantryAsync(0, "volume", "backup", _volume, "--pause");
 
-            Assert.Equal("pause\nunpause", await HostTool.RunAsync(Ct, "docker", "events", "--since", "1m", "--until", "-1s", "--filter", $"container={user}", "--filter", "event=pause", "--filter", "event=unpause", "--format", "{{.Action}}"));
+            Assert.Equal(
+                "pause\nunpause",
+                await HostTool.RunAsync(
+                    Ct,
+                    "docker",
+                    "events",
+                    "--since",
+                    "1m",
+                    "--until",
+                    "-1s",
+                    "--filter",
+                    $"container={user}",
+                    "--filter",
+                    "event=pause",
+                    "--filter",
+                    "event=unpause",
+                    "--format",
+                    "{{.Action}}"
+                )
+            );
             var before = await ShellAsync("cat /data/now");
 
-            await _server.UntilAsync(async _ => await ShellAsync("cat /data/now") != before, Eventually.WaitTimeout, "the writer runs on", Ct);
+            await _server.UntilAsync(
+                async _ => await ShellAsync("cat /data/now") != before,
+                Eventually.WaitTimeout,
+                "the writer runs on",
+                Ct
+            );
             await HostTool.RunAsync(Ct, "docker", "rm", "-f", user);
         });
     }
@@ -138,7 +196,11 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
 
             (await StoreAsync("volume", "restore", _volume, Object, "--yes")).Expect(1);
             Assert.Equal(before, await ShellAsync("md5sum /data/*"));
-            Assert.Contains("NoSuchKey", (await StoreAsync("volume", "restore", _volume, $"{Object}.gz", "--yes")).Expect(1).Errors, StringComparison.Ordinal);
+            Assert.Contains(
+                "NoSuchKey",
+                (await StoreAsync("volume", "restore", _volume, $"{Object}.gz", "--yes")).Expect(1).Errors,
+                StringComparison.Ordinal
+            );
         });
 
         Task<CommandOutcome> StoreAsync(params string[] words) => RunAsync(storage.Variables, words);
@@ -151,7 +213,11 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
         {
             // The worker tells with its next heartbeat what there is.
             await _server.UntilAsync(
-                async _ => (await RunAsync("volume", "backup", _volume, "first.tar")).ExitCode == 0, Eventually.WaitTimeout, "the volume is known", Ct);
+                async _ => (await RunAsync("volume", "backup", _volume, "first.tar")).ExitCode == 0,
+                Eventually.WaitTimeout,
+                "the volume is known",
+                Ct
+            );
             await test();
         }
         finally
@@ -161,7 +227,20 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
     }
 
     private Task<string> ShellAsync(string script) =>
-        HostTool.RunAsync(Ct, "docker", "run", "--rm", "--network", "none", "-v", $"{_volume}:/data", LocalEngine.Busybox, "sh", "-c", script);
+        HostTool.RunAsync(
+            Ct,
+            "docker",
+            "run",
+            "--rm",
+            "--network",
+            "none",
+            "-v",
+            $"{_volume}:/data",
+            LocalEngine.Busybox,
+            "sh",
+            "-c",
+            script
+        );
 
     private async Task GantryAsync(int exitCode, params string[] words) => (await RunAsync(words)).Expect(exitCode);
 

@@ -59,7 +59,10 @@ public sealed class NotifyTests(LocalEngine engine) : IDisposable
     private static async Task<string> ReceiveAsync(Socket socket, CancellationToken ct)
     {
         var datagram = new byte[256];
-        var length = await socket.ReceiveAsync(datagram, ct).AsTask().WaitAsync(Eventually.WaitTimeout, TimeProvider.System, ct);
+        var length = await socket
+            .ReceiveAsync(datagram, ct)
+            .AsTask()
+            .WaitAsync(Eventually.WaitTimeout, TimeProvider.System, ct);
         return Encoding.UTF8.GetString(datagram, 0, length);
     }
 }

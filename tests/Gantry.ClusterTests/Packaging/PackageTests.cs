@@ -3,7 +3,9 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Packaging;
 
-/// <summary>What <c>./dev publish</c> makes, installed as its users install it. <c>GANTRY_PACKAGES</c> names its folder.</summary>
+/// <summary>
+/// What <c>./dev publish</c> makes, installed as its users install it. <c>GANTRY_PACKAGES</c> names its folder.
+/// </summary>
 public sealed class PackageTests(LocalEngine engine) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-package-");
@@ -32,7 +34,19 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
               [ -e /usr/bin/gantry ] || echo "removed"'
             """;
 
-        var message = await HostTool.RunAsync(Ct, "unshare", "--mount", "--propagation", "private", "sh", "-c", Install, "sh", _folder.FullName, Packages());
+        var message = await HostTool.RunAsync(
+            Ct,
+            "unshare",
+            "--mount",
+            "--propagation",
+            "private",
+            "sh",
+            "-c",
+            Install,
+            "sh",
+            _folder.FullName,
+            Packages()
+        );
 
         Assert.Equal("runs\ngantry\nunits are valid\nremoved", message);
     }
@@ -40,34 +54,94 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
     [Fact]
     public async Task The_server_of_the_image_runs_a_stack()
     {
-        var loaded = await HostTool.RunAsync(Ct, "docker", "load", "--input", Path.Combine(Packages(), "gantry-image.tar.gz"));
+        var loaded = await HostTool.RunAsync(
+            Ct,
+            "docker",
+            "load",
+            "--input",
+            Path.Combine(Packages(), "gantry-image.tar.gz")
+        );
         var image = loaded[(loaded.LastIndexOf(' ') + 1)..];
         var (ports, name) = (Ports.Free(3), Path.GetFileName(_folder.FullName).ToLowerInvariant());
         var socket = Path.Combine(_folder.FullName, "gantry.sock");
         await HostTool.RunAsync(
-            Ct, "docker", "run", "--detach", "--name", name, "--network", "host", "--pid", "host",
-            "--cap-add", "NET_ADMIN", "--cap-add", "SYS_ADMIN", "--cap-add", "SYS_PTRACE", "--cap-add", "IPC_LOCK",
-            "--security-opt", "systempaths=unconfined", "--security-opt", "apparmor=unconfined", "--volume", "/sys:/sys",
-            "--volume", $"{engine.Address.SocketPath}:/var/run/docker.sock", "--volume", $"{_folder.FullName}:{_folder.FullName}",
-            image, "server", "--data-dir", Path.Combine(_folder.FullName, "data"), "--socket", socket, "--advertise", "127.0.0.1",
-            "--api-listen", $"127.0.0.1:{ports[0]}", "--telemetry-listen", $"127.0.0.1:{ports[1]}", "--dns-listen", "off");
+            Ct,
+            "docker",
+            "run",
+            "--detach",
+            "--name",
+            name,
+            "--network",
+            "host",
+            "--pid",
+            "host",
+            "--cap-add",
+            "NET_ADMIN",
+            "--cap-add",
+            "SYS_ADMIN",
+            "--cap-add",
+            "SYS_PTRACE",
+            "--cap-add",
+            "IPC_LOCK",
+            "--security-opt",
+            "systempaths=unconfined",
+            "--security-opt",
+            "apparmor=unconfined",
+            "--volume",
+            "/sys:/sys",
+            "--volume",
+            $"{engine.Address.SocketPath}:/var/run/docker.sock",
+            "--volume",
+            $"{_folder.FullName}:{_folder.FullName}",
+            image,
+            "server",
+            "--data-dir",
+            Path.Combine(_folder.FullName, "data"),
+            "--socket",
+            socket,
+            "--advertise",
+            "127.0.0.1",
+            "--api-listen",
+            $"127.0.0.1:{ports[0]}",
+            "--telemetry-listen",
+            $"127.0.0.1:{ports[1]}",
+            "--dns-listen",
+            "off"
+        );
         var client = new GantryCommand(_folder.FullName) { ["GANTRY_HOST"] = $"unix://{socket}" };
         await File.WriteAllTextAsync(
             Path.Combine(_folder.FullName, "compose.yaml"),
             $"services: {{web: {{image: '{LocalEngine.Busybox}', command: httpd -f -p 80, init: true, ports: ['127.0.0.1:{ports[2]}:80']}}}}",
-            Ct);
+            Ct
+        );
         try
         {
             await Eventually.HoldsAsync(
-                async ct => (await client.RunAsync(ct, "health")).ExitCode == 0, Eventually.WaitTimeout, () => HostTool.RunAsync(Ct, "docker", "logs", name), Ct);
+                async ct => (await client.RunAsync(ct, "health")).ExitCode == 0,
+                Eventually.WaitTimeout,
+                () => HostTool.RunAsync(Ct, "docker", "logs", name),
+                Ct
+            );
 
             (await client.RunAsync(Ct, "deploy", name, "-f", "compose.yaml", "--yes")).Expect(0);
-            Assert.Contains($"{name}_web.1", (await client.RunAsync(Ct, "ps", name)).Expect(0).Output, StringComparison.Ordinal);
+            Assert.Contains(
+                $"{name}_web.1",
+                (await client.RunAsync(Ct, "ps", name)).Expect(0).Output,
+                StringComparison.Ordinal
+            );
 
             await HostTool.RunAsync(Ct, "docker", "exec", name, "gantry-healthcheck");
 
             // What a secret with `uid` needs.
-            await HostTool.RunAsync(Ct, "docker", "exec", name, "chown", "7:8", Path.Combine(_folder.FullName, "compose.yaml"));
+            await HostTool.RunAsync(
+                Ct,
+                "docker",
+                "exec",
+                name,
+                "chown",
+                "7:8",
+                Path.Combine(_folder.FullName, "compose.yaml")
+            );
             (await client.RunAsync(Ct, "stack", "rm", name, "--yes")).Expect(0);
         }
         finally
@@ -78,7 +152,10 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private static string Packages() => Environment.GetEnvironmentVariable("GANTRY_PACKAGES") is { Length: > 0 } named
-        ? Path.GetFullPath(named)
-        : throw new InvalidOperationException("These tests install what ./dev publish makes. Run it, and name its folder in GANTRY_PACKAGES.");
+    private static string Packages() =>
+        Environment.GetEnvironmentVariable("GANTRY_PACKAGES") is { Length: > 0 } named
+            ? Path.GetFullPath(named)
+            : throw new InvalidOperationException(
+                "These tests install what ./dev publish makes. Run it, and name its folder in GANTRY_PACKAGES."
+            );
 }

@@ -13,11 +13,26 @@ public sealed class RemoteScriptTests
         var folder = Directory.CreateTempSubdirectory("gc-scripts-");
         try
         {
-            RemoteScript[] scripts = [RemoteScript.Inspect, RemoteScript.InstallDocker, RemoteScript.PutBinary, RemoteScript.StartWithSystemd, RemoteScript.StartWithoutSystemd, RemoteScript.AwaitJoin];
+            RemoteScript[] scripts =
+            [
+                RemoteScript.Inspect,
+                RemoteScript.InstallDocker,
+                RemoteScript.PutBinary,
+                RemoteScript.StartWithSystemd,
+                RemoteScript.StartWithoutSystemd,
+                RemoteScript.AwaitJoin,
+            ];
             foreach (var script in scripts)
-                await File.WriteAllTextAsync(Path.Combine(folder.FullName, script.Name), RemoteScript.ReadResource(script.Name), ct);
+                await File.WriteAllTextAsync(
+                    Path.Combine(folder.FullName, script.Name),
+                    RemoteScript.ReadResource(script.Name),
+                    ct
+                );
 
-            await HostTool.RunAsync(ct, ["shellcheck", "--shell=sh", .. scripts.Select(s => Path.Combine(folder.FullName, s.Name))]);
+            await HostTool.RunAsync(
+                ct,
+                ["shellcheck", "--shell=sh", .. scripts.Select(s => Path.Combine(folder.FullName, s.Name))]
+            );
         }
         finally
         {

@@ -34,17 +34,18 @@ public sealed class SystemdUnitTests
 
     private static async Task<(int ExitCode, string Complaints)> VerifyAsync(string unit, CancellationToken ct)
     {
-        using var verify = Process.Start(new ProcessStartInfo("systemd-analyze", ["verify", "--man=no", unit])
-        {
-            RedirectStandardError = true,
-            RedirectStandardOutput = true,
-        })!;
+        using var verify = Process.Start(
+            new ProcessStartInfo("systemd-analyze", ["verify", "--man=no", unit])
+            {
+                RedirectStandardError = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
         var complaints = await verify.StandardError.ReadToEndAsync(ct);
         await verify.WaitForExitAsync(ct);
         return (verify.ExitCode, complaints);
     }
 
     private static string UnitFile(string name, [CallerFilePath] string here = "") =>
-        Path.GetFullPath(Path.Combine(
-            Path.GetDirectoryName(here)!, "..", "..", "..", "packaging", "systemd", name));
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..", "packaging", "systemd", name));
 }

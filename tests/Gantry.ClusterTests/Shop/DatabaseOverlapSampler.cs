@@ -3,8 +3,8 @@ using Gantry.ClusterTests.Hosts;
 namespace Gantry.ClusterTests.Shop;
 
 /// <summary>
-/// Watches for two database containers on one machine, where they would share a data folder. Reads the kernel's cgroups,
-/// so it also works while an engine is down.
+/// Watches for two database containers on one machine, where they would share a data folder. Reads the kernel's
+/// cgroups, so it also works while an engine is down.
 /// </summary>
 internal sealed class DatabaseOverlapSampler : IAsyncDisposable
 {
@@ -32,7 +32,10 @@ internal sealed class DatabaseOverlapSampler : IAsyncDisposable
         {
             foreach (var machine in machines)
             {
-                if (machine.Engine.Running().Where(ShopCluster.IsDatabase).Select(c => c.Name).ToList() is [_, _, ..] names)
+                if (
+                    machine.Engine.Running().Where(ShopCluster.IsDatabase).Select(c => c.Name).ToList()
+                    is [_, _, ..] names
+                )
                     _overlap ??= $"{string.Join(" and ", names)} on {machine.Name}";
             }
         }

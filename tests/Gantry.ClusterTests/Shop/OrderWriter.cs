@@ -8,7 +8,9 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Shop;
 
-/// <summary>Places orders through the ingress of one machine until it is stopped, and records those that were acknowledged.</summary>
+/// <summary>
+/// Places orders through the ingress of one machine until it is stopped, and records those that were acknowledged.
+/// </summary>
 internal sealed class OrderWriter : IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -57,7 +59,9 @@ internal sealed class OrderWriter : IAsyncDisposable
             try
             {
                 using var response = await _http.PostAsync(Orders, content: null, CancellationToken.None);
-                using var body = JsonDocument.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(CancellationToken.None));
+                using var body = JsonDocument.Parse(
+                    await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(CancellationToken.None)
+                );
                 _acknowledged.Enqueue(body.RootElement.GetProperty("order").GetInt32());
             }
             catch (Exception ex) when (ex is HttpRequestException or TaskCanceledException)

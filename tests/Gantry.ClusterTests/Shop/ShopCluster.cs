@@ -11,10 +11,19 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     public const string Stack = "shop";
     public const string Volume = "shop_data";
 
-    /// <summary>A node that was lost several times, and a task that was killed several times, wait for minutes.</summary>
+    /// <summary>
+    /// A node that was lost several times, and a task that was killed several times, wait for minutes.
+    /// </summary>
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(8);
 
-    private static readonly (string Service, int Count)[] Replicas = [("db", 1), ("cache", 1), ("app", 3), ("worker", 1), ("proxy", 2)];
+    private static readonly (string Service, int Count)[] Replicas =
+    [
+        ("db", 1),
+        ("cache", 1),
+        ("app", 3),
+        ("worker", 1),
+        ("proxy", 2),
+    ];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-shop-");
     private readonly List<OrderWriter> _writers = [];
@@ -37,17 +46,24 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
         await RunAsync(ct, "secret", "set", "db-password", "--generate", "32");
         (await DeployAsync("1", ct)).Expect(0);
         var authority = await RunAsync(ct, "certificate", "inspect", "internal-ca", "--pem");
-        _writers.AddRange(cluster.Workers.Select(w => new OrderWriter(cluster.Lab.Switch.Neighbour, w.Machine, authority)));
+        _writers.AddRange(
+            cluster.Workers.Select(w => new OrderWriter(cluster.Lab.Switch.Neighbour, w.Machine, authority))
+        );
         await WaitUntilServingAsync(ct);
     }
 
     /// <summary>Releases a version of the app: a number, <c>broken</c> or <c>unmigratable</c>.</summary>
     public async Task<CommandOutcome> DeployAsync(string version, CancellationToken ct)
     {
-        // The app reads its version from this variable. An image for each version would take a minute to reach all nodes.
+        // The app reads its version from this variable. An image for each version would take a minute to reach all
+        // nodes.
         var path = Path.Combine(Folder, "version.yaml");
         var environment = $"{{environment: {{VERSION: '{version}'}}}}";
-        await File.WriteAllTextAsync(path, $"services: {{app: {environment}, worker: {environment}, report: {environment}}}", ct);
+        await File.WriteAllTextAsync(
+            path,
+            $"services: {{app: {environment}, worker: {environment}, report: {environment}}}",
+            ct
+        );
         return await cluster.GantryAsync(ct, "deploy", Stack, "-f", GetComposePath(), "-f", path, "--yes");
     }
 
@@ -66,7 +82,8 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
         await WaitAsync(
             _ => Task.FromResult(_writers.All(w => w.Acknowledged.Count >= desired[w])),
             () => $"orders succeed again, instead of: {string.Join("; ", _writers.Select(w => w.LastFailure))}",
-            ct);
+            ct
+        );
     }
 
     /// <summary>Waits with a deadline that only keeps the test from hanging.</summary>
@@ -78,8 +95,19 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     public async Task<int> AssertOrdersKeptAsync(CancellationToken ct)
     {
         var acknowledged = _writers.SelectMany(w => w.Acknowledged).ToList();
-        var rows = await RunAsync(ct, "exec", "-u", "postgres", $"{Stack}_db", "psql", "-Atc", "select id from orders", "shop");
-        var stored = rows.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(id => int.Parse(id, CultureInfo.InvariantCulture));
+        var rows = await RunAsync(
+            ct,
+            "exec",
+            "-u",
+            "postgres",
+            $"{Stack}_db",
+            "psql",
+            "-Atc",
+            "select id from orders",
+            "shop"
+        );
+        var stored = rows.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(id => int.Parse(id, CultureInfo.InvariantCulture));
 
         Assert.Empty(acknowledged.Except(stored));
 
@@ -100,9 +128,13 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     {
         var running = cluster.Running().Select(c => c.TaskId).ToHashSet();
         var tasks = await cluster.Server.Api.TasksAsync(Stack, all: false, ct);
-        return Replicas.All(r => tasks.Count(t => t.Service == r.Service && t.InService && running.Contains($"{t.Id}")) == r.Count);
+        return Replicas.All(r =>
+            tasks.Count(t => t.Service == r.Service && t.InService && running.Contains($"{t.Id}")) == r.Count
+        );
     }
 
     private static string GetComposePath([CallerFilePath] string here = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here) ?? "", "..", "..", "..", "samples", "shop", "compose.yaml"));
+        Path.GetFullPath(
+            Path.Combine(Path.GetDirectoryName(here) ?? "", "..", "..", "..", "samples", "shop", "compose.yaml")
+        );
 }

@@ -12,26 +12,29 @@ internal sealed class ShopSteps(ShopCluster shop, Random random)
     private LabCluster Cluster => shop.Cluster;
 
     /// <summary>Returns when the step is over; the shop may still be recovering.</summary>
-    public Task RunAsync(ShopStep step, CancellationToken ct) => step switch
-    {
-        ShopStep.KillContainer => KillContainerAsync(ct),
-        ShopStep.KillWorker => KillWorkerAsync(ct),
-        ShopStep.KillEngine => KillEngineAsync(ct),
-        ShopStep.CutOffNode => CutOffNodeAsync(ct),
-        ShopStep.RestoreElsewhere => RestoreElsewhereAsync(ct),
-        ShopStep.Move => MoveAsync(ct),
-        ShopStep.Drain => DrainAsync(ct),
-        ShopStep.Release => ReleaseAsync(ct),
-        ShopStep.FailRelease => FailReleaseAsync(ct),
-        ShopStep.RollBack => RollBackAsync(ct),
-        _ => throw new ArgumentOutOfRangeException(nameof(step)),
-    };
+    public Task RunAsync(ShopStep step, CancellationToken ct) =>
+        step switch
+        {
+            ShopStep.KillContainer => KillContainerAsync(ct),
+            ShopStep.KillWorker => KillWorkerAsync(ct),
+            ShopStep.KillEngine => KillEngineAsync(ct),
+            ShopStep.CutOffNode => CutOffNodeAsync(ct),
+            ShopStep.RestoreElsewhere => RestoreElsewhereAsync(ct),
+            ShopStep.Move => MoveAsync(ct),
+            ShopStep.Drain => DrainAsync(ct),
+            ShopStep.Release => ReleaseAsync(ct),
+            ShopStep.FailRelease => FailReleaseAsync(ct),
+            ShopStep.RollBack => RollBackAsync(ct),
+            _ => throw new ArgumentOutOfRangeException(nameof(step)),
+        };
 
     private async Task KillContainerAsync(CancellationToken ct)
     {
         // Not the scheduled report, which may end by itself meanwhile.
-        var victims = Cluster.Lab.Machines
-            .SelectMany(machine => machine.Engine.Running().Select(container => (Machine: machine, Container: container)))
+        var victims = Cluster
+            .Lab.Machines.SelectMany(machine =>
+                machine.Engine.Running().Select(container => (Machine: machine, Container: container))
+            )
             .Where(v => !v.Container.Slot.Contains("_report", StringComparison.Ordinal))
             .OrderBy(v => v.Container.Slot, StringComparer.Ordinal)
             .ToList();
@@ -147,13 +150,19 @@ internal sealed class ShopSteps(ShopCluster shop, Random random)
         return WaitForStateAsync(machine, state => isLong ? state == NodeState.Down : state != NodeState.Ready, ct);
     }
 
-    private Task WaitForStateAsync(LabMachine machine, Predicate<NodeState> isReached, CancellationToken ct) => shop.WaitAsync(
-        async token => await Cluster.NodesAsync(token) is { } nodes && isReached(nodes[machine.Name]),
-        () => $"the manager has noticed what happened to {machine.Name}",
-        ct);
+    private Task WaitForStateAsync(LabMachine machine, Predicate<NodeState> isReached, CancellationToken ct) =>
+        shop.WaitAsync(
+            async token => await Cluster.NodesAsync(token) is { } nodes && isReached(nodes[machine.Name]),
+            () => $"the manager has noticed what happened to {machine.Name}",
+            ct
+        );
 
-    private Task WaitUntilNodesTakeTasksAsync(CancellationToken ct) => shop.WaitAsync(
-        async token => (await Cluster.Server.Api.NodesAsync(token)).Items.All(n => n.Problem is null), () => "all nodes take tasks", ct);
+    private Task WaitUntilNodesTakeTasksAsync(CancellationToken ct) =>
+        shop.WaitAsync(
+            async token => (await Cluster.Server.Api.NodesAsync(token)).Items.All(n => n.Problem is null),
+            () => "all nodes take tasks",
+            ct
+        );
 
     // The database's machine in two of three cases.
     private LabMachine ChooseVictim() => random.Next(2) == 0 ? shop.DatabaseMachine : Choose(Cluster.Lab.Machines);

@@ -6,14 +6,21 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Shop;
 
 /// <summary>
-/// <c>samples/shop</c> on three hosts. <c>./dev test-long</c> takes 100 random steps: <c>GANTRY_SEED</c> repeats those of an
-/// earlier run, and <c>GANTRY_STEPS</c> is another number of steps or a list of their names, separated by commas.
+/// <c>samples/shop</c> on three hosts. <c>./dev test-long</c> takes 100 random steps: <c>GANTRY_SEED</c> repeats those
+/// of an earlier run, and <c>GANTRY_STEPS</c> is another number of steps or a list of their names, separated by commas.
 /// </summary>
 /// <remarks>Alone, because loading its images into three engines stalls the disk for other tests.</remarks>
 [Collection(nameof(Alone))]
 public sealed class ShopTests(ITestOutputHelper output)
 {
-    private static readonly ShopStep[] ShortRun = [ShopStep.KillWorker, ShopStep.RestoreElsewhere, ShopStep.Move, ShopStep.Release, ShopStep.FailRelease];
+    private static readonly ShopStep[] ShortRun =
+    [
+        ShopStep.KillWorker,
+        ShopStep.RestoreElsewhere,
+        ShopStep.Move,
+        ShopStep.Release,
+        ShopStep.FailRelease,
+    ];
 
     [Fact]
     public async Task Orders_succeed_after_every_step_none_is_lost_and_two_databases_never_share_a_folder()
@@ -39,16 +46,22 @@ public sealed class ShopTests(ITestOutputHelper output)
         }
     }
 
-    private static int ChooseSeed() => Environment.GetEnvironmentVariable("GANTRY_SEED") is { Length: > 0 } specified
-        ? int.Parse(specified, CultureInfo.InvariantCulture)
-        : LongRun.IsAsked ? RandomNumberGenerator.GetInt32(1_000_000) : 1;
+    private static int ChooseSeed() =>
+        Environment.GetEnvironmentVariable("GANTRY_SEED") is { Length: > 0 } specified
+            ? int.Parse(specified, CultureInfo.InvariantCulture)
+        : LongRun.IsAsked ? RandomNumberGenerator.GetInt32(1_000_000)
+        : 1;
 
-    private static ShopStep[] ChooseSteps(Random random) => Environment.GetEnvironmentVariable("GANTRY_STEPS") switch
-    {
-        null or "" => LongRun.IsAsked ? random.GetItems(Enum.GetValues<ShopStep>(), 100) : ShortRun,
-        var text when int.TryParse(text, CultureInfo.InvariantCulture, out var count) => random.GetItems(Enum.GetValues<ShopStep>(), count),
-        var names => [.. names.Split(',').Select(Enum.Parse<ShopStep>)],
-    };
+    private static ShopStep[] ChooseSteps(Random random) =>
+        Environment.GetEnvironmentVariable("GANTRY_STEPS") switch
+        {
+            null or "" => LongRun.IsAsked ? random.GetItems(Enum.GetValues<ShopStep>(), 100) : ShortRun,
+            var text when int.TryParse(text, CultureInfo.InvariantCulture, out var count) => random.GetItems(
+                Enum.GetValues<ShopStep>(),
+                count
+            ),
+            var names => [.. names.Split(',').Select(Enum.Parse<ShopStep>)],
+        };
 
     // A test's output is shown only when it fails, and a long run must be seen to advance.
     private void Report(string line)

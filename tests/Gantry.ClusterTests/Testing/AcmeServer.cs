@@ -7,7 +7,10 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>Debian's <c>pebble</c>: an ACME server that checks hosts for real, with a name server that leads every name to this machine.</summary>
+/// <summary>
+/// Debian's <c>pebble</c>: an ACME server that checks hosts for real, with a name server that leads every name to this
+/// machine.
+/// </summary>
 internal sealed class AcmeServer : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gt-acme-");
@@ -22,7 +25,10 @@ internal sealed class AcmeServer : IDisposable
         var request = new CertificateRequest("CN=pebble", keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        using var created = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(1));
+        using var created = request.CreateSelfSigned(
+            TimeProvider.System.GetUtcNow().AddDays(-1),
+            TimeProvider.System.GetUtcNow().AddDays(1)
+        );
         File.WriteAllText(CertificateFile, created.ExportCertificatePem());
         File.WriteAllText(Path.Combine(_folder.FullName, "key.pem"), keyPair.ExportPkcs8PrivateKeyPem());
     }
@@ -34,12 +40,20 @@ internal sealed class AcmeServer : IDisposable
 
     /// <summary>The environment of a server that obtains its certificates here.</summary>
     public IReadOnlyDictionary<string, string> Variables =>
-        new Dictionary<string, string> { ["GANTRY_ACME_DIRECTORY"] = Address, ["GANTRY_ACME_CA"] = CertificateFile, ["GANTRY_ACME_EMAIL"] = "ann@example.com" };
+        new Dictionary<string, string>
+        {
+            ["GANTRY_ACME_DIRECTORY"] = Address,
+            ["GANTRY_ACME_CA"] = CertificateFile,
+            ["GANTRY_ACME_EMAIL"] = "ann@example.com",
+        };
 
     /// <summary>What stands before a command that runs in its network; set it before the start.</summary>
     public IReadOnlyList<string> Enter { get; set; } = [];
 
-    /// <summary>Tells it where to expect hosts to answer, and returns when it listens: who finds nobody tries again after a minute.</summary>
+    /// <summary>
+    /// Tells it where to expect hosts to answer, and returns when it listens: who finds nobody tries again after a
+    /// minute.
+    /// </summary>
     /// <param name="httpPort">1: nobody answers there.</param>
     /// <param name="tlsPort">As <paramref name="httpPort"/>.</param>
     /// <param name="address">To which every name leads.</param>
@@ -61,18 +75,58 @@ internal sealed class AcmeServer : IDisposable
         await File.WriteAllTextAsync(file, config.ToJsonString(), ct);
 
         // Newer releases have renamed the option.
-        var dnsOption = (await HostTool.TryRunAsync(ct, "pebble-challtestsrv", "-h")).Errors.Contains("-dns01", StringComparison.Ordinal) ? "-dns01" : "-dnsserver";
-        Run("pebble-challtestsrv", "-defaultIPv4", address, "-defaultIPv6", "", dnsOption, $"127.0.0.1:{_ports[2]}", "-http01", "", "-https01", "", "-tlsalpn01", "", "-management", $"127.0.0.1:{_ports[3]}");
+        var dnsOption = (await HostTool.TryRunAsync(ct, "pebble-challtestsrv", "-h")).Errors.Contains(
+            "-dns01",
+            StringComparison.Ordinal
+        )
+            ? "-dns01"
+            : "-dnsserver";
+        Run(
+            "pebble-challtestsrv",
+            "-defaultIPv4",
+            address,
+            "-defaultIPv6",
+            "",
+            dnsOption,
+            $"127.0.0.1:{_ports[2]}",
+            "-http01",
+            "",
+            "-https01",
+            "",
+            "-tlsalpn01",
+            "",
+            "-management",
+            $"127.0.0.1:{_ports[3]}"
+        );
         Run("pebble", "-config", file, "-dnsserver", $"127.0.0.1:{_ports[2]}");
         foreach (var port in new[] { _ports[0], _ports[2] })
-            await Eventually.HoldsAsync(token => ListensAsync(port, token), Eventually.WaitTimeout, () => Task.FromResult($"something listens on port {port}"), ct);
+            await Eventually.HoldsAsync(
+                token => ListensAsync(port, token),
+                Eventually.WaitTimeout,
+                () => Task.FromResult($"something listens on port {port}"),
+                ct
+            );
     }
 
     /// <returns>A file with the root of the certificates that it issues, which is new at each start.</returns>
     public async Task<string> SaveRootAsync(CancellationToken ct)
     {
         var file = Path.Combine(_folder.FullName, "root.pem");
-        await HostTool.RunAsync(ct, [.. Enter, "curl", "-fsS", "--noproxy", "*", "--cacert", CertificateFile, "-o", file, $"https://127.0.0.1:{_ports[1]}/roots/0"]);
+        await HostTool.RunAsync(
+            ct,
+            [
+                .. Enter,
+                "curl",
+                "-fsS",
+                "--noproxy",
+                "*",
+                "--cacert",
+                CertificateFile,
+                "-o",
+                file,
+                $"https://127.0.0.1:{_ports[1]}/roots/0",
+            ]
+        );
         return file;
     }
 
@@ -88,14 +142,20 @@ internal sealed class AcmeServer : IDisposable
         _folder.Delete(recursive: true);
     }
 
-    private async Task<bool> ListensAsync(int port, CancellationToken ct) => (await HostTool.RunAsync(ct, [.. Enter, "ss", "-Hltn", $"sport = :{port}"])).Length > 0;
+    private async Task<bool> ListensAsync(int port, CancellationToken ct) =>
+        (await HostTool.RunAsync(ct, [.. Enter, "ss", "-Hltn", $"sport = :{port}"])).Length > 0;
 
     private void Run(string program, params string[] arguments)
     {
         string[] command = [.. Enter, program, .. arguments];
 
         // It rejects a part of all nonces, as servers may, and waits before it checks a host, by default up to 15 s.
-        var start = new ProcessStartInfo(command[0], command[1..]) { Environment = { ["PEBBLE_VA_NOSLEEP"] = "1" }, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(command[0], command[1..])
+        {
+            Environment = { ["PEBBLE_VA_NOSLEEP"] = "1" },
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         var process = Process.Start(start) ?? throw new InvalidOperationException($"{program} was not started.");
         process.OutputDataReceived += (_, _) => { };
         process.ErrorDataReceived += (_, _) => { };

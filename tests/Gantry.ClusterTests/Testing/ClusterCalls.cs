@@ -10,15 +10,25 @@ internal static class ClusterCalls
 {
     extension(ServerProcess server)
     {
-        /// <summary>A server answers before its own worker is there, and a global service has no task until then.</summary>
-        public Task<TimeSpan> UntilItsNodeIsReadyAsync(CancellationToken ct) => server.UntilAsync(
-            async token => (await server.Api.NodesAsync(token)).Items is [{ State: NodeState.Ready }], Eventually.WaitTimeout, "the node is ready", ct);
+        /// <summary>
+        /// A server answers before its own worker is there, and a global service has no task until then.
+        /// </summary>
+        public Task<TimeSpan> UntilItsNodeIsReadyAsync(CancellationToken ct) =>
+            server.UntilAsync(
+                async token => (await server.Api.NodesAsync(token)).Items is [{ State: NodeState.Ready }],
+                Eventually.WaitTimeout,
+                "the node is ready",
+                ct
+            );
 
         /// <returns>The deployment, which succeeded.</returns>
         public async Task<Deployment> DeployAndWaitAsync(string stack, string compose, CancellationToken ct)
         {
             var ended = await server.DeployAndSeeAsync(stack, compose, ct);
-            Assert.True(ended.State == DeploymentState.Succeeded, await server.StoryAsync($"deployment of {stack}: {ended.State} {ended.Reason}"));
+            Assert.True(
+                ended.State == DeploymentState.Succeeded,
+                await server.StoryAsync($"deployment of {stack}: {ended.State} {ended.Reason}")
+            );
             return ended;
         }
 
@@ -33,14 +43,23 @@ internal static class ClusterCalls
         public async Task<Deployment> WaitForDeploymentAsync(DeploymentId id, TimeSpan timeout, CancellationToken ct)
         {
             var (ended, _) = await Eventually.FindAsync(
-                async token => await server.Api.DeploymentAsync(id, token) is { State: not DeploymentState.Running } deployment ? deployment : null,
+                async token =>
+                    await server.Api.DeploymentAsync(id, token) is { State: not DeploymentState.Running } deployment
+                        ? deployment
+                        : null,
                 timeout,
                 () => server.StoryAsync($"deployment {id} ends"),
-                ct);
+                ct
+            );
             return ended;
         }
 
-        public Task<TimeSpan> UntilAsync(Func<CancellationToken, Task<bool>> condition, TimeSpan timeout, string claim, CancellationToken ct) =>
+        public Task<TimeSpan> UntilAsync(
+            Func<CancellationToken, Task<bool>> condition,
+            TimeSpan timeout,
+            string claim,
+            CancellationToken ct
+        ) =>
             Eventually.HoldsAsync(
                 async token =>
                 {
@@ -50,21 +69,32 @@ internal static class ClusterCalls
                     }
                     catch (HttpRequestException ex)
                     {
-                        Assert.Fail(await server.StoryAsync($"{claim}: {ex.Message}; {(server.HasExited ? "the server is gone" : "the server runs")}"));
+                        Assert.Fail(
+                            await server.StoryAsync(
+                                $"{claim}: {ex.Message}; {(server.HasExited ? "the server is gone" : "the server runs")}"
+                            )
+                        );
                         throw;
                     }
                 },
-                timeout, () => server.StoryAsync(claim), ct);
+                timeout,
+                () => server.StoryAsync(claim),
+                ct
+            );
 
         public async Task<bool> IsInServiceAsync(string stack, CancellationToken ct) =>
-            (await server.Api.ServicesAsync(stack, ct)) is { Count: > 0 } services && services.All(s => s.InService >= s.Wanted && s.Running == s.Wanted);
+            (await server.Api.ServicesAsync(stack, ct)) is { Count: > 0 } services
+            && services.All(s => s.InService >= s.Wanted && s.Running == s.Wanted);
 
         public async Task<TaskItem> TaskAsync(string stack, Func<TaskItem, bool> which, CancellationToken ct) =>
-            (await Eventually.FindAsync(
-                async token => (await server.Api.TasksAsync(stack, all: true, token)).FirstOrDefault(which),
-                Eventually.WaitTimeout,
-                () => server.StoryAsync($"stack {stack} has such a task"),
-                ct)).Found;
+            (
+                await Eventually.FindAsync(
+                    async token => (await server.Api.TasksAsync(stack, all: true, token)).FirstOrDefault(which),
+                    Eventually.WaitTimeout,
+                    () => server.StoryAsync($"stack {stack} has such a task"),
+                    ct
+                )
+            ).Found;
 
         /// <summary>For failure messages: what server and engine say, and the log.</summary>
         public async Task<string> StoryAsync(string claim)
@@ -77,8 +107,11 @@ internal static class ClusterCalls
                 story.Add("--- containers");
                 story.AddRange((await server.Cluster.ContainersAsync(ct)).Select(c => $"{c}"));
                 story.Add("--- tasks");
-                story.AddRange((await server.Api.TasksAsync(null, all: true, ct))
-                    .Select(t => $"{t.Name} {t.Id} r{t.Revision} desired {t.Desired} {t.State} {t.Observed.Message} restarts {t.RestartCount}"));
+                story.AddRange(
+                    (await server.Api.TasksAsync(null, all: true, ct)).Select(t =>
+                        $"{t.Name} {t.Id} r{t.Revision} desired {t.Desired} {t.State} {t.Observed.Message} restarts {t.RestartCount}"
+                    )
+                );
             }
             catch (Exception ex) when (ex is HttpRequestException or OperationCanceledException)
             {

@@ -11,9 +11,16 @@ internal sealed record ClusterContainer(string Id, string Name, string Stack, st
     public bool IsRunning => State == "running";
 
     public static ClusterContainer From(ContainerSummary summary) =>
-        From(summary.Id, summary.Names.Count > 0 ? summary.Names[0] : summary.Id, summary.Labels.GetValueOrDefault, summary.State);
+        From(
+            summary.Id,
+            summary.Names.Count > 0 ? summary.Names[0] : summary.Id,
+            summary.Labels.GetValueOrDefault,
+            summary.State
+        );
 
-    /// <summary>What the engine wrote down of a container whose processes are there, for an engine that does not answer.</summary>
+    /// <summary>
+    /// What the engine wrote down of a container whose processes are there, for an engine that does not answer.
+    /// </summary>
     /// <returns>Null when it is none of a cluster, or is being removed.</returns>
     public static ClusterContainer? FromFile(string id, string path)
     {
@@ -21,8 +28,13 @@ internal sealed record ClusterContainer(string Id, string Name, string Stack, st
         {
             using var file = JsonDocument.Parse(File.ReadAllBytes(path));
             var labels = file.RootElement.GetProperty("Config").GetProperty("Labels");
-            string? Label(string name) => labels.ValueKind == JsonValueKind.Object && labels.TryGetProperty(name, out var value) ? value.GetString() : null;
-            return Label(GantryObjectLabels.Task) is null ? null : From(id, file.RootElement.GetProperty(nameof(Name)).GetString() ?? id, Label, "running");
+            string? Label(string name) =>
+                labels.ValueKind == JsonValueKind.Object && labels.TryGetProperty(name, out var value)
+                    ? value.GetString()
+                    : null;
+            return Label(GantryObjectLabels.Task) is null
+                ? null
+                : From(id, file.RootElement.GetProperty(nameof(Name)).GetString() ?? id, Label, "running");
         }
         catch (IOException)
         {
@@ -30,7 +42,13 @@ internal sealed record ClusterContainer(string Id, string Name, string Stack, st
         }
     }
 
-    private static ClusterContainer From(string id, string name, Func<string, string?> label, string state) => new(
-        id, name.TrimStart('/'), label(GantryObjectLabels.Stack) ?? "", $"{label(GantryObjectLabels.Stack)}_{label(GantryObjectLabels.Service)}.{label(GantryObjectLabels.Slot)}",
-        label(GantryObjectLabels.Task) ?? "", state);
+    private static ClusterContainer From(string id, string name, Func<string, string?> label, string state) =>
+        new(
+            id,
+            name.TrimStart('/'),
+            label(GantryObjectLabels.Stack) ?? "",
+            $"{label(GantryObjectLabels.Stack)}_{label(GantryObjectLabels.Service)}.{label(GantryObjectLabels.Slot)}",
+            label(GantryObjectLabels.Task) ?? "",
+            state
+        );
 }

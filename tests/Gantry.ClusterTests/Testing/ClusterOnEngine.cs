@@ -11,31 +11,43 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>Lists a cluster's objects by querying the engine directly, never the server.</summary>
 internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
 {
-    private EngineObjectFilter Ours { get; } = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={clusterId}");
+    private EngineObjectFilter Ours { get; } =
+        EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={clusterId}");
 
     public async Task<IReadOnlyList<ClusterContainer>> ContainersAsync(CancellationToken ct) =>
         [.. (await engine.Containers.ListAsync(Ours, all: true, ct)).Select(ClusterContainer.From)];
 
     public async Task<IReadOnlyList<ClusterContainer>> RunningAsync(string stack, CancellationToken ct) =>
-        [.. (await ContainersAsync(ct)).Where(c => c.Stack == stack && c.IsRunning).OrderBy(c => c.Slot, StringComparer.Ordinal)];
+        [
+            .. (await ContainersAsync(ct))
+                .Where(c => c.Stack == stack && c.IsRunning)
+                .OrderBy(c => c.Slot, StringComparer.Ordinal),
+        ];
 
     public async Task<IReadOnlyList<string>> NetworksAsync(CancellationToken ct) =>
         [.. (await engine.Networks.ListAsync(Ours, ct)).Select(n => n.Name)];
 
-    /// <summary>When each running container of the stack started: what must be the same after a restart of the server.</summary>
+    /// <summary>
+    /// When each running container of the stack started: what must be the same after a restart of the server.
+    /// </summary>
     public async Task<IReadOnlyList<string>> StartsAsync(string stack, CancellationToken ct)
     {
         var starts = new List<string>();
         foreach (var container in await RunningAsync(stack, ct))
-            starts.Add($"{container.Name} {container.Id} started at {(await engine.Containers.InspectAsync(container.Id, ct)).State.StartedAt:O}");
+            starts.Add(
+                $"{container.Name} {container.Id} started at {(await engine.Containers.InspectAsync(container.Id, ct)).State.StartedAt:O}"
+            );
         return starts;
     }
 
-    public Task<ContainerDetails> InspectAsync(string container, CancellationToken ct) => engine.Containers.InspectAsync(container, ct);
+    public Task<ContainerDetails> InspectAsync(string container, CancellationToken ct) =>
+        engine.Containers.InspectAsync(container, ct);
 
-    public Task KillAsync(string container, CancellationToken ct) => engine.Containers.KillAsync(container, "SIGKILL", ct);
+    public Task KillAsync(string container, CancellationToken ct) =>
+        engine.Containers.KillAsync(container, "SIGKILL", ct);
 
-    public Task RemoveAsync(string container, CancellationToken ct) => engine.Containers.RemoveAsync(container, force: true, volumes: true, ct);
+    public Task RemoveAsync(string container, CancellationToken ct) =>
+        engine.Containers.RemoveAsync(container, force: true, volumes: true, ct);
 
     private string Rules { get; } = $"gantry_{clusterId[..RandomId.ShownLength]}";
 
@@ -44,7 +56,10 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
     public async Task RemoveAllAsync(bool engineGoesToo, CancellationToken ct)
     {
         // First: nothing that an engine refuses may keep them.
-        await new PortRouteReconciler(clusterId[..RandomId.ShownLength], NullLogger<PortRouteReconciler>.Instance).RemoveAllAsync(ct);
+        await new PortRouteReconciler(
+            clusterId[..RandomId.ShownLength],
+            NullLogger<PortRouteReconciler>.Instance
+        ).RemoveAllAsync(ct);
         foreach (var container in await ContainersAsync(ct))
         {
             try
@@ -53,8 +68,9 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
             }
             catch (EngineException ex) when (engineGoesToo && ex.Failure == EngineFailureReason.Refused)
             {
-                // A dockerd 20.10 that is stopped leaves the file system of a container mounted now and then. The next one mounts
-                // it over that, takes away one of the two when the container ends, and cannot remove it as long as it runs.
+                // A dockerd 20.10 that is stopped leaves the file system of a container mounted now and then. The next
+                // one mounts it over that, takes away one of the two when the container ends, and cannot remove it as
+                // long as it runs.
             }
         }
 
@@ -66,12 +82,12 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
 
     /// <returns>Everything that carries the cluster's name on this machine; empty when it left nothing.</returns>
     public async Task<IReadOnlyList<string>> TracesAsync(CancellationToken ct) =>
-    [
-        .. await RulesAsync(ct),
-        .. (await ContainersAsync(ct)).Select(c => $"container {c.Name}"),
-        .. (await NetworksAsync(ct)).Select(n => $"network {n}"),
-        .. (await engine.Volumes.ListAsync(Ours, ct)).Select(v => $"volume {v.Name}"),
-    ];
+        [
+            .. await RulesAsync(ct),
+            .. (await ContainersAsync(ct)).Select(c => $"container {c.Name}"),
+            .. (await NetworksAsync(ct)).Select(n => $"network {n}"),
+            .. (await engine.Volumes.ListAsync(Ours, ct)).Select(v => $"volume {v.Name}"),
+        ];
 
     /// <returns>Its nftables table and its rule in the engine's chain.</returns>
     public async Task<IReadOnlyList<string>> RulesAsync(CancellationToken ct)

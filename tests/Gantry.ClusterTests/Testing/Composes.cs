@@ -7,45 +7,50 @@ internal static class Composes
     private const string StopsAtOnce = "stop_signal: SIGKILL";
 
     /// <summary>One task of a slot at a time, so that two of them at once are a fault.</summary>
-    public static string Sleeper(int replicas = 1, string tag = "1") => $$"""
-        services:
-          main:
-            image: busybox:1.36
-            command: [sleep, "3600"]
-            {{StopsAtOnce}}
-            environment:
-              TAG: "{{tag}}"
-            deploy:
-              replicas: {{replicas}}
-              update_config: {order: stop-first}
-        """;
+    public static string Sleeper(int replicas = 1, string tag = "1") =>
+        $$"""
+            services:
+              main:
+                image: busybox:1.36
+                command: [sleep, "3600"]
+                {{StopsAtOnce}}
+                environment:
+                  TAG: "{{tag}}"
+                deploy:
+                  replicas: {{replicas}}
+                  update_config: {order: stop-first}
+            """;
 
     /// <summary>
-    /// A web server behind one published port, healthy a moment after its start. A check may take long: on a busy machine it needs more
-    /// than a second now and then, and a container that fails three of them is replaced.
+    /// A web server behind one published port, healthy a moment after its start. A check may take long: on a busy
+    /// machine it needs more than a second now and then, and a container that fails three of them is replaced.
     /// </summary>
-    public static string Web(int port, int replicas) => $$"""
-        services:
-          web:
-            image: busybox:1.36
-            command: [sh, -ec, "mkdir -p /www && hostname > /www/index.html && exec httpd -f -p 8080 -h /www"]
-            {{StopsAtOnce}}
-            ports:
-              - "127.0.0.1:{{port}}:8080"
-            healthcheck:
-              test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:8080/"]
-              interval: 1s
-              timeout: 30s
-              retries: 3
-            deploy:
-              replicas: {{replicas}}
-        """;
+    public static string Web(int port, int replicas) =>
+        $$"""
+            services:
+              web:
+                image: busybox:1.36
+                command: [sh, -ec, "mkdir -p /www && hostname > /www/index.html && exec httpd -f -p 8080 -h /www"]
+                {{StopsAtOnce}}
+                ports:
+                  - "127.0.0.1:{{port}}:8080"
+                healthcheck:
+                  test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:8080/"]
+                  interval: 1s
+                  timeout: 30s
+                  retries: 3
+                deploy:
+                  replicas: {{replicas}}
+            """;
 
     /// <summary>One service that runs this shell text.</summary>
     /// <param name="more">Further keys of the service, one a line, without indent.</param>
     public static string Shell(string script, params string[] more)
     {
-        var text = script.Replace("$", "$$", StringComparison.Ordinal).Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal);
+        var text = script
+            .Replace("$", "$$", StringComparison.Ordinal)
+            .Replace("\\", "\\\\", StringComparison.Ordinal)
+            .Replace("\"", "\\\"", StringComparison.Ordinal);
         return $"""
             services:
               main:

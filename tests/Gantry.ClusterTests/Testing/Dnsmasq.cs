@@ -4,7 +4,9 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>Debian's <c>dnsmasq</c> on loopback, with the names of a hosts file below <c>gantry.internal</c> and no others.</summary>
+/// <summary>
+/// Debian's <c>dnsmasq</c> on loopback, with the names of a hosts file below <c>gantry.internal</c> and no others.
+/// </summary>
 internal sealed class Dnsmasq : IDisposable
 {
     private readonly Process _process;
@@ -20,17 +22,45 @@ internal sealed class Dnsmasq : IDisposable
         var start = new ProcessStartInfo(
             "dnsmasq",
             [
-                "--keep-in-foreground", "--conf-file=/dev/null", $"--port={port}", "--listen-address=127.0.0.1", "--bind-interfaces", "--user=root", "--pid-file=", "--log-facility=/dev/null",
-                "--no-resolv", "--no-hosts", $"--addn-hosts={hostsFile}", "--local=/gantry.internal/", "--local=/in-addr.arpa/",
-            ]);
-        var server = new Dnsmasq(Process.Start(start) ?? throw new InvalidOperationException("dnsmasq was not started."), port);
+                "--keep-in-foreground",
+                "--conf-file=/dev/null",
+                $"--port={port}",
+                "--listen-address=127.0.0.1",
+                "--bind-interfaces",
+                "--user=root",
+                "--pid-file=",
+                "--log-facility=/dev/null",
+                "--no-resolv",
+                "--no-hosts",
+                $"--addn-hosts={hostsFile}",
+                "--local=/gantry.internal/",
+                "--local=/in-addr.arpa/",
+            ]
+        );
+        var server = new Dnsmasq(
+            Process.Start(start) ?? throw new InvalidOperationException("dnsmasq was not started."),
+            port
+        );
         try
         {
             await Eventually.HoldsAsync(
-                async token => (await HostTool.TryRunAsync(token, "dig", "@127.0.0.1", "-p", port.ToString(CultureInfo.InvariantCulture), "+tries=1", "+time=1", "gantry.internal")).ExitCode == 0,
+                async token =>
+                    (
+                        await HostTool.TryRunAsync(
+                            token,
+                            "dig",
+                            "@127.0.0.1",
+                            "-p",
+                            port.ToString(CultureInfo.InvariantCulture),
+                            "+tries=1",
+                            "+time=1",
+                            "gantry.internal"
+                        )
+                    ).ExitCode == 0,
                 Eventually.WaitTimeout,
                 () => Task.FromResult("dnsmasq answers"),
-                ct);
+                ct
+            );
             return server;
         }
         catch

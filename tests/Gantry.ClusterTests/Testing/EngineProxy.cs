@@ -126,7 +126,7 @@ internal sealed class EngineProxy : IAsyncDisposable
                 connection.LosesAnswer |= Loses(buffer.AsSpan(0, count));
             else if (connection.LosesAnswer)
                 return;
-            for (var sent = 0; sent < count;)
+            for (var sent = 0; sent < count; )
                 sent += await to.SendAsync(buffer.AsMemory(sent, count - sent), _end.Token);
         }
     }

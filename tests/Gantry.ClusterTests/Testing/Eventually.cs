@@ -6,8 +6,9 @@ internal static class Eventually
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// What a cluster should have done long before, on a machine that is busy with other things too: two checkouts under test and a
-    /// build beside them make the start of four containers take 20 s. No bound that somebody is promised.
+    /// What a cluster should have done long before, on a machine that is busy with other things too: two checkouts
+    /// under test and a build beside them make the start of four containers take 20 s. No bound that somebody is
+    /// promised.
     /// </summary>
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
@@ -15,7 +16,11 @@ internal static class Eventually
     /// <param name="claim">What was waited for, and for a failure how it is instead.</param>
     /// <returns>What was found, and after how long.</returns>
     public static async Task<(T Found, TimeSpan After)> FindAsync<T>(
-        Func<CancellationToken, Task<T?>> selector, TimeSpan timeout, Func<Task<string>> claim, CancellationToken ct)
+        Func<CancellationToken, Task<T?>> selector,
+        TimeSpan timeout,
+        Func<Task<string>> claim,
+        CancellationToken ct
+    )
         where T : class
     {
         var time = TimeProvider.System;
@@ -27,16 +32,27 @@ internal static class Eventually
             if (found is not null && elapsed <= timeout)
                 return (found, elapsed);
             if (elapsed > timeout)
-                Assert.Fail($"After {elapsed.TotalSeconds:0.0} s (allowed: {timeout.TotalSeconds:0.0} s) it was still not so: {await claim()}");
+                Assert.Fail(
+                    $"After {elapsed.TotalSeconds:0.0} s (allowed: {timeout.TotalSeconds:0.0} s) it was still not so: {await claim()}"
+                );
             await Task.Delay(Interval, time, ct);
         }
     }
 
     /// <returns>After how long it was so.</returns>
     public static async Task<TimeSpan> HoldsAsync(
-        Func<CancellationToken, Task<bool>> condition, TimeSpan timeout, Func<Task<string>> claim, CancellationToken ct)
+        Func<CancellationToken, Task<bool>> condition,
+        TimeSpan timeout,
+        Func<Task<string>> claim,
+        CancellationToken ct
+    )
     {
-        var (_, after) = await FindAsync<object>(async token => await condition(token) ? Interval : null, timeout, claim, ct);
+        var (_, after) = await FindAsync<object>(
+            async token => await condition(token) ? Interval : null,
+            timeout,
+            claim,
+            ct
+        );
         return after;
     }
 }

@@ -5,19 +5,23 @@ using Xunit.v3;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// The order of a run on few cores. First the classes on a <see cref="Hosts.FaultCluster"/>, side by side: they wait most of the time,
-/// and hold what they wait for against the clock. Then everything else side by side, which keeps the cores busy. In the end, one after
-/// the other, those of <see cref="Alone"/>.
+/// The order of a run on few cores. First the classes on a <see cref="Hosts.FaultCluster"/>, side by side: they wait
+/// most of the time, and hold what they wait for against the clock. Then everything else side by side, which keeps the
+/// cores busy. In the end, one after the other, those of <see cref="Alone"/>.
 /// </summary>
 public sealed class FaultsFirst : XunitTestFramework
 {
-    protected override ITestFrameworkExecutor CreateExecutor(Assembly assembly) => new Executor(new XunitTestAssembly(assembly));
+    protected override ITestFrameworkExecutor CreateExecutor(Assembly assembly) =>
+        new Executor(new XunitTestAssembly(assembly));
 
     private sealed class Executor(IXunitTestAssembly assembly) : XunitTestFrameworkExecutor(assembly)
     {
         public override async ValueTask RunTestCases(
-            IReadOnlyCollection<IXunitTestCase> testCases, IMessageSink executionMessageSink, ITestFrameworkExecutionOptions executionOptions, CancellationToken cancellationToken) =>
-            await new Runner().Run(TestAssembly, testCases, executionMessageSink, executionOptions, cancellationToken);
+            IReadOnlyCollection<IXunitTestCase> testCases,
+            IMessageSink executionMessageSink,
+            ITestFrameworkExecutionOptions executionOptions,
+            CancellationToken cancellationToken
+        ) => await new Runner().Run(TestAssembly, testCases, executionMessageSink, executionOptions, cancellationToken);
     }
 
     private sealed class Runner : XunitTestAssemblyRunner
@@ -25,13 +29,20 @@ public sealed class FaultsFirst : XunitTestFramework
         /// <summary>Each takes minutes: begun last, it would run on with a core idle.</summary>
         private static readonly Type[] Longest =
         [
-            typeof(Transcripts.TranscriptTests), typeof(Corpus.WellKnownStacksTests), typeof(Hosts.PageTests), typeof(Hosts.MeshTests),
-            typeof(Operations.BadReleaseTests), typeof(Faults.KillLoopTests),
+            typeof(Transcripts.TranscriptTests),
+            typeof(Corpus.WellKnownStacksTests),
+            typeof(Hosts.PageTests),
+            typeof(Hosts.MeshTests),
+            typeof(Operations.BadReleaseTests),
+            typeof(Faults.KillLoopTests),
         ];
 
         private bool _areFaults;
 
-        protected override async ValueTask<RunSummary> RunTestCollections(XunitTestAssemblyRunnerContext ctxt, Exception? exception)
+        protected override async ValueTask<RunSummary> RunTestCollections(
+            XunitTestAssemblyRunnerContext ctxt,
+            Exception? exception
+        )
         {
             _areFaults = true;
             var summary = await base.RunTestCollections(ctxt, exception);
@@ -40,11 +51,22 @@ public sealed class FaultsFirst : XunitTestFramework
             return summary;
         }
 
-        protected override List<(IXunitTestCollection Collection, List<IXunitTestCase> TestCases)> OrderTestCollections(XunitTestAssemblyRunnerContext ctxt) =>
-        [
-            .. base.OrderTestCollections(ctxt)
-                .Where(c => _areFaults == c.TestCases.All(t => t.TestClass.Class.IsAssignableTo(typeof(IClassFixture<Hosts.FaultCluster>))))
-                .OrderBy(c => Array.IndexOf(Longest, c.TestCases[0].TestClass.Class) is >= 0 and var position ? position : Longest.Length),
-        ];
+        protected override List<(IXunitTestCollection Collection, List<IXunitTestCase> TestCases)> OrderTestCollections(
+            XunitTestAssemblyRunnerContext ctxt
+        ) =>
+            [
+                .. base.OrderTestCollections(ctxt)
+                    .Where(c =>
+                        _areFaults
+                        == c.TestCases.All(t =>
+                            t.TestClass.Class.IsAssignableTo(typeof(IClassFixture<Hosts.FaultCluster>))
+                        )
+                    )
+                    .OrderBy(c =>
+                        Array.IndexOf(Longest, c.TestCases[0].TestClass.Class) is >= 0 and var position
+                            ? position
+                            : Longest.Length
+                    ),
+            ];
     }
 }

@@ -3,7 +3,9 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>A container, a volume and a network of somebody else on the engine, which no server may ever touch.</summary>
+/// <summary>
+/// A container, a volume and a network of somebody else on the engine, which no server may ever touch.
+/// </summary>
 internal sealed class ForeignThings : IAsyncDisposable
 {
     private readonly EngineScope _scope;
@@ -13,26 +15,32 @@ internal sealed class ForeignThings : IAsyncDisposable
     /// <summary>The container's.</summary>
     public string Id { get; private init; } = "";
 
-    public (string Container, string Volume, string Network) Names => (_scope.Name("foreign"), _scope.Name("data"), _scope.Name("net"));
+    public (string Container, string Volume, string Network) Names =>
+        (_scope.Name("foreign"), _scope.Name("data"), _scope.Name("net"));
 
     /// <summary>Where a machine was off, its container is so too.</summary>
     public Task StartAgainAsync(CancellationToken ct) => _scope.Engine.Containers.StartAsync(Id, ct);
 
     public bool Has(VolumeDetails volume) => volume.Name == _scope.Name("data");
 
-    public static Task<ForeignThings> MakeAsync(LocalEngine engine, CancellationToken ct) => MakeAsync(engine.NewScope(), ct);
+    public static Task<ForeignThings> MakeAsync(LocalEngine engine, CancellationToken ct) =>
+        MakeAsync(engine.NewScope(), ct);
 
     public static async Task<ForeignThings> MakeAsync(EngineScope scope, CancellationToken ct)
     {
         var things = new ForeignThings(scope) { Id = await scope.RunAsync("foreign", "sleep 3600", ct) };
-        await scope.Engine.Volumes.CreateAsync(new CreateVolumeRequest(things._scope.Name("data")) { Labels = things._scope.Labels }, ct);
+        await scope.Engine.Volumes.CreateAsync(
+            new CreateVolumeRequest(things._scope.Name("data")) { Labels = things._scope.Labels },
+            ct
+        );
         await scope.Engine.Networks.CreateAsync(
             new CreateNetworkRequest(things._scope.Name("net"))
             {
                 Labels = things._scope.Labels,
                 Addressing = new NetworkIpamConfig { Config = [new IpamAddressPool(things._scope.Subnet)] },
             },
-            ct);
+            ct
+        );
         return things;
     }
 
@@ -42,14 +50,17 @@ internal sealed class ForeignThings : IAsyncDisposable
         var engine = _scope.Engine;
         List<string> seen = [];
         foreach (var container in await engine.Containers.ListAsync(_scope.Ours, all: true, ct))
-            seen.Add($"container {container.Id} started at {(await engine.Containers.InspectAsync(container.Id, ct)).State.StartedAt:O}, {container.State}");
+            seen.Add(
+                $"container {container.Id} started at {(await engine.Containers.InspectAsync(container.Id, ct)).State.StartedAt:O}, {container.State}"
+            );
         seen.AddRange((await engine.Volumes.ListAsync(_scope.Ours, ct)).Select(v => $"volume {v.Name}"));
         seen.AddRange((await engine.Networks.ListAsync(_scope.Ours, ct)).Select(n => $"network {n.Id}"));
         return seen;
     }
 
     /// <returns>The same of an engine that died meanwhile: what is there, running or not.</returns>
-    public async Task<IReadOnlyList<string>> PresentAsync(CancellationToken ct) => [.. (await ListAsync(ct)).Select(line => line.Split(" started at ")[0])];
+    public async Task<IReadOnlyList<string>> PresentAsync(CancellationToken ct) =>
+        [.. (await ListAsync(ct)).Select(line => line.Split(" started at ")[0])];
 
     public ValueTask DisposeAsync() => _scope.DisposeAsync();
 }

@@ -1,15 +1,23 @@
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>The program under test: as built beside the tests, or the one that <c>GANTRY_BINARY</c> names, such as a published one.</summary>
+/// <summary>
+/// The program under test: as built beside the tests, or the one that <c>GANTRY_BINARY</c> names, such as a published
+/// one.
+/// </summary>
 internal static class GantryBinary
 {
-    public static string Path { get; } = Environment.GetEnvironmentVariable("GANTRY_BINARY") is { Length: > 0 } named
-        ? named
-        : System.IO.Path.Combine(AppContext.BaseDirectory, "gantry");
+    public static string Path { get; } =
+        Environment.GetEnvironmentVariable("GANTRY_BINARY") is { Length: > 0 } named
+            ? named
+            : System.IO.Path.Combine(AppContext.BaseDirectory, "gantry");
 
     /// <summary>Not the published binary: it compiles itself while it starts.</summary>
-    public static bool IsDebugBuild { get; } = File.Exists(System.IO.Path.ChangeExtension(Path, ".dll")) || File.Exists(Path + ".dll");
+    public static bool IsDebugBuild { get; } =
+        File.Exists(System.IO.Path.ChangeExtension(Path, ".dll")) || File.Exists(Path + ".dll");
 
-    /// <summary>Of machines that only work: <c>GANTRY_WORKER_BINARY</c> names that of an earlier release, to see both get along.</summary>
-    public static string Worker { get; } = Environment.GetEnvironmentVariable("GANTRY_WORKER_BINARY") is { Length: > 0 } named ? named : Path;
+    /// <summary>
+    /// Of machines that only work: <c>GANTRY_WORKER_BINARY</c> names that of an earlier release, to see both get along.
+    /// </summary>
+    public static string Worker { get; } =
+        Environment.GetEnvironmentVariable("GANTRY_WORKER_BINARY") is { Length: > 0 } named ? named : Path;
 }

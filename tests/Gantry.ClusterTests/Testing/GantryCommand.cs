@@ -8,7 +8,9 @@ namespace Gantry.ClusterTests.Testing;
 /// <param name="home">A folder; also the working directory.</param>
 internal sealed class GantryCommand(string home)
 {
-    /// <summary>Longer than anything here takes: a server that should have refused to start must not run for ever.</summary>
+    /// <summary>
+    /// Longer than anything here takes: a server that should have refused to start must not run for ever.
+    /// </summary>
     private static readonly TimeSpan MaxRun = TimeSpan.FromMinutes(3);
 
     private readonly Dictionary<string, string> _variables = [];
@@ -42,7 +44,9 @@ internal sealed class GantryCommand(string home)
         }
     }
 
-    /// <summary>Lets it run, shows its lines until the reader has seen enough, and interrupts it as Ctrl-C does.</summary>
+    /// <summary>
+    /// Lets it run, shows its lines until the reader has seen enough, and interrupts it as Ctrl-C does.
+    /// </summary>
     /// <param name="isEnough">Asked for each line of its output.</param>
     /// <returns>The exit code.</returns>
     public async Task<int> WatchAsync(string[] args, Func<string, Task<bool>> isEnough, CancellationToken ct)
@@ -51,7 +55,13 @@ internal sealed class GantryCommand(string home)
         process.StandardInput.Close();
         try
         {
-            while (await process.StandardOutput.ReadLineAsync(ct).AsTask().WaitAsync(Eventually.WaitTimeout, TimeProvider.System, ct) is { } line)
+            while (
+                await process
+                    .StandardOutput.ReadLineAsync(ct)
+                    .AsTask()
+                    .WaitAsync(Eventually.WaitTimeout, TimeProvider.System, ct)
+                    is { } line
+            )
             {
                 if (!await isEnough(line))
                     continue;
@@ -71,7 +81,14 @@ internal sealed class GantryCommand(string home)
     private Process Start(string[] args)
     {
         // Tests that run in the background of a shell have inherited that SIGINT is ignored; env becomes the program.
-        IReadOnlyList<string> program = [.. Host?.Enter ?? [], "env", "--default-signal=INT", GantryBinary.Path, .. args];
+        IReadOnlyList<string> program =
+        [
+            .. Host?.Enter ?? [],
+            "env",
+            "--default-signal=INT",
+            GantryBinary.Path,
+            .. args,
+        ];
         var start = new ProcessStartInfo(program[0], program.Skip(1))
         {
             RedirectStandardInput = true,
@@ -79,7 +96,14 @@ internal sealed class GantryCommand(string home)
             RedirectStandardError = true,
             WorkingDirectory = home,
         };
-        foreach (var name in start.Environment.Keys.Where(k => k.StartsWith("GANTRY_", StringComparison.Ordinal) || k.StartsWith("DOCKER_", StringComparison.Ordinal)).ToList())
+        foreach (
+            var name in start
+                .Environment.Keys.Where(k =>
+                    k.StartsWith("GANTRY_", StringComparison.Ordinal)
+                    || k.StartsWith("DOCKER_", StringComparison.Ordinal)
+                )
+                .ToList()
+        )
             start.Environment.Remove(name);
         start.Environment["HOME"] = home;
         foreach (var (name, value) in _variables)

@@ -5,7 +5,10 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>A <c>gantry</c> that stays: it can be killed, frozen and started again, and what it wrote is kept over all its starts.</summary>
+/// <summary>
+/// A <c>gantry</c> that stays: it can be killed, frozen and started again, and what it wrote is kept over all its
+/// starts.
+/// </summary>
 /// <param name="host">The network that it runs in; null: that of this machine.</param>
 /// <param name="workingDirectory">Null: where the tests are.</param>
 internal sealed class GantryProcess(HostNamespace? host, string? workingDirectory) : IDisposable
@@ -30,14 +33,18 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
     /// <summary>Null: it was never started.</summary>
     public int? ExitCode => _process?.ExitCode;
 
-    /// <summary>How many threads are in which state and where in the kernel: what a process does that says nothing.</summary>
+    /// <summary>
+    /// How many threads are in which state and where in the kernel: what a process does that says nothing.
+    /// </summary>
     public string Threads
     {
         get
         {
             if (_process is not { HasExited: false } process)
                 return "has exited";
-            var threads = Directory.GetDirectories($"/proc/{process.Id}/task").Select(thread => (State: GetState(thread), Kernel: File.ReadAllText(Path.Combine(thread, "wchan"))));
+            var threads = Directory
+                .GetDirectories($"/proc/{process.Id}/task")
+                .Select(thread => (State: GetState(thread), Kernel: File.ReadAllText(Path.Combine(thread, "wchan"))));
             return string.Join(", ", threads.CountBy(t => t).Select(c => $"{c.Value} {c.Key.State} {c.Key.Kernel}"));
         }
     }
@@ -49,14 +56,22 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
     {
         if (!HasExited)
             throw new InvalidOperationException("It runs already.");
-        IReadOnlyList<string> program = [.. host?.Enter ?? [], .. Tracer, args[0] == "worker" ? GantryBinary.Worker : GantryBinary.Path, .. args];
+        IReadOnlyList<string> program =
+        [
+            .. host?.Enter ?? [],
+            .. Tracer,
+            args[0] == "worker" ? GantryBinary.Worker : GantryBinary.Path,
+            .. args,
+        ];
         var start = new ProcessStartInfo(program[0], program.Skip(1))
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             WorkingDirectory = workingDirectory ?? "",
         };
-        foreach (var name in start.Environment.Keys.Where(k => k.StartsWith("GANTRY_", StringComparison.Ordinal)).ToList())
+        foreach (
+            var name in start.Environment.Keys.Where(k => k.StartsWith("GANTRY_", StringComparison.Ordinal)).ToList()
+        )
             start.Environment.Remove(name);
         foreach (var (name, value) in environment)
             start.Environment[name] = value;
@@ -107,7 +122,10 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
     private async Task SignalAsync(string signal, CancellationToken ct) =>
         await HostTool.RunAsync(ct, "kill", $"-{signal}", Started.Id.ToString(CultureInfo.InvariantCulture));
 
-    private static string GetState(string thread) => File.ReadLines(Path.Combine(thread, "status")).First(l => l.StartsWith("State:", StringComparison.Ordinal))["State:".Length..].Trim();
+    private static string GetState(string thread) =>
+        File.ReadLines(Path.Combine(thread, "status"))
+            .First(l => l.StartsWith("State:", StringComparison.Ordinal))["State:".Length..]
+            .Trim();
 
     private void Remember(string? line)
     {

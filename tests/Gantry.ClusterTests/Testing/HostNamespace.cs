@@ -12,14 +12,17 @@ internal sealed class HostNamespace : IAsyncDisposable
     // Null once it is deleted: the number may be another's then.
     private string? _network;
 
-    private HostNamespace()
-    {
-    }
+    private HostNamespace() { }
 
-    /// <summary>A name that nobody else on this machine has: also of the folder and the cgroups of an engine there.</summary>
+    /// <summary>
+    /// A name that nobody else on this machine has: also of the folder and the cgroups of an engine there.
+    /// </summary>
     public string Name { get; } = Prefix + RandomNumberGenerator.GetHexString(8, lowercase: true);
 
-    /// <summary>What stands before a command that is to run in there. Not `ip netns exec`, which mounts /sys anew, without the cgroups that an engine needs.</summary>
+    /// <summary>
+    /// What stands before a command that is to run in there. Not `ip netns exec`, which mounts /sys anew, without the
+    /// cgroups that an engine needs.
+    /// </summary>
     public IReadOnlyList<string> Enter => ["nsenter", $"--net=/run/netns/{Name}"];
 
     /// <summary>Everybody whose network it is: engine and gantry, and no container that has one of its own.</summary>
@@ -40,9 +43,12 @@ internal sealed class HostNamespace : IAsyncDisposable
         }
     }
 
-    public Task<string> RunAsync(CancellationToken ct, params string[] command) => HostTool.RunAsync(ct, [.. Enter, .. command]);
+    public Task<string> RunAsync(CancellationToken ct, params string[] command) =>
+        HostTool.RunAsync(ct, [.. Enter, .. command]);
 
-    /// <summary>As a machine that was off and on again: no interface, no rule, no socket of before. Nobody may live in it.</summary>
+    /// <summary>
+    /// As a machine that was off and on again: no interface, no rule, no socket of before. Nobody may live in it.
+    /// </summary>
     public async Task RenewAsync(CancellationToken ct)
     {
         await DisposeAsync();

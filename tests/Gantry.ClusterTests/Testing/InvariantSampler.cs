@@ -24,17 +24,23 @@ internal sealed class InvariantSampler : IAsyncDisposable
     private int _samples;
 
     /// <param name="unchanging">What must be the same in every look; null: slots are all that is looked at.</param>
-    public InvariantSampler(ClusterOnEngine cluster, Func<CancellationToken, Task<IReadOnlyList<string>>>? unchanging = null)
-        : this(async ct => [.. (await cluster.ContainersAsync(ct)).Where(c => c.IsRunning)], unchanging ?? (_ => Task.FromResult<IReadOnlyList<string>>([])), _ => Task.FromResult<string?>(null))
-    {
-    }
+    public InvariantSampler(
+        ClusterOnEngine cluster,
+        Func<CancellationToken, Task<IReadOnlyList<string>>>? unchanging = null
+    )
+        : this(
+            async ct => [.. (await cluster.ContainersAsync(ct)).Where(c => c.IsRunning)],
+            unchanging ?? (_ => Task.FromResult<IReadOnlyList<string>>([])),
+            _ => Task.FromResult<string?>(null)
+        ) { }
 
     /// <param name="running">All over the cluster, in one look.</param>
     /// <param name="revision">What the server says its state is; null while it does not answer.</param>
     public InvariantSampler(
         Func<CancellationToken, Task<IReadOnlyList<ClusterContainer>>> running,
         Func<CancellationToken, Task<IReadOnlyList<string>>> unchanging,
-        Func<CancellationToken, Task<string?>> revision)
+        Func<CancellationToken, Task<string?>> revision
+    )
     {
         _running = running;
         _unchanging = unchanging;
@@ -96,7 +102,9 @@ internal sealed class InvariantSampler : IAsyncDisposable
         var current = await _unchanging(ct);
         _first ??= current;
         if (!current.SequenceEqual(_first) && !current.SequenceEqual(_seen ?? []))
-            Remember($"gone: {string.Join(", ", _first.Except(current))}; new: {string.Join(", ", current.Except(_first))}");
+            Remember(
+                $"gone: {string.Join(", ", _first.Except(current))}; new: {string.Join(", ", current.Except(_first))}"
+            );
         _seen = current;
     }
 
@@ -113,6 +121,11 @@ internal sealed class InvariantSampler : IAsyncDisposable
     private void Remember(string violation)
     {
         if (_violations.Count < 20)
-            _violations.Add(string.Create(CultureInfo.InvariantCulture, $"{TimeProvider.System.GetElapsedTime(_start).TotalSeconds:0.0} s: {violation}"));
+            _violations.Add(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{TimeProvider.System.GetElapsedTime(_start).TotalSeconds:0.0} s: {violation}"
+                )
+            );
     }
 }

@@ -35,8 +35,18 @@ internal sealed class OneNameServer : IAsyncDisposable
         var buffer = new byte[4096];
         while (true)
         {
-            var received = await _socket.ReceiveFromAsync(buffer, SocketFlags.None, new IPEndPoint(IPAddress.Any, 0), _stop.Token);
-            await _socket.SendToAsync(Reply(buffer.AsSpan(0, received.ReceivedBytes), name, means), SocketFlags.None, received.RemoteEndPoint, _stop.Token);
+            var received = await _socket.ReceiveFromAsync(
+                buffer,
+                SocketFlags.None,
+                new IPEndPoint(IPAddress.Any, 0),
+                _stop.Token
+            );
+            await _socket.SendToAsync(
+                Reply(buffer.AsSpan(0, received.ReceivedBytes), name, means),
+                SocketFlags.None,
+                received.RemoteEndPoint,
+                _stop.Token
+            );
         }
     }
 
@@ -45,11 +55,31 @@ internal sealed class OneNameServer : IAsyncDisposable
         var labels = query[HeaderBytes..];
         var requested = labels[..(labels.IndexOf((byte)0) + 1)];
         var question = labels[..(requested.Length + 4)];
-        var desired = name.Split('.').SelectMany(l => Encoding.ASCII.GetBytes(l).Prepend((byte)l.Length)).Append((byte)0).ToArray();
+        var desired = name.Split('.')
+            .SelectMany(l => Encoding.ASCII.GetBytes(l).Prepend((byte)l.Length))
+            .Append((byte)0)
+            .ToArray();
         var isKnown = requested.SequenceEqual(desired);
         var isAddress = question[requested.Length + 1] == 1;
 
-        byte[] answer = isKnown && isAddress ? [0xC0, HeaderBytes, 0, 1, 0, 1, 0, 0, 0, 1, 0, 4, .. means.GetAddressBytes()] : [];
-        return [query[0], query[1], 0x81, (byte)(isKnown ? 0x80 : 0x83), 0, 1, 0, (byte)(answer.Length == 0 ? 0 : 1), 0, 0, 0, 0, .. question, .. answer];
+        byte[] answer =
+            isKnown && isAddress ? [0xC0, HeaderBytes, 0, 1, 0, 1, 0, 0, 0, 1, 0, 4, .. means.GetAddressBytes()] : [];
+        return
+        [
+            query[0],
+            query[1],
+            0x81,
+            (byte)(isKnown ? 0x80 : 0x83),
+            0,
+            1,
+            0,
+            (byte)(answer.Length == 0 ? 0 : 1),
+            0,
+            0,
+            0,
+            0,
+            .. question,
+            .. answer,
+        ];
     }
 }

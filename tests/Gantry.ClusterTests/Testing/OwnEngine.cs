@@ -9,15 +9,16 @@ namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
 /// A dockerd of the test's own beside the one of this machine: own data, own containerd, own bridge, and no hand on the
-/// packet filter, which is the other one's; on a host of its own it has all of that network. It can be stopped, or killed
-/// or frozen there, and started again on the same data.
+/// packet filter, which is the other one's; on a host of its own it has all of that network. It can be stopped, or
+/// killed or frozen there, and started again on the same data.
 /// </summary>
 /// <remarks>Never <c>--bridge none</c>: dockerd then removes docker0, whosever it is.</remarks>
 internal sealed class OwnEngine : IAsyncDisposable
 {
     /// <summary>
-    /// On a host of its own it sees what is mounted here and keeps what it mounts itself: that goes with its last process, as
-    /// at a power cut. It has no /run/containerd but an empty one, for a containerd of this machine would be used by all.
+    /// On a host of its own it sees what is mounted here and keeps what it mounts itself: that goes with its last
+    /// process, as at a power cut. It has no /run/containerd but an empty one, for a containerd of this machine would
+    /// be used by all.
     /// </summary>
     private const string OwnMounts = "mkdir -p /run/containerd && mount -t tmpfs tmpfs /run/containerd && exec \"$@\"";
 
@@ -46,12 +47,17 @@ internal sealed class OwnEngine : IAsyncDisposable
 
     public string Folder => _folder.FullName;
 
-    /// <summary>What is mounted where it runs: what is mounted here, and on a host of its own what it mounted itself.</summary>
-    public string MountsPath => $"/proc/{(_process ?? throw new InvalidOperationException("It was never started.")).Id}/mounts";
+    /// <summary>
+    /// What is mounted where it runs: what is mounted here, and on a host of its own what it mounted itself.
+    /// </summary>
+    public string MountsPath =>
+        $"/proc/{(_process ?? throw new InvalidOperationException("It was never started.")).Id}/mounts";
 
     public bool HasExited => _process is null or { HasExited: true };
 
-    /// <summary>Dockerd, its containerd, the shims and all that runs in containers. On a host of its own only.</summary>
+    /// <summary>
+    /// Dockerd, its containerd, the shims and all that runs in containers. On a host of its own only.
+    /// </summary>
     public IReadOnlyList<int> Processes
     {
         get
@@ -60,7 +66,12 @@ internal sealed class OwnEngine : IAsyncDisposable
             int[] dockerd = _process is { HasExited: false } process ? [process.Id] : [];
             if (dockerd is [var pid])
                 _mounts ??= HeldNamespace.FromMounts(pid);
-            return [.. dockerd, .. HostProcesses.InNamespace("mnt", _mounts?.Id).Except(dockerd), .. HostProcesses.Under(Host.Name).Select(p => p.Pid)];
+            return
+            [
+                .. dockerd,
+                .. HostProcesses.InNamespace("mnt", _mounts?.Id).Except(dockerd),
+                .. HostProcesses.Under(Host.Name).Select(p => p.Pid),
+            ];
         }
     }
 
@@ -70,12 +81,20 @@ internal sealed class OwnEngine : IAsyncDisposable
 
     private string PidPath => Path.Combine(_folder.FullName, "pid");
 
-    private HostNamespace Host => _host ?? throw new InvalidOperationException("This engine shares the cgroups of this machine.");
+    private HostNamespace Host =>
+        _host ?? throw new InvalidOperationException("This engine shares the cgroups of this machine.");
 
     /// <param name="dataRoot">Where it keeps images and containers; null: in a folder of its own.</param>
     /// <param name="host">Where it runs; null: in the network of this machine.</param>
-    /// <param name="images">A file as <c>docker save</c> writes it, so that the ids are the same elsewhere; null: busybox, made anew.</param>
-    public static async Task<OwnEngine> StartAsync(CancellationToken ct, string? dataRoot = null, HostNamespace? host = null, string? images = null)
+    /// <param name="images">
+    /// A file as <c>docker save</c> writes it, so that the ids are the same elsewhere; null: busybox, made anew.
+    /// </param>
+    public static async Task<OwnEngine> StartAsync(
+        CancellationToken ct,
+        string? dataRoot = null,
+        HostNamespace? host = null,
+        string? images = null
+    )
     {
         var engine = new OwnEngine(dataRoot, host);
         try
@@ -107,8 +126,20 @@ internal sealed class OwnEngine : IAsyncDisposable
         _mounts = null;
 
         // Through a shell that becomes dockerd: a pipe that nobody reads would stop it.
-        _process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", "log=$1; shift; exec \"$@\" >>\"$log\" 2>&1 </dev/null", "sh", LogPath, .. Enter(), "dockerd", .. Flags()]))
-            ?? throw new InvalidOperationException("dockerd did not start.");
+        _process = Process.Start(
+            new ProcessStartInfo(
+                "/bin/sh",
+                [
+                    "-c",
+                    "log=$1; shift; exec \"$@\" >>\"$log\" 2>&1 </dev/null",
+                    "sh",
+                    LogPath,
+                    .. Enter(),
+                    "dockerd",
+                    .. Flags(),
+                ]
+            )
+        ) ?? throw new InvalidOperationException("dockerd did not start.");
         await Eventually.HoldsAsync(AnswersAsync, WaitTimeout, () => File.ReadAllTextAsync(LogPath, ct), ct);
         if (_host is not null)
             _mounts = HeldNamespace.FromMounts(_process.Id);
@@ -145,7 +176,9 @@ internal sealed class OwnEngine : IAsyncDisposable
     public void Thaw() => Signal(HostProcesses.Continue);
 
     /// <summary>The docker command, asking this engine.</summary>
-    /// <exception cref="TimeoutException">With where the engine waits. Later commands fail with it at once: they would wait as long.</exception>
+    /// <exception cref="TimeoutException">
+    /// With where the engine waits. Later commands fail with it at once: they would wait as long.
+    /// </exception>
     public async Task<string> DockerAsync(CancellationToken ct, params string[] command)
     {
         if (_hang is { } known && known.Process == _process)
@@ -166,18 +199,37 @@ internal sealed class OwnEngine : IAsyncDisposable
     {
         const int DumpStacks = 10;
         Signal(DumpStacks);
-        await Eventually.HoldsAsync(async token => (await File.ReadAllTextAsync(LogPath, token)).Contains("goroutine stacks written", StringComparison.Ordinal), WaitTimeout, () => Task.FromResult("dockerd has written its stacks"), ct);
+        await Eventually.HoldsAsync(
+            async token =>
+                (await File.ReadAllTextAsync(LogPath, token)).Contains(
+                    "goroutine stacks written",
+                    StringComparison.Ordinal
+                ),
+            WaitTimeout,
+            () => Task.FromResult("dockerd has written its stacks"),
+            ct
+        );
         var waiting =
             from file in Directory.EnumerateFiles(ExecRoot, "goroutine-stacks-*.log")
             from goroutine in File.ReadAllText(file).Split("\n\n")
-            where goroutine.Contains("Mutex).Lock", StringComparison.Ordinal) || goroutine.Contains("Mutex).RLock", StringComparison.Ordinal)
-            let calls = goroutine.Split('\n').Where(line => line.StartsWith("github.com/", StringComparison.Ordinal) && line.Contains('(', StringComparison.Ordinal))
+            where
+                goroutine.Contains("Mutex).Lock", StringComparison.Ordinal)
+                || goroutine.Contains("Mutex).RLock", StringComparison.Ordinal)
+            let calls = goroutine
+                .Split('\n')
+                .Where(line =>
+                    line.StartsWith("github.com/", StringComparison.Ordinal)
+                    && line.Contains('(', StringComparison.Ordinal)
+                )
             select string.Join(" < ", calls.Take(3).Select(call => call[..call.LastIndexOf('(')].Split('/')[^1]));
         return string.Join('\n', waiting.CountBy(calls => calls).Select(same => $"{same.Value} in {same.Key}"));
     }
 
-    /// <returns>The ids of all containers that run, whether the engine answers or not. On a host of its own only.</returns>
-    public IReadOnlyList<string> RunningIds() => [.. HostProcesses.Under(Host.Name).Select(p => p.Container).Distinct()];
+    /// <returns>
+    /// The ids of all containers that run, whether the engine answers or not. On a host of its own only.
+    /// </returns>
+    public IReadOnlyList<string> RunningIds() =>
+        [.. HostProcesses.Under(Host.Name).Select(p => p.Container).Distinct()];
 
     /// <returns>Those of clusters.</returns>
     public IReadOnlyList<ClusterContainer> Running() => [.. RunningIds().Select(Known).OfType<ClusterContainer>()];
@@ -191,7 +243,12 @@ internal sealed class OwnEngine : IAsyncDisposable
             await KillAsync(timeoutCts.Token);
         _process?.Dispose();
         Engine.Dispose();
-        foreach (var mount in (await File.ReadAllLinesAsync("/proc/mounts", timeoutCts.Token)).Select(l => l.Split(' ')[1]).Where(m => m.StartsWith(_folder.FullName, StringComparison.Ordinal)).OrderDescending())
+        foreach (
+            var mount in (await File.ReadAllLinesAsync("/proc/mounts", timeoutCts.Token))
+                .Select(l => l.Split(' ')[1])
+                .Where(m => m.StartsWith(_folder.FullName, StringComparison.Ordinal))
+                .OrderDescending()
+        )
             await HostTool.RunAsync(timeoutCts.Token, "umount", "-l", mount);
         if (_host is null)
             await HostTool.TryRunAsync(timeoutCts.Token, "ip", "link", "del", _bridge);
@@ -203,7 +260,10 @@ internal sealed class OwnEngine : IAsyncDisposable
     private ClusterContainer? Known(string id)
     {
         // Read once: what a container is for never changes, and samplers ask five times a second.
-        if (!_known.TryGetValue(id, out var container) && ClusterContainer.FromFile(id, Path.Combine(_dataRoot, "containers", id, "config.v2.json")) is { } read)
+        if (
+            !_known.TryGetValue(id, out var container)
+            && ClusterContainer.FromFile(id, Path.Combine(_dataRoot, "containers", id, "config.v2.json")) is { } read
+        )
             container = _known[id] = read;
         return container;
     }
@@ -211,8 +271,16 @@ internal sealed class OwnEngine : IAsyncDisposable
     private static void RemoveCgroups(string name)
     {
         // Version 1 has one for each controller, version 2 one.
-        var roots = Directory.GetDirectories("/sys/fs/cgroup").Append("/sys/fs/cgroup").Select(hierarchy => Path.Combine(hierarchy, name)).Where(Directory.Exists);
-        foreach (var cgroup in roots.SelectMany(root => Directory.GetDirectories(root, "*", SearchOption.AllDirectories).Append(root)).OrderByDescending(c => c.Length))
+        var roots = Directory
+            .GetDirectories("/sys/fs/cgroup")
+            .Append("/sys/fs/cgroup")
+            .Select(hierarchy => Path.Combine(hierarchy, name))
+            .Where(Directory.Exists);
+        foreach (
+            var cgroup in roots
+                .SelectMany(root => Directory.GetDirectories(root, "*", SearchOption.AllDirectories).Append(root))
+                .OrderByDescending(c => c.Length)
+        )
         {
             if (Directory.Exists(cgroup))
                 Directory.Delete(cgroup);
@@ -221,23 +289,45 @@ internal sealed class OwnEngine : IAsyncDisposable
 
     private async Task MakeBridgeAsync(CancellationToken ct)
     {
-        var address = string.Create(CultureInfo.InvariantCulture, $"172.29.{RandomNumberGenerator.GetInt32(256)}.{16 * RandomNumberGenerator.GetInt32(16) + 1}/28");
+        var address = string.Create(
+            CultureInfo.InvariantCulture,
+            $"172.29.{RandomNumberGenerator.GetInt32(256)}.{16 * RandomNumberGenerator.GetInt32(16) + 1}/28"
+        );
         await HostTool.RunAsync(ct, "ip", "link", "add", _bridge, "type", "bridge");
         await HostTool.RunAsync(ct, "ip", "address", "add", address, "dev", _bridge);
         await HostTool.RunAsync(ct, "ip", "link", "set", _bridge, "up");
     }
 
-    private string[] Enter() => _host is null ? [] : [.. _host.Enter, "unshare", "--mount", "--propagation", "slave", "sh", "-c", OwnMounts, "sh"];
+    private string[] Enter() =>
+        _host is null
+            ? []
+            : [.. _host.Enter, "unshare", "--mount", "--propagation", "slave", "sh", "-c", OwnMounts, "sh"];
 
     private string[] Flags() =>
-    [
-        "--data-root", _dataRoot, "--exec-root", ExecRoot, "--pidfile", PidPath, "-H", $"unix://{SocketPath}",
-        .. _host is null
-            ? (string[])["--bridge", _bridge, "--iptables=false", "--ip6tables=false", "--ip-forward=false", "--ip-masq=false"]
-            : ["--cgroup-parent", $"/{_host.Name}", "--exec-opt", "native.cgroupdriver=cgroupfs"],
-    ];
+        [
+            "--data-root",
+            _dataRoot,
+            "--exec-root",
+            ExecRoot,
+            "--pidfile",
+            PidPath,
+            "-H",
+            $"unix://{SocketPath}",
+            .. _host is null
+                ? (string[])
+                    [
+                        "--bridge",
+                        _bridge,
+                        "--iptables=false",
+                        "--ip6tables=false",
+                        "--ip-forward=false",
+                        "--ip-masq=false",
+                    ]
+                : ["--cgroup-parent", $"/{_host.Name}", "--exec-opt", "native.cgroupdriver=cgroupfs"],
+        ];
 
-    private void Signal(int signal) => HostProcesses.Signal(signal, _process is { HasExited: false } process ? [process.Id] : []);
+    private void Signal(int signal) =>
+        HostProcesses.Signal(signal, _process is { HasExited: false } process ? [process.Id] : []);
 
     private async Task<bool> AnswersAsync(CancellationToken ct)
     {

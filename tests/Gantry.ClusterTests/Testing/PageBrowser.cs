@@ -7,7 +7,10 @@ using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>A real browser that shows the web UI, on a machine of its own: browsers start over when the networks beside them change.</summary>
+/// <summary>
+/// A real browser that shows the web UI, on a machine of its own: browsers start over when the networks beside them
+/// change.
+/// </summary>
 internal sealed class PageBrowser : IAsyncDisposable
 {
     /// <summary>The first visit compiles and loads everything, on a machine that is busy with other tests.</summary>
@@ -77,7 +80,9 @@ internal sealed class PageBrowser : IAsyncDisposable
     /// <summary>What went wrong in the page itself.</summary>
     public List<string> Errors => _errors;
 
-    /// <summary>The commands that the pages offered as doing the same, since <see cref="CollectCommandsAsync"/>.</summary>
+    /// <summary>
+    /// The commands that the pages offered as doing the same, since <see cref="CollectCommandsAsync"/>.
+    /// </summary>
     public ConcurrentDictionary<string, bool> Commands { get; } = [];
 
     /// <summary>What the command line would say against them, one line each.</summary>
@@ -85,11 +90,15 @@ internal sealed class PageBrowser : IAsyncDisposable
         from command in Commands.Keys
         let words = command.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..]
         let environment = CliEnvironment.FromProcess()
-        from error in CommandTree.Create(environment, MachineCommands.AddTo, new CompletionNameProvider()).Parse(words).Errors
+        from error in CommandTree
+            .Create(environment, MachineCommands.AddTo, new CompletionNameProvider())
+            .Parse(words)
+            .Errors
         select $"{command}: {error.Message}";
 
     /// <summary>Where the pictures of this run are.</summary>
-    public static string Pictures { get; } = Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "pictures")).FullName;
+    public static string Pictures { get; } =
+        Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "pictures")).FullName;
 
     public static async Task<PageBrowser> StartAsync(HostNamespace host, CancellationToken ct)
     {
@@ -99,7 +108,16 @@ internal sealed class PageBrowser : IAsyncDisposable
         File.SetUnixFileMode(start, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         var playwright = await Playwright.CreateAsync();
         var browser = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = start, Args = ["--no-sandbox"] });
-        var page = await browser.NewPageAsync(new() { IgnoreHTTPSErrors = true, ViewportSize = new() { Width = Width, Height = Height }, ColorScheme = ColorScheme.Light, ReducedMotion = ReducedMotion.Reduce, TimezoneId = Zone });
+        var page = await browser.NewPageAsync(
+            new()
+            {
+                IgnoreHTTPSErrors = true,
+                ViewportSize = new() { Width = Width, Height = Height },
+                ColorScheme = ColorScheme.Light,
+                ReducedMotion = ReducedMotion.Reduce,
+                TimezoneId = Zone,
+            }
+        );
         return new PageBrowser(playwright, browser, page, folder);
     }
 
@@ -115,21 +133,31 @@ internal sealed class PageBrowser : IAsyncDisposable
     /// <returns>The address as it was printed.</returns>
     public async Task<string> VisitAsync(ServerProcess server, CancellationToken ct, Func<string, string>? typed = null)
     {
-        var address = (await new GantryCommand(server.Folder).RunAsync(ct, "--host", $"unix://{server.SocketPath}", "ui")).Expect(0).Output.Trim();
+        var address = (
+            await new GantryCommand(server.Folder).RunAsync(ct, "--host", $"unix://{server.SocketPath}", "ui")
+        )
+            .Expect(0)
+            .Output.Trim();
         await GotoAsync(typed?.Invoke(address) ?? address);
         await Page.GetByLabel("User name").WaitForAsync();
         return address;
     }
 
     /// <summary>Waits for the table row that has all these texts.</summary>
-    public Task RowAsync(params string[] texts) => texts.Aggregate(Page.Locator("tbody tr"), (rows, text) => rows.Filter(new() { HasText = text })).First.WaitForAsync();
+    public Task RowAsync(params string[] texts) =>
+        texts
+            .Aggregate(Page.Locator("tbody tr"), (rows, text) => rows.Filter(new() { HasText = text }))
+            .First.WaitForAsync();
 
     /// <summary>Waits until the page has this fact, with a value that matches the pattern.</summary>
-    public Task FactAsync(string name, string pattern) => Page.Locator(".facts div").Filter(new() { HasTextRegex = new($@"^\s*{name}\s*{pattern}") }).First.WaitForAsync();
+    public Task FactAsync(string name, string pattern) =>
+        Page.Locator(".facts div")
+            .Filter(new() { HasTextRegex = new($@"^\s*{name}\s*{pattern}") })
+            .First.WaitForAsync();
 
     /// <summary>
-    /// Chromium gives up every request when an interface comes or goes on its machine, as each container's does; people are shown a
-    /// page that loads again by itself.
+    /// Chromium gives up every request when an interface comes or goes on its machine, as each container's does; people
+    /// are shown a page that loads again by itself.
     /// </summary>
     private async Task GotoAsync(string address)
     {
@@ -141,8 +169,7 @@ internal sealed class PageBrowser : IAsyncDisposable
                 return;
             }
             catch (PlaywrightException ex) when (ex.Message.Contains("ERR_NETWORK_CHANGED", StringComparison.Ordinal))
-            {
-            }
+            { }
         }
     }
 
@@ -158,7 +185,9 @@ internal sealed class PageBrowser : IAsyncDisposable
     /// <returns>A new browser window of the same user, which has loaded nothing yet.</returns>
     public async Task<IPage> OpenWindowAsync()
     {
-        var context = await _browser.NewContextAsync(new() { IgnoreHTTPSErrors = true, StorageState = await Page.Context.StorageStateAsync() });
+        var context = await _browser.NewContextAsync(
+            new() { IgnoreHTTPSErrors = true, StorageState = await Page.Context.StorageStateAsync() }
+        );
         var page = await context.NewPageAsync();
         page.SetDefaultTimeout(WaitTimeout);
         return page;
@@ -168,8 +197,8 @@ internal sealed class PageBrowser : IAsyncDisposable
     public Task OpenAsync(string path) => Page.EvaluateAsync("path => Blazor.navigateTo('/' + path)", path);
 
     /// <summary>
-    /// Looks at the page that is shown in both themes and on a phone, and keeps pictures: nothing may hinder people who use a
-    /// keyboard or a screen reader, and nothing may be wider than the window.
+    /// Looks at the page that is shown in both themes and on a phone, and keeps pictures: nothing may hinder people who
+    /// use a keyboard or a screen reader, and nothing may be wider than the window.
     /// </summary>
     /// <returns>What is wrong, one line each.</returns>
     public async Task<IReadOnlyList<string>> InspectAsync(string name)
@@ -181,7 +210,11 @@ internal sealed class PageBrowser : IAsyncDisposable
         {
             await Page.EmulateMediaAsync(new() { ColorScheme = theme });
             await KeepPictureAsync($"{name}-{theme.ToString().ToLowerInvariant()}");
-            problems.AddRange((await Page.EvaluateAsync<string[]>(Check, theme == ColorScheme.Dark)).Select(p => $"{name}, {theme}: {p}"));
+            problems.AddRange(
+                (await Page.EvaluateAsync<string[]>(Check, theme == ColorScheme.Dark)).Select(p =>
+                    $"{name}, {theme}: {p}"
+                )
+            );
         }
 
         await Page.EmulateMediaAsync(new() { ColorScheme = ColorScheme.Light });
@@ -211,7 +244,10 @@ internal sealed class PageBrowser : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    /// <summary>Takes a picture when the page has loaded, has the colours that were asked for, and is at rest but for a cursor that blinks.</summary>
+    /// <summary>
+    /// Takes a picture when the page has loaded, has the colours that were asked for, and is at rest but for a cursor
+    /// that blinks.
+    /// </summary>
     public async Task KeepPictureAsync(string name)
     {
         try
@@ -224,7 +260,9 @@ internal sealed class PageBrowser : IAsyncDisposable
         }
 
         // Without the messages of earlier steps, which would cover a part of the page.
-        await Page.EvaluateAsync("() => document.querySelectorAll('.mud-snackbar').forEach(message => message.style.display = 'none')");
+        await Page.EvaluateAsync(
+            "() => document.querySelectorAll('.mud-snackbar').forEach(message => message.style.display = 'none')"
+        );
         await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}.png") });
     }
 }

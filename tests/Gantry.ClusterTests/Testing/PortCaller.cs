@@ -2,14 +2,18 @@ using System.Collections.Concurrent;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>Asks a published port for its page again and again, each time on a new connection, and remembers who did not answer.</summary>
+/// <summary>
+/// Asks a published port for its page again and again, each time on a new connection, and remembers who did not answer.
+/// </summary>
 internal sealed class PortCaller : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     private readonly CancellationTokenSource _end = new();
     private readonly ConcurrentQueue<string> _failures = new();
-    private readonly HttpClient _http = new(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.Zero, UseProxy = false })
+    private readonly HttpClient _http = new(
+        new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.Zero, UseProxy = false }
+    )
     {
         Timeout = TimeSpan.FromSeconds(3),
     };
@@ -32,7 +36,8 @@ internal sealed class PortCaller : IAsyncDisposable
             _ => Task.FromResult(Volatile.Read(ref _answers) >= from + answers),
             Eventually.WaitTimeout,
             () => Task.FromResult($"{answers} answers; {string.Join("; ", _failures)}"),
-            ct);
+            ct
+        );
     }
 
     public async ValueTask DisposeAsync()

@@ -5,8 +5,8 @@ using System.Security.Cryptography;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// TCP ports that nobody on this machine listens on. They lie below those that the kernel gives to callers, so that none of them is
-/// taken before a server begins to listen there, and each is given out once.
+/// TCP ports that nobody on this machine listens on. They lie below those that the kernel gives to callers, so that
+/// none of them is taken before a server begins to listen there, and each is given out once.
 /// </summary>
 internal static class Ports
 {

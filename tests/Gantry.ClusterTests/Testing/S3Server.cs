@@ -5,10 +5,13 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary><c>rclone serve s3</c>: S3 storage that checks signatures. Its buckets are folders, and its objects their files.</summary>
+/// <summary>
+/// <c>rclone serve s3</c>: S3 storage that checks signatures. Its buckets are folders, and its objects their files.
+/// </summary>
 internal sealed class S3Server : IDisposable
 {
-    private const string Key = "key", Secret = "secret";
+    private const string Key = "key",
+        Secret = "secret";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gt-s3-");
     private readonly int _port = Ports.Free(1)[0];
@@ -17,28 +20,48 @@ internal sealed class S3Server : IDisposable
     private S3Server()
     {
         Directory.CreateDirectory(Path.Combine(_folder.FullName, Bucket));
-        var start = new ProcessStartInfo("rclone", ["serve", "s3", "--config", "/dev/null", "--auth-key", $"{Key},{Secret}", "--addr", $"127.0.0.1:{_port}", _folder.FullName]);
+        var start = new ProcessStartInfo(
+            "rclone",
+            [
+                "serve",
+                "s3",
+                "--config",
+                "/dev/null",
+                "--auth-key",
+                $"{Key},{Secret}",
+                "--addr",
+                $"127.0.0.1:{_port}",
+                _folder.FullName,
+            ]
+        );
         _process = Process.Start(start) ?? throw new InvalidOperationException("rclone was not started.");
     }
 
     public const string Bucket = "backups";
 
     /// <summary>What its clients have in their environment.</summary>
-    public IReadOnlyDictionary<string, string> Variables => new Dictionary<string, string>
-    {
-        ["AWS_ENDPOINT_URL"] = $"http://127.0.0.1:{_port}",
-        ["AWS_ACCESS_KEY_ID"] = Key,
-        ["AWS_SECRET_ACCESS_KEY"] = Secret,
-    };
+    public IReadOnlyDictionary<string, string> Variables =>
+        new Dictionary<string, string>
+        {
+            ["AWS_ENDPOINT_URL"] = $"http://127.0.0.1:{_port}",
+            ["AWS_ACCESS_KEY_ID"] = Key,
+            ["AWS_SECRET_ACCESS_KEY"] = Secret,
+        };
 
     public static async Task<S3Server> StartAsync(CancellationToken ct)
     {
         var (_, help, _) = await HostTool.TryRunAsync(ct, "sh", "-c", "rclone serve --help");
         Assert.SkipUnless(
             help.Contains(" s3 ", StringComparison.Ordinal),
-            "No S3 server: install rclone 1.65 or newer, or install micromamba and run ./dev install test.");
+            "No S3 server: install rclone 1.65 or newer, or install micromamba and run ./dev install test."
+        );
         var server = new S3Server();
-        await Eventually.HoldsAsync(server.ListensAsync, Eventually.WaitTimeout, () => Task.FromResult("rclone serves S3"), ct);
+        await Eventually.HoldsAsync(
+            server.ListensAsync,
+            Eventually.WaitTimeout,
+            () => Task.FromResult("rclone serves S3"),
+            ct
+        );
         return server;
     }
 

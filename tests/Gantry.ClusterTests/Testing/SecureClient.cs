@@ -12,20 +12,41 @@ internal static class SecureClient
     public static (string Certificate, string Key) SelfSigned(string host)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var (request, names) = (new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
+        var (request, names) = (
+            new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256),
+            new SubjectAlternativeNameBuilder()
+        );
         names.AddDnsName(host);
         request.CertificateExtensions.Add(names.Build());
-        using var certificate = request.CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(30));
+        using var certificate = request.CreateSelfSigned(
+            TimeProvider.System.GetUtcNow().AddDays(-1),
+            TimeProvider.System.GetUtcNow().AddDays(30)
+        );
         return (certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 
     /// <param name="authority">PEM of the only CA that it trusts.</param>
     public static SocketsHttpHandler Trusting(string authority) =>
-        new() { UseProxy = false, SslOptions = { CertificateChainPolicy = ClusterCertificateValidator.CreatePolicy([X509Certificate2.CreateFromPem(authority)]) } };
+        new()
+        {
+            UseProxy = false,
+            SslOptions =
+            {
+                CertificateChainPolicy = ClusterCertificateValidator.CreatePolicy([
+                    X509Certificate2.CreateFromPem(authority),
+                ]),
+            },
+        };
 
     /// <param name="authority">As for <see cref="Trusting"/>.</param>
     /// <returns>The body, or why there is none.</returns>
-    public static async Task<string> GetAsync(ServerProcess server, string host, string path, string authority, CancellationToken ct)
+    public static async Task<string> GetAsync(
+        ServerProcess server,
+        string host,
+        string path,
+        string authority,
+        CancellationToken ct
+    )
     {
         using var handler = Trusting(authority);
         handler.ConnectCallback = ConnectAsync;

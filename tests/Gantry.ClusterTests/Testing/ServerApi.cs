@@ -12,7 +12,10 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>The control API on a server's unix socket. What it throws while no server is there: <see cref="HttpRequestException"/>.</summary>
+/// <summary>
+/// The control API on a server's unix socket. What it throws while no server is there:
+/// <see cref="HttpRequestException"/>.
+/// </summary>
 internal sealed class ServerApi(string socketPath) : IDisposable
 {
     private readonly HttpClient _http = new(UnixSocketHttp.HandlerFor(socketPath))
@@ -22,7 +25,8 @@ internal sealed class ServerApi(string socketPath) : IDisposable
     };
 
     /// <summary>An answer that goes on.</summary>
-    public Task<HttpResponseMessage> OpenAsync(string path, CancellationToken ct) => _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, ct);
+    public Task<HttpResponseMessage> OpenAsync(string path, CancellationToken ct) =>
+        _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, ct);
 
     /// <summary>A command in a task's container, to whose end nobody listens.</summary>
     public async Task<WebSocket> ExecAsync(string task, IReadOnlyList<string> command, CancellationToken ct)
@@ -30,43 +34,75 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         var socket = new ClientWebSocket();
         socket.Options.AddSubProtocol("gantry.exec.v1");
         await socket.ConnectAsync(new Uri($"ws://gantry/v1/tasks/{task}/exec"), _http, ct);
-        var start = JsonSerializer.SerializeToUtf8Bytes(new ExecControlMessage(Start: new ExecRequest(command)), ApiJsonContext.Default.ExecControlMessage);
+        var start = JsonSerializer.SerializeToUtf8Bytes(
+            new ExecControlMessage(Start: new ExecRequest(command)),
+            ApiJsonContext.Default.ExecControlMessage
+        );
         await socket.SendAsync(start, WebSocketMessageType.Text, endOfMessage: true, ct);
         return socket;
     }
 
-    public Task<ServerStatus> SystemAsync(CancellationToken ct) => GetAsync("/v1/system", ApiJsonContext.Default.ServerStatus, ct);
+    public Task<ServerStatus> SystemAsync(CancellationToken ct) =>
+        GetAsync("/v1/system", ApiJsonContext.Default.ServerStatus, ct);
 
-    public Task<ListResponse<NodeItem>> NodesAsync(CancellationToken ct) => GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem, ct);
+    public Task<ListResponse<NodeItem>> NodesAsync(CancellationToken ct) =>
+        GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem, ct);
 
-    public Task<ListResponse<StackItem>> StacksAsync(CancellationToken ct) => GetAsync("/v1/stacks", ApiJsonContext.Default.ListResponseStackItem, ct);
+    public Task<ListResponse<StackItem>> StacksAsync(CancellationToken ct) =>
+        GetAsync("/v1/stacks", ApiJsonContext.Default.ListResponseStackItem, ct);
 
     /// <returns>Empty when the stack has gone meanwhile, of which the server's own filter would say 404.</returns>
     public async Task<IReadOnlyList<ServiceItem>> ServicesAsync(string stack, CancellationToken ct) =>
-        [.. (await GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, ct)).Items.Where(s => s.Stack == stack)];
+        [
+            .. (await GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, ct)).Items.Where(s =>
+                s.Stack == stack
+            ),
+        ];
 
     /// <param name="all">Those that ended long ago too.</param>
     /// <returns>As <see cref="ServicesAsync"/>.</returns>
     public async Task<IReadOnlyList<TaskItem>> TasksAsync(string? stack, bool all, CancellationToken ct) =>
-        [.. (await GetAsync($"/v1/tasks?all={(all ? "true" : "false")}", ApiJsonContext.Default.ListResponseTaskItem, ct)).Items.Where(t => stack is null || t.Stack == stack)];
+        [
+            .. (
+                await GetAsync(
+                    $"/v1/tasks?all={(all ? "true" : "false")}",
+                    ApiJsonContext.Default.ListResponseTaskItem,
+                    ct
+                )
+            ).Items.Where(t => stack is null || t.Stack == stack),
+        ];
 
     /// <param name="job">Full name of the service.</param>
     public async Task<JobItem> JobAsync(string job, CancellationToken ct) =>
-        (await GetAsync("/v1/jobs", ApiJsonContext.Default.ListResponseJobItem, ct)).Items.Single(j => j.FullName == job);
+        (await GetAsync("/v1/jobs", ApiJsonContext.Default.ListResponseJobItem, ct)).Items.Single(j =>
+            j.FullName == job
+        );
 
     /// <param name="job">Full name of the service.</param>
     public async Task<IReadOnlyList<JobRun>> RunsAsync(string job, CancellationToken ct) =>
         (await GetAsync($"/v1/services/{job}/runs", ApiJsonContext.Default.ListResponseJobRun, ct)).Items;
 
     public async Task<IReadOnlyList<EventItem>> NodeEventsAsync(CancellationToken ct) =>
-        [.. (await GetAsync("/v1/events?limit=500", ApiJsonContext.Default.ListResponseEventItem, ct)).Items.Where(e => e.Event.Type.StartsWith("node.", StringComparison.Ordinal))];
+        [
+            .. (await GetAsync("/v1/events?limit=500", ApiJsonContext.Default.ListResponseEventItem, ct)).Items.Where(
+                e => e.Event.Type.StartsWith("node.", StringComparison.Ordinal)
+            ),
+        ];
 
     public Task<Deployment> DeploymentAsync(DeploymentId id, CancellationToken ct) =>
         GetAsync($"/v1/deployments/{id}", ApiJsonContext.Default.Deployment, ct);
 
-    public Task<ChangeResult> TryDeployAsync(string stack, string compose, CancellationToken ct, EntityTagHeaderValue? seen = null)
+    public Task<ChangeResult> TryDeployAsync(
+        string stack,
+        string compose,
+        CancellationToken ct,
+        EntityTagHeaderValue? seen = null
+    )
     {
-        var bundle = new Bundle([new BundleFile("compose.yaml", compose)], [], new Dictionary<string, string>(), []) { ProjectDirectory = "/project" };
+        var bundle = new Bundle([new BundleFile("compose.yaml", compose)], [], new Dictionary<string, string>(), [])
+        {
+            ProjectDirectory = "/project",
+        };
         var request = new HttpRequestMessage(HttpMethod.Put, $"/v1/stacks/{stack}")
         {
             Content = JsonContent.Create(new DeployRequest(bundle), ApiJsonContext.Default.DeployRequest),
@@ -79,13 +115,15 @@ internal sealed class ServerApi(string socketPath) : IDisposable
     public async Task<StackChangeResponse> DeployAsync(string stack, string compose, CancellationToken ct)
     {
         var result = await TryDeployAsync(stack, compose, ct);
-        return result.Change ?? throw new InvalidOperationException($"Stack {stack} was refused: {Describe(result.Problem)}");
+        return result.Change
+            ?? throw new InvalidOperationException($"Stack {stack} was refused: {Describe(result.Problem)}");
     }
 
     public async Task<EntityTagHeaderValue> TagAsync(string stack, CancellationToken ct)
     {
         using var response = await OpenAsync($"/v1/stacks/{stack}", ct);
-        return response.EnsureSuccessStatusCode().Headers.ETag ?? throw new InvalidOperationException($"Stack {stack} has no ETag.");
+        return response.EnsureSuccessStatusCode().Headers.ETag
+            ?? throw new InvalidOperationException($"Stack {stack} has no ETag.");
     }
 
     public Task<ChangeResult> TryRemoveAsync(string stack, CancellationToken ct) =>
@@ -98,17 +136,21 @@ internal sealed class ServerApi(string socketPath) : IDisposable
             {
                 Content = JsonContent.Create(new ScaleRequest(replicas), ApiJsonContext.Default.ScaleRequest),
             },
-            ct);
+            ct
+        );
         Assert.True(result.IsAccepted, Describe(result.Problem));
     }
 
     /// <returns>The answer as it came.</returns>
-    public Task<string> GetTextAsync(string path, CancellationToken ct) => _http.GetStringAsync(new Uri(path, UriKind.Relative), ct);
+    public Task<string> GetTextAsync(string path, CancellationToken ct) =>
+        _http.GetStringAsync(new Uri(path, UriKind.Relative), ct);
 
     public void Dispose() => _http.Dispose();
 
     public static string Describe(ApiProblem? problem) =>
-        problem is null ? "no problem" : $"{problem.Status} {problem.Code}: {problem.Detail} {string.Join(" ", problem.Problems ?? [])}";
+        problem is null
+            ? "no problem"
+            : $"{problem.Status} {problem.Code}: {problem.Detail} {string.Join(" ", problem.Problems ?? [])}";
 
     private async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct)
     {
@@ -116,7 +158,8 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         var text = await response.Content.ReadAsStringAsync(ct);
         if (response.StatusCode != HttpStatusCode.OK)
             throw new InvalidOperationException($"GET {path} was answered with {(int)response.StatusCode}: {text}");
-        return JsonSerializer.Deserialize(text, type) ?? throw new InvalidOperationException($"GET {path} was answered with null.");
+        return JsonSerializer.Deserialize(text, type)
+            ?? throw new InvalidOperationException($"GET {path} was answered with null.");
     }
 
     private async Task<ChangeResult> ChangeAsync(HttpRequestMessage request, CancellationToken ct)
@@ -125,8 +168,16 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         using var response = await _http.SendAsync(request, ct);
         var text = await response.Content.ReadAsStringAsync(ct);
         return response.StatusCode is HttpStatusCode.OK or HttpStatusCode.Accepted
-            ? new ChangeResult(response.StatusCode, JsonSerializer.Deserialize(text, ApiJsonContext.Default.StackChangeResponse), null)
-            : new ChangeResult(response.StatusCode, null, JsonSerializer.Deserialize(text, ApiJsonContext.Default.ApiProblem))
+            ? new ChangeResult(
+                response.StatusCode,
+                JsonSerializer.Deserialize(text, ApiJsonContext.Default.StackChangeResponse),
+                null
+            )
+            : new ChangeResult(
+                response.StatusCode,
+                null,
+                JsonSerializer.Deserialize(text, ApiJsonContext.Default.ApiProblem)
+            )
             {
                 ContentType = response.Content.Headers.ContentType?.MediaType,
             };

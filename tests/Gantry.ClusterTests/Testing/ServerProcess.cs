@@ -8,8 +8,8 @@ using Gantry.Worker.Tasks;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// A <c>gantry server</c> of its own: real process, own data, own socket, own ports. It can be killed and started again on
-/// the same data; with disposal all that its cluster made on this machine goes.
+/// A <c>gantry server</c> of its own: real process, own data, own socket, own ports. It can be killed and started again
+/// on the same data; with disposal all that its cluster made on this machine goes.
 /// </summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
@@ -30,7 +30,8 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public ServerApi Api { get; }
 
-    public ClusterOnEngine Cluster => _cluster ?? throw new InvalidOperationException("The server has not answered yet.");
+    public ClusterOnEngine Cluster =>
+        _cluster ?? throw new InvalidOperationException("The server has not answered yet.");
 
     public string DataDirectory => _place.DataDirectory ?? Path.Combine(_folder.FullName, "data");
 
@@ -61,8 +62,11 @@ internal sealed class ServerProcess : IAsyncDisposable
     public bool HasExited => _process.HasExited;
 
     /// <param name="engineSocket">Another way to the engine than the usual one.</param>
-    public static Task<ServerProcess> StartAsync(LocalEngine engine, CancellationToken ct, string? engineSocket = null) =>
-        StartAsync(new ServerPlace(engine.Engine, engineSocket ?? engine.Address.SocketPath), ct);
+    public static Task<ServerProcess> StartAsync(
+        LocalEngine engine,
+        CancellationToken ct,
+        string? engineSocket = null
+    ) => StartAsync(new ServerPlace(engine.Engine, engineSocket ?? engine.Address.SocketPath), ct);
 
     public static async Task<ServerProcess> StartAsync(ServerPlace place, CancellationToken ct)
     {
@@ -84,7 +88,12 @@ internal sealed class ServerProcess : IAsyncDisposable
     public async Task<TimeSpan> StartAgainAsync(CancellationToken ct)
     {
         Launch(failpoint: null);
-        var (system, after) = await Eventually.FindAsync(TrySystemAsync, WaitTimeout, () => Task.FromResult($"the server answers. {Log}"), ct);
+        var (system, after) = await Eventually.FindAsync(
+            TrySystemAsync,
+            WaitTimeout,
+            () => Task.FromResult($"the server answers. {Log}"),
+            ct
+        );
         _cluster ??= new ClusterOnEngine(_place.Engine, system.ClusterId);
         return after;
     }
@@ -110,8 +119,18 @@ internal sealed class ServerProcess : IAsyncDisposable
         (await admin.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password")).Expect(0);
         var token = (await admin.RunAsync(ct, "token", "create", "ci", "--user", "ci")).Expect(0).Output.Trim();
         var authority = Path.Combine(Folder, "ca.pem");
-        await File.WriteAllTextAsync(authority, new CliContextFile(ConfigPath).Load().Contexts.Single().CertificateAuthority, ct);
-        return new GantryCommand(Folder) { Host = _place.Host, ["GANTRY_HOST"] = $"https://{_place.ApiListen ?? Https.Authority}", ["GANTRY_CA_FILE"] = authority, ["GANTRY_TOKEN"] = token };
+        await File.WriteAllTextAsync(
+            authority,
+            new CliContextFile(ConfigPath).Load().Contexts.Single().CertificateAuthority,
+            ct
+        );
+        return new GantryCommand(Folder)
+        {
+            Host = _place.Host,
+            ["GANTRY_HOST"] = $"https://{_place.ApiListen ?? Https.Authority}",
+            ["GANTRY_CA_FILE"] = authority,
+            ["GANTRY_TOKEN"] = token,
+        };
     }
 
     /// <returns>Null while it does not answer.</returns>
@@ -141,7 +160,11 @@ internal sealed class ServerProcess : IAsyncDisposable
             // On a host of its own all goes with the host.
             if (_cluster is not null && _place.Host is null)
                 await _cluster.RemoveAllAsync(_place.EngineGoesToo, timeoutCts.Token);
-            if (Path.Combine(DataDirectory, "node.id") is var id && File.Exists(id) && RandomId.TryParse((await File.ReadAllTextAsync(id, timeoutCts.Token)).Trim(), out var node))
+            if (
+                Path.Combine(DataDirectory, "node.id") is var id
+                && File.Exists(id)
+                && RandomId.TryParse((await File.ReadAllTextAsync(id, timeoutCts.Token)).Trim(), out var node)
+            )
                 TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(new NodeId(node)));
         }
         finally
@@ -152,12 +175,17 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     private void Launch(string? failpoint)
     {
-        Dictionary<string, string> environment = new(_place.Variables) { ["GANTRY_CONFIG"] = ConfigPath, ["NOTIFY_SOCKET"] = _place.NotifySocket ?? "" };
+        Dictionary<string, string> environment = new(_place.Variables)
+        {
+            ["GANTRY_CONFIG"] = ConfigPath,
+            ["NOTIFY_SOCKET"] = _place.NotifySocket ?? "",
+        };
         if (PassphraseFile is not null)
             environment["GANTRY_SECRETS_PASSPHRASE_FILE"] = PassphraseFile;
         if (ClockAhead > TimeSpan.Zero)
         {
-            // The loader puts the machine's library folder for $LIB. Only the time of day may change: threads wait by the other clocks.
+            // The loader puts the machine's library folder for $LIB. Only the time of day may change: threads wait by
+            // the other clocks.
             environment["LD_PRELOAD"] = "/usr/$LIB/faketime/libfaketime.so.1";
             environment["FAKETIME"] = $"+{ClockAhead.TotalSeconds:0}s";
             environment["FAKETIME_DONT_FAKE_MONOTONIC"] = "1";
@@ -168,13 +196,31 @@ internal sealed class ServerProcess : IAsyncDisposable
             environment[Failpoint.Variable] = failpoint;
         _process.Start(
             [
-                "server", "--data-dir", DataDirectory, "--socket", SocketPath, "--engine", $"unix://{_place.EngineSocket}",
-                "--api-listen", _place.ApiListen ?? $"127.0.0.1:{_ports[0]}", "--telemetry-listen", $"127.0.0.1:{_ports[1]}", "--dns-listen", "off",
-
+                "server",
+                "--data-dir",
+                DataDirectory,
+                "--socket",
+                SocketPath,
+                "--engine",
+                $"unix://{_place.EngineSocket}",
+                "--api-listen",
+                _place.ApiListen ?? $"127.0.0.1:{_ports[0]}",
+                "--telemetry-listen",
+                $"127.0.0.1:{_ports[1]}",
+                "--dns-listen",
+                "off",
                 // On its usual port, which only a machine of its own has free.
                 .. _place.HasWebUi ? (string[])[] : ["--ui-listen", "off"],
-                "--ingress-listen", $"127.0.0.1:{_ports[2]}", "--ingress-tls-listen", $"127.0.0.1:{_ports[3]}", "--advertise", _place.Advertise, "--name", _place.Name,
+                "--ingress-listen",
+                $"127.0.0.1:{_ports[2]}",
+                "--ingress-tls-listen",
+                $"127.0.0.1:{_ports[3]}",
+                "--advertise",
+                _place.Advertise,
+                "--name",
+                _place.Name,
             ],
-            environment);
+            environment
+        );
     }
 }

@@ -11,13 +11,26 @@ public sealed class SharedServer(LocalEngine engine) : IAsyncLifetime
 
     internal ServerProcess Process => _process ?? throw new InvalidOperationException("Not started yet.");
 
-    /// <summary>Its own: servers on one engine otherwise choose the same subnets, and answer each other's DNS questions until they notice.</summary>
+    /// <summary>
+    /// Its own: servers on one engine otherwise choose the same subnets, and answer each other's DNS questions until
+    /// they notice.
+    /// </summary>
     internal string AddressPool { get; } = $"10.{16 + (Interlocked.Increment(ref _started) % 32)}.0.0/16";
 
     public async ValueTask InitializeAsync()
     {
         _process = await ServerProcess.StartAsync(engine, TestContext.Current.CancellationToken);
-        (await new GantryCommand(_process.Folder).RunAsync(TestContext.Current.CancellationToken, "--host", $"unix://{_process.SocketPath}", "cluster", "update", "--address-pool", AddressPool)).Expect(0);
+        (
+            await new GantryCommand(_process.Folder).RunAsync(
+                TestContext.Current.CancellationToken,
+                "--host",
+                $"unix://{_process.SocketPath}",
+                "cluster",
+                "update",
+                "--address-pool",
+                AddressPool
+            )
+        ).Expect(0);
         await _process.UntilItsNodeIsReadyAsync(TestContext.Current.CancellationToken);
     }
 

@@ -8,9 +8,7 @@ internal sealed class SmallDisk : IAsyncDisposable
 {
     private readonly DirectoryInfo _mount = Directory.CreateTempSubdirectory("gc-disk-");
 
-    private SmallDisk()
-    {
-    }
+    private SmallDisk() { }
 
     public string Folder => _mount.FullName;
 

@@ -2,7 +2,9 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>A folder with a compose file that is deployed with the built program, as a stack that nobody else has.</summary>
+/// <summary>
+/// A folder with a compose file that is deployed with the built program, as a stack that nobody else has.
+/// </summary>
 internal sealed class StackProject(ServerProcess server, string description) : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory($"gt-{description}-");
@@ -11,12 +13,19 @@ internal sealed class StackProject(ServerProcess server, string description) : I
 
     public async Task<CommandOutcome> DeployAsync(string compose, params string[] options)
     {
-        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "compose.yaml"), compose, TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            Path.Combine(_folder.FullName, "compose.yaml"),
+            compose,
+            TestContext.Current.CancellationToken
+        );
         return await RunAsync(["deploy", Name, "--yes", .. options]);
     }
 
     public Task<CommandOutcome> RunAsync(params string[] args) =>
-        new GantryCommand(_folder.FullName).RunAsync(CancellationToken.None, ["--host", $"unix://{server.SocketPath}", .. args]);
+        new GantryCommand(_folder.FullName).RunAsync(
+            CancellationToken.None,
+            ["--host", $"unix://{server.SocketPath}", .. args]
+        );
 
     /// <returns>What runs, by slot: <c>1 v2</c> is the first task of a service, with <c>VERSION=v2</c>.</returns>
     public async Task<IReadOnlyList<string>> RunningAsync(CancellationToken ct) =>
@@ -31,8 +40,19 @@ internal sealed class StackProject(ServerProcess server, string description) : I
             try
             {
                 var details = await server.Cluster.InspectAsync(container.Id, ct);
-                var version = details.Config.Env?.FirstOrDefault(e => e.StartsWith("VERSION=", StringComparison.Ordinal));
-                found.Add(new VersionContainer(container.Id, container.Slot[(container.Slot.LastIndexOf('.') + 1)..], version?["VERSION=".Length..] ?? "", details.State.StartedAt, details.State.FinishedAt, details.State.Running));
+                var version = details.Config.Env?.FirstOrDefault(e =>
+                    e.StartsWith("VERSION=", StringComparison.Ordinal)
+                );
+                found.Add(
+                    new VersionContainer(
+                        container.Id,
+                        container.Slot[(container.Slot.LastIndexOf('.') + 1)..],
+                        version?["VERSION=".Length..] ?? "",
+                        details.State.StartedAt,
+                        details.State.FinishedAt,
+                        details.State.Running
+                    )
+                );
             }
             catch (EngineException ex) when (ex.IsNotFound)
             {
@@ -51,4 +71,11 @@ internal sealed class StackProject(ServerProcess server, string description) : I
 }
 
 /// <param name="EndedAt">Year 1 while it runs.</param>
-internal sealed record VersionContainer(string Id, string Slot, string Version, DateTimeOffset StartedAt, DateTimeOffset EndedAt, bool IsRunning);
+internal sealed record VersionContainer(
+    string Id,
+    string Slot,
+    string Version,
+    DateTimeOffset StartedAt,
+    DateTimeOffset EndedAt,
+    bool IsRunning
+);

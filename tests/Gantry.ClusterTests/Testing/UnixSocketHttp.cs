@@ -6,22 +6,23 @@ namespace Gantry.ClusterTests.Testing;
 internal static class UnixSocketHttp
 {
     /// <summary>Whatever host an address names, it is this socket that is dialled.</summary>
-    public static SocketsHttpHandler HandlerFor(string socketPath) => new()
-    {
-        UseProxy = false,
-        ConnectCallback = async (_, ct) =>
+    public static SocketsHttpHandler HandlerFor(string socketPath) =>
+        new()
         {
-            var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-            try
+            UseProxy = false,
+            ConnectCallback = async (_, ct) =>
             {
-                await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), ct);
-                return new NetworkStream(socket, ownsSocket: true);
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
-        },
-    };
+                var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+                try
+                {
+                    await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), ct);
+                    return new NetworkStream(socket, ownsSocket: true);
+                }
+                catch
+                {
+                    socket.Dispose();
+                    throw;
+                }
+            },
+        };
 }

@@ -3,7 +3,10 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <summary>A person's shell with <c>gantry</c> in its path, a home of its own, and nothing else of this machine's environment that matters.</summary>
+/// <summary>
+/// A person's shell with <c>gantry</c> in its path, a home of its own, and nothing else of this machine's environment
+/// that matters.
+/// </summary>
 internal sealed class Client(ServerProcess server, string home)
 {
     public string Home => home;
@@ -51,5 +54,6 @@ internal sealed class Client(ServerProcess server, string home)
     }
 
     private static bool IsOfGantryOrTaste(string name) =>
-        name.StartsWith("GANTRY_", StringComparison.Ordinal) || name is "NO_COLOR" or "DOCKER_CONFIG" or "COMPOSE_PROJECT_NAME" or "COMPOSE_FILE";
+        name.StartsWith("GANTRY_", StringComparison.Ordinal)
+        || name is "NO_COLOR" or "DOCKER_CONFIG" or "COMPOSE_PROJECT_NAME" or "COMPOSE_FILE";
 }

@@ -7,7 +7,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <summary>A terminal without a screen: what is written here is typed there, and what is printed there can be read here.</summary>
+/// <summary>
+/// A terminal without a screen: what is written here is typed there, and what is printed there can be read here.
+/// </summary>
 internal sealed partial class PseudoTerminal : IDisposable
 {
     private const int MaxNameLength = 128;
@@ -22,11 +24,13 @@ internal sealed partial class PseudoTerminal : IDisposable
         _master = master;
         Path = path;
 
-        // One for each direction: a stream serves one reader or writer at a time, and .NET's file streams refuse this device.
+        // One for each direction: a stream serves one reader or writer at a time, and .NET's file streams refuse this
+        // device.
         var descriptor = (int)master.DangerousGetHandle();
         (_keys, _paper) = (new FileDescriptorStream(descriptor), new FileDescriptorStream(descriptor));
 
-        // Held until all is printed: a terminal that the last program has left ends every read, even before the first one came.
+        // Held until all is printed: a terminal that the last program has left ends every read, even before the first
+        // one came.
         _slave = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
     }
 
@@ -43,7 +47,13 @@ internal sealed partial class PseudoTerminal : IDisposable
 
     /// <summary>Whoever has it as controlling terminal gets SIGWINCH.</summary>
     public Task ResizeAsync(int rows, int columns, CancellationToken ct) =>
-        SttyAsync(ct, "rows", rows.ToString(CultureInfo.InvariantCulture), "cols", columns.ToString(CultureInfo.InvariantCulture));
+        SttyAsync(
+            ct,
+            "rows",
+            rows.ToString(CultureInfo.InvariantCulture),
+            "cols",
+            columns.ToString(CultureInfo.InvariantCulture)
+        );
 
     /// <returns>All settings, as <c>stty -a</c> says them.</returns>
     public Task<string> SettingsAsync(CancellationToken ct) => SttyAsync(ct, "-a");
@@ -75,7 +85,8 @@ internal sealed partial class PseudoTerminal : IDisposable
         _master.Dispose();
     }
 
-    private Task<string> SttyAsync(CancellationToken ct, params string[] settings) => HostTool.RunAsync(ct, ["stty", "-F", Path, .. settings]);
+    private Task<string> SttyAsync(CancellationToken ct, params string[] settings) =>
+        HostTool.RunAsync(ct, ["stty", "-F", Path, .. settings]);
 
     private static string GetPath(SafeFileHandle master)
     {

@@ -17,7 +17,10 @@ public sealed class ReadmeTourTests(Stages stages) : IClassFixture<Stages>
         var ct = TestContext.Current.CancellationToken;
         var path = Path.Combine(Transcript.Folder(), "..", "..", "..", "..", "docs", "getting-started.md");
         var readme = await File.ReadAllTextAsync(path, ct);
-        var (begin, end) = (readme.IndexOf(TourBegins, StringComparison.Ordinal) + TourBegins.Length, readme.IndexOf(TourEnds, StringComparison.Ordinal));
+        var (begin, end) = (
+            readme.IndexOf(TourBegins, StringComparison.Ordinal) + TourBegins.Length,
+            readme.IndexOf(TourEnds, StringComparison.Ordinal)
+        );
 
         var (story, terminal) = await Transcript.PlayAndCompareAsync(stages, Tour, ct);
 

@@ -11,7 +11,10 @@ internal sealed partial class Screen
 {
     private const string Plain = "0";
 
-    private readonly List<List<Cell>> _lines = [[]];
+    private readonly List<List<Cell>> _lines =
+    [
+        [],
+    ];
     private string _colour = Plain;
     private int _row;
     private int _column;
@@ -19,7 +22,7 @@ internal sealed partial class Screen
     public static string Render(string printed)
     {
         var screen = new Screen();
-        for (var index = 0; index < printed.Length;)
+        for (var index = 0; index < printed.Length; )
             index = screen.Take(printed, index);
         return screen.ToString();
     }
@@ -56,7 +59,9 @@ internal sealed partial class Screen
         while (end < printed.Length && !char.IsAsciiLetter(printed[end]))
             end++;
         if (end >= printed.Length || printed[index + 1] != '[')
-            throw new NotSupportedException($"Not a sequence that Gantry writes: {printed[index..Math.Min(printed.Length, index + 8)].Replace("\e", "\\e", StringComparison.Ordinal)}");
+            throw new NotSupportedException(
+                $"Not a sequence that Gantry writes: {printed[index..Math.Min(printed.Length, index + 8)].Replace("\e", "\\e", StringComparison.Ordinal)}"
+            );
 
         var number = printed[(index + 2)..end];
         switch (printed[end], number)

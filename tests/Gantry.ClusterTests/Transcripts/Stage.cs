@@ -10,7 +10,14 @@ namespace Gantry.ClusterTests.Transcripts;
 internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IAsyncDisposable
 {
     // All ids that a command may show. Events remember those of what was removed.
-    private static readonly string[] ListsWithIds = ["nodes", "services", "tasks?all=true", "deployments", "events?limit=500"];
+    private static readonly string[] ListsWithIds =
+    [
+        "nodes",
+        "services",
+        "tasks?all=true",
+        "deployments",
+        "events?limit=500",
+    ];
 
     public static async Task<Stage> OpenAsync(LocalEngine engine, bool hasTerminal, CancellationToken ct)
     {
@@ -46,7 +53,12 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
         {
             foreach (var left in (await server.Api.StacksAsync(ct)).Items)
                 await server.Api.TryRemoveAsync(left.Name, ct);
-            await server.UntilAsync(async token => (await server.Api.StacksAsync(token)).Items.Count == 0, Eventually.WaitTimeout, "all stacks are gone", ct);
+            await server.UntilAsync(
+                async token => (await server.Api.StacksAsync(token)).Items.Count == 0,
+                Eventually.WaitTimeout,
+                "all stacks are gone",
+                ct
+            );
             await client.OnPipesAsync("gantry volume prune --yes", ct);
         }
 
@@ -59,7 +71,9 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
     {
         var reported = hasTerminal ? await client.OnTerminalAsync(line, ct) : await client.OnPipesAsync(line, ct);
         foreach (var list in ListsWithIds)
-            clock.KnowIds(QuotedId().Matches(await server.Api.GetTextAsync($"/v1/{list}", ct)).Select(m => m.Groups[1].Value));
+            clock.KnowIds(
+                QuotedId().Matches(await server.Api.GetTextAsync($"/v1/{list}", ct)).Select(m => m.Groups[1].Value)
+            );
         return reported with { Out = clock.Normalize(reported.Out), Error = clock.Normalize(reported.Error) };
     }
 
@@ -90,10 +104,13 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
         }
     }
 
-    private static string RepositoryRoot([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..");
+    private static string RepositoryRoot([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..");
 
-    private static string WithNames(string line, Dictionary<string, string> stacks) => stacks.Aggregate(
-        line, (text, stack) => Regex.Replace(text, $@"(?<![\w-]){Regex.Escape(stack.Key)}(?![a-z0-9/-])", stack.Value));
+    private static string WithNames(string line, Dictionary<string, string> stacks) =>
+        stacks.Aggregate(line, (text, stack) =>
+            Regex.Replace(text, $@"(?<![\w-]){Regex.Escape(stack.Key)}(?![a-z0-9/-])", stack.Value)
+        );
 
     private static async Task WriteAsync(string path, string text, CancellationToken ct)
     {

@@ -2,7 +2,9 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <summary>Two servers, one for pipes and one for a terminal, on which all stories are played one after the other.</summary>
+/// <summary>
+/// Two servers, one for pipes and one for a terminal, on which all stories are played one after the other.
+/// </summary>
 public sealed class Stages(LocalEngine engine) : IAsyncLifetime
 {
     private Stage? _pipes;
@@ -17,7 +19,10 @@ public sealed class Stages(LocalEngine engine) : IAsyncLifetime
         _terminal = await terminal;
     }
 
-    internal async Task<(IReadOnlyList<Said> Pipes, IReadOnlyList<Said> Terminal)> PlayAsync(Story story, CancellationToken ct)
+    internal async Task<(IReadOnlyList<Said> Pipes, IReadOnlyList<Said> Terminal)> PlayAsync(
+        Story story,
+        CancellationToken ct
+    )
     {
         if (_pipes is null || _terminal is null)
             throw new InvalidOperationException("Not opened yet.");

@@ -30,7 +30,11 @@ internal static partial class SteadyProgress
 
         void Flush()
         {
-            foreach (var service in progress.GroupBy(m => m.Groups["service"].Value).OrderBy(g => g.Key, StringComparer.Ordinal))
+            foreach (
+                var service in progress
+                    .GroupBy(m => m.Groups["service"].Value)
+                    .OrderBy(g => g.Key, StringComparer.Ordinal)
+            )
             {
                 if (service.Last() is var last && !IsUnderWay(last))
                     lines.Add(last.Value);
@@ -42,6 +46,8 @@ internal static partial class SteadyProgress
 
     private static bool IsUnderWay(Match line) => line.Groups["state"].Value == "in progress";
 
-    [GeneratedRegex(@"^\S+Z (?<service>[^\s:]+_[^\s:]+) (\d+/\d+ )?(?<state>in progress|done|failed|superseded|stopping|stopped)\b.*$")]
+    [GeneratedRegex(
+        @"^\S+Z (?<service>[^\s:]+_[^\s:]+) (\d+/\d+ )?(?<state>in progress|done|failed|superseded|stopping|stopped)\b.*$"
+    )]
     private static partial Regex ProgressLine();
 }

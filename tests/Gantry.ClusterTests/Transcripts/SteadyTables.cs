@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>
-/// Tables whose cells were made steady are padded anew: an age that is a letter longer would move every column after it.
-/// A row that does not stand under its headers is left as it is, so that a crooked table is seen in the transcript.
+/// Tables whose cells were made steady are padded anew: an age that is a letter longer would move every column after
+/// it. A row that does not stand under its headers is left as it is, so that a crooked table is seen in the transcript.
 /// </summary>
 internal static partial class SteadyTables
 {
@@ -30,10 +30,21 @@ internal static partial class SteadyTables
     }
 
     private static bool IsRow(string line, int[] starts) =>
-        line.Length > 0 && starts.Skip(1).All(s => line.Length < s || line[(s - Gap.Length)..Math.Min(s, line.Length)].Trim().Length == 0);
+        line.Length > 0
+        && starts
+            .Skip(1)
+            .All(s => line.Length < s || line[(s - Gap.Length)..Math.Min(s, line.Length)].Trim().Length == 0);
 
     private static string[] Cells(string line, int[] starts) =>
-        [.. starts.Select((start, i) => line.Length <= start ? "" : line[start..(i + 1 < starts.Length ? Math.Min(starts[i + 1], line.Length) : line.Length)].TrimEnd())];
+        [
+            .. starts.Select(
+                (start, i) =>
+                    line.Length <= start
+                        ? ""
+                        : line[start..(i + 1 < starts.Length ? Math.Min(starts[i + 1], line.Length) : line.Length)]
+                            .TrimEnd()
+            ),
+        ];
 
     private static IEnumerable<string> PadColumns(List<string[]> rows)
     {

@@ -24,16 +24,35 @@ internal sealed partial class SteadyText
             _ids.Add(id[..ShownIdLength]);
     }
 
-    public string Normalize(string printed) => string.Join('\n', SteadyTables.Normalize(SteadyProgress.Normalize(Recent().Replace(Addresses().Replace(printed, "${before}[\"192.0.2.1\"]"), "${before}…")), Line).Select(line => line.TrimEnd()));
+    public string Normalize(string printed) =>
+        string.Join(
+            '\n',
+            SteadyTables
+                .Normalize(
+                    SteadyProgress.Normalize(
+                        Recent().Replace(Addresses().Replace(printed, "${before}[\"192.0.2.1\"]"), "${before}…")
+                    ),
+                    Line
+                )
+                .Select(line => line.TrimEnd())
+        );
 
     private string Line(string line)
     {
         foreach (var (text, clock) in _names.OrderByDescending(n => n.Key.Length))
             line = line.Replace(text, clock, StringComparison.Ordinal);
-        line = LongHex().Replace(line, found => found.Value.StartsWith("sha256:", StringComparison.Ordinal) ? $"sha256:{new string('0', 64)}" : new string('c', found.Length));
+        line = LongHex()
+            .Replace(line, found =>
+                found.Value.StartsWith("sha256:", StringComparison.Ordinal)
+                    ? $"sha256:{new string('0', 64)}"
+                    : new string('c', found.Length)
+            );
         line = QuotedYamlId().Replace(line, "$1$2");
         line = IdText().Replace(line, found => SteadyId(found.Value));
-        line = Instant().Replace(line, found => $"2026-01-02T03:04:05{Fraction(found.Groups["fraction"].Length)}{found.Groups["zone"].Value}");
+        line = Instant()
+            .Replace(line, found =>
+                $"2026-01-02T03:04:05{Fraction(found.Groups["fraction"].Length)}{found.Groups["zone"].Value}"
+            );
         line = Ago().Replace(line, "5 seconds ago");
         line = ShortSpan().Replace(line, "$1 5 s$2");
         line = Took().Replace(line, "$1 1.5s");
@@ -49,12 +68,13 @@ internal sealed partial class SteadyText
     }
 
     // Zeros at its end are not written: seven digits are six on some days.
-    private static string Fraction(int length) => length switch
-    {
-        0 => "",
-        <= 4 => ".678",
-        _ => ".6789012",
-    };
+    private static string Fraction(int length) =>
+        length switch
+        {
+            0 => "",
+            <= 4 => ".678",
+            _ => ".6789012",
+        };
 
     private string SteadyId(string text)
     {

@@ -4,9 +4,9 @@ namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>
 /// A file of commands and what they answer. Not indented: <c>stack NAME</c> (a name that is another one in every run),
-/// <c>write FILE</c> with its text indented below, <c># what a reader should know</c>, and <c>$ a command line</c>. Below a
-/// command, indented: what it printed to pipes, <c>stderr:</c>, <c>terminal:</c> where that differs (of one that differs by its colours alone, the
-/// lines that have them), and an exit code that is not 0.
+/// <c>write FILE</c> with its text indented below, <c># what a reader should know</c>, and <c>$ a command line</c>.
+/// Below a command, indented: what it printed to pipes, <c>stderr:</c>, <c>terminal:</c> where that differs (of one
+/// that differs by its colours alone, the lines that have them), and an exit code that is not 0.
 /// </summary>
 internal sealed record Story(IReadOnlyList<StoryStep> Steps)
 {
@@ -52,7 +52,10 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
         foreach (var step in Steps)
         {
             // What is said before a command belongs to it.
-            if (before is not (null or StoryStepKind.Remark) || (before is StoryStepKind.Remark && step.Kind is StoryStepKind.Stack))
+            if (
+                before is not (null or StoryStepKind.Remark)
+                || (before is StoryStepKind.Remark && step.Kind is StoryStepKind.Stack)
+            )
                 reported.Append('\n');
             reported.Append(step.Line).Append('\n');
             if (step.Kind == StoryStepKind.Write)
@@ -75,7 +78,11 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
             if (step.Kind == StoryStepKind.Remark)
                 text.Append(step.Text).Append('\n');
             else if (step.Kind == StoryStepKind.Command)
-                text.Append("\n```console\n").Append(step.Line).Append('\n').Append(Screen.WithoutColours(terminals[command++].Out)).Append("\n```\n\n");
+                text.Append("\n```console\n")
+                    .Append(step.Line)
+                    .Append('\n')
+                    .Append(Screen.WithoutColours(terminals[command++].Out))
+                    .Append("\n```\n\n");
         }
 
         return text.ToString().TrimEnd('\n') + "\n";
@@ -90,7 +97,11 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
         if (Screen.WithoutColours(terminal.Out) != pipe.Both)
             AppendPart(reported, "terminal:", terminal.Out);
         else if (terminal.Out != pipe.Both)
-            AppendPart(reported, "terminal, the same in colours:", string.Join('\n', terminal.Out.Split('\n').Where(Screen.HasColours)));
+            AppendPart(
+                reported,
+                "terminal, the same in colours:",
+                string.Join('\n', terminal.Out.Split('\n').Where(Screen.HasColours))
+            );
         if (pipe.ExitCode != 0)
             reported.Append("exit code ").Append(pipe.ExitCode).Append('\n');
         if (terminal.ExitCode != pipe.ExitCode)
@@ -109,13 +120,14 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
             reported.Append(line.Length == 0 ? "" : Indent + line).Append('\n');
     }
 
-    private static StoryStep? ParseStep(string line) => line.Split(' ', 2) switch
-    {
-        ["$", var command] => new StoryStep(StoryStepKind.Command, command, line),
-        ["#", var remark] => new StoryStep(StoryStepKind.Remark, remark, line),
-        ["#"] => new StoryStep(StoryStepKind.Remark, "", line),
-        ["stack", var name] => new StoryStep(StoryStepKind.Stack, name, line),
-        ["write", var file] => new StoryStep(StoryStepKind.Write, file, line),
-        _ => null,
-    };
+    private static StoryStep? ParseStep(string line) =>
+        line.Split(' ', 2) switch
+        {
+            ["$", var command] => new StoryStep(StoryStepKind.Command, command, line),
+            ["#", var remark] => new StoryStep(StoryStepKind.Remark, remark, line),
+            ["#"] => new StoryStep(StoryStepKind.Remark, "", line),
+            ["stack", var name] => new StoryStep(StoryStepKind.Stack, name, line),
+            ["write", var file] => new StoryStep(StoryStepKind.Write, file, line),
+            _ => null,
+        };
 }

@@ -4,7 +4,10 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <summary>A program on a terminal of its own, in a session of its own: Ctrl-C and a change of size reach it as they reach it at a desk.</summary>
+/// <summary>
+/// A program on a terminal of its own, in a session of its own: Ctrl-C and a change of size reach it as they reach it
+/// at a desk.
+/// </summary>
 internal sealed class TerminalProcess : IDisposable
 {
     public const int Rows = 40;
@@ -39,10 +42,18 @@ internal sealed class TerminalProcess : IDisposable
     {
         var terminal = await PseudoTerminal.OpenAsync(Rows, Columns, ct);
 
-        // .NET starts programs on pipes or on its own terminal only. The shell opens ours three times, setsid makes it the
-        // controlling one, and both then become the program: its process id and exit code are the ones seen here. Tests that
-        // run in the background of a shell have inherited that Ctrl-C is ignored, which no terminal of a person does.
-        string[] words = ["-c", "exec setsid --ctty env --default-signal=INT \"$@\" <\"$0\" >\"$0\" 2>\"$0\"", terminal.Path, start.FileName, .. start.ArgumentList];
+        // .NET starts programs on pipes or on its own terminal only. The shell opens ours three times, setsid makes it
+        // the controlling one, and both then become the program: its process id and exit code are the ones seen here.
+        // Tests that run in the background of a shell have inherited that Ctrl-C is ignored, which no terminal of a
+        // person does.
+        string[] words =
+        [
+            "-c",
+            "exec setsid --ctty env --default-signal=INT \"$@\" <\"$0\" >\"$0\" 2>\"$0\"",
+            terminal.Path,
+            start.FileName,
+            .. start.ArgumentList,
+        ];
         start.FileName = "/bin/sh";
         start.ArgumentList.Clear();
         foreach (var word in words)
@@ -56,11 +67,13 @@ internal sealed class TerminalProcess : IDisposable
 
     public Task<string> SettingsAsync(CancellationToken ct) => _terminal.SettingsAsync(ct);
 
-    public Task UntilPrintedAsync(string text, CancellationToken ct) => Eventually.HoldsAsync(
-        _ => Task.FromResult(Printed.Contains(text, StringComparison.Ordinal)),
-        Eventually.WaitTimeout,
-        () => Task.FromResult($"'{text}' is printed. This was: {Printed}"),
-        ct);
+    public Task UntilPrintedAsync(string text, CancellationToken ct) =>
+        Eventually.HoldsAsync(
+            _ => Task.FromResult(Printed.Contains(text, StringComparison.Ordinal)),
+            Eventually.WaitTimeout,
+            () => Task.FromResult($"'{text}' is printed. This was: {Printed}"),
+            ct
+        );
 
     public async Task<int> ExitAsync(CancellationToken ct)
     {

@@ -20,7 +20,9 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     [Fact]
     public async Task A_command_sees_the_size_of_the_terminal_and_is_told_when_it_changes()
     {
-        using var shell = await ExecAsync("trap 'stty size' WINCH; until [ \"$(stty size)\" = '40 120' ]; do sleep 0.1; done; echo up; while :; do sleep 0.1; done");
+        using var shell = await ExecAsync(
+            "trap 'stty size' WINCH; until [ \"$(stty size)\" = '40 120' ]; do sleep 0.1; done; echo up; while :; do sleep 0.1; done"
+        );
         await shell.UntilPrintedAsync("up", Ct);
 
         await shell.ResizeAsync(rows: 50, columns: 100, Ct);
@@ -126,7 +128,11 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
         await deploy.TypeAsync(CtrlC, Ct);
 
         Assert.Equal(ExitCode.Interrupted, await deploy.ExitAsync(Ct));
-        Assert.Contains("The deployment continues. Follow it with: gantry deployment watch ", Screen.Render(deploy.Printed), StringComparison.Ordinal);
+        Assert.Contains(
+            "The deployment continues. Follow it with: gantry deployment watch ",
+            Screen.Render(deploy.Printed),
+            StringComparison.Ordinal
+        );
         var left = await Server.Api.StacksAsync(Ct);
         var id = Assert.Single(left.Items, s => s.Name == stack).DeploymentId;
         Assert.Equal(DeploymentState.Running, (await Server.Api.DeploymentAsync(DeploymentId.Parse(id!), Ct)).State);
@@ -165,9 +171,17 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
               interval: 1h
         """;
 
-    private Task<TimeSpan> UntilOnlyTheServiceRunsAsync() => Server.UntilAsync(
-        async token => (await Server.Cluster.ContainersAsync(token)).Count(c => c.IsRunning && c.Slot.StartsWith(running.Service, StringComparison.Ordinal)) == 1,
-        Eventually.WaitTimeout, "the container of the shell is gone", Ct);
+    private Task<TimeSpan> UntilOnlyTheServiceRunsAsync() =>
+        Server.UntilAsync(
+            async token =>
+                (await Server.Cluster.ContainersAsync(token)).Count(c =>
+                    c.IsRunning && c.Slot.StartsWith(running.Service, StringComparison.Ordinal)
+                ) == 1,
+            Eventually.WaitTimeout,
+            "the container of the shell is gone",
+            Ct
+        );
 
-    private Task<TerminalProcess> ExecAsync(string script) => Client.AtTerminalAsync(Ct, "exec", "-it", running.Service, "sh", "-c", script);
+    private Task<TerminalProcess> ExecAsync(string script) =>
+        Client.AtTerminalAsync(Ct, "exec", "-it", running.Service, "sh", "-c", script);
 }

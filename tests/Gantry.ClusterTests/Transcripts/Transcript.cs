@@ -10,9 +10,14 @@ internal static class Transcript
 {
     private static bool IsUpdate => Environment.GetEnvironmentVariable("UPDATE") == "1";
 
-    public static string Folder([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "Files");
+    public static string Folder([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "Files");
 
-    public static async Task<(Story Story, IReadOnlyList<Said> Terminal)> PlayAndCompareAsync(Stages stages, string transcript, CancellationToken ct)
+    public static async Task<(Story Story, IReadOnlyList<Said> Terminal)> PlayAndCompareAsync(
+        Stages stages,
+        string transcript,
+        CancellationToken ct
+    )
     {
         var path = Path.Combine(Folder(), transcript + ".txt");
         var text = await File.ReadAllTextAsync(path, ct);
@@ -29,7 +34,9 @@ internal static class Transcript
         if (IsUpdate)
             await File.WriteAllTextAsync(path, seen, ct);
         else if (expected != seen)
-            Assert.Fail($"{Path.GetFileName(path)} tells something else. Run with UPDATE=1 and look at the difference. The first one:\n{FirstDifference(expected, seen)}");
+            Assert.Fail(
+                $"{Path.GetFileName(path)} tells something else. Run with UPDATE=1 and look at the difference. The first one:\n{FirstDifference(expected, seen)}"
+            );
     }
 
     // Up to the next command: the first line that differs may be a mere heading, and the run may not be repeatable.
@@ -39,7 +46,8 @@ internal static class Transcript
         var line = reported.Zip(shown).TakeWhile(pair => pair.First == pair.Second).Count();
         return $"{shown.Take(line + 1).LastOrDefault(IsCommand)}\nFrom line {line + 1}, told:\n{Rest(reported)}\nSeen:\n{Rest(shown)}";
 
-        string Rest(string[] lines) => string.Join('\n', lines.Skip(line).TakeWhile((text, i) => i == 0 || !IsCommand(text)));
+        string Rest(string[] lines) =>
+            string.Join('\n', lines.Skip(line).TakeWhile((text, i) => i == 0 || !IsCommand(text)));
 
         static bool IsCommand(string text) => text.StartsWith("$ ", StringComparison.Ordinal);
     }

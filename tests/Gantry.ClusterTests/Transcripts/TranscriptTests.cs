@@ -3,10 +3,15 @@ namespace Gantry.ClusterTests.Transcripts;
 public sealed class TranscriptTests(Stages stages) : IClassFixture<Stages>
 {
     public static IEnumerable<TheoryDataRow<string>> Files() =>
-        Directory.EnumerateFiles(Transcript.Folder(), "*.txt").Select(f => Path.GetFileNameWithoutExtension(f)).Where(f => f != ReadmeTourTests.Tour)
-            .Order(StringComparer.Ordinal).Select(f => new TheoryDataRow<string>(f));
+        Directory
+            .EnumerateFiles(Transcript.Folder(), "*.txt")
+            .Select(f => Path.GetFileNameWithoutExtension(f))
+            .Where(f => f != ReadmeTourTests.Tour)
+            .Order(StringComparer.Ordinal)
+            .Select(f => new TheoryDataRow<string>(f));
 
     [Theory]
     [MemberData(nameof(Files))]
-    public Task Gantry_says_what_the_transcript_tells(string transcript) => Transcript.PlayAndCompareAsync(stages, transcript, TestContext.Current.CancellationToken);
+    public Task Gantry_says_what_the_transcript_tells(string transcript) =>
+        Transcript.PlayAndCompareAsync(stages, transcript, TestContext.Current.CancellationToken);
 }

@@ -33,7 +33,8 @@ public sealed class VolumeCluster : IAsyncLifetime
 
     internal LabMachine GetMachine(string name) => Cluster.Lab.Machines.Single(m => m.Name == name);
 
-    internal async Task<CommandOutcome> RunAsync(int exitCode, params string[] args) => (await Cluster.GantryAsync(Ct, args)).Expect(exitCode);
+    internal async Task<CommandOutcome> RunAsync(int exitCode, params string[] args) =>
+        (await Cluster.GantryAsync(Ct, args)).Expect(exitCode);
 
     /// <param name="command"><c>deploy</c> or <c>plan</c>.</param>
     internal async Task<CommandOutcome> ApplyAsync(int exitCode, string command, string stack, string compose)
@@ -42,36 +43,75 @@ public sealed class VolumeCluster : IAsyncLifetime
         return await RunAsync(exitCode, command, "-f", GetPath($"{stack}.yaml"), stack);
     }
 
-    /// <summary>Deploys a <see cref="Logger"/> as service <c>db</c>, whose volume <c>data</c> is on this node.</summary>
+    /// <summary>
+    /// Deploys a <see cref="Logger"/> as service <c>db</c>, whose volume <c>data</c> is on this node.
+    /// </summary>
     /// <returns>The name of the stack.</returns>
     internal async Task<string> DeployOnAsync(string node)
     {
         var stack = RandomStack.Named("db");
-        await ApplyAsync(0, "deploy", stack, GetCompose($", deploy: {{placement: {{constraints: [node.hostname == {node}]}}}}"));
+        await ApplyAsync(
+            0,
+            "deploy",
+            stack,
+            GetCompose($", deploy: {{placement: {{constraints: [node.hostname == {node}]}}}}")
+        );
         await ApplyAsync(0, "deploy", stack, GetCompose(""));
         return stack;
 
-        static string GetCompose(string placement) => $"services: {{db: {{{Logger}, volumes: ['data:/d']{placement}}}}}\nvolumes: {{data: }}";
+        static string GetCompose(string placement) =>
+            $"services: {{db: {{{Logger}, volumes: ['data:/d']{placement}}}}}\nvolumes: {{data: }}";
     }
 
-    internal async Task<string> ExecAsync(string task, string script) => (await RunAsync(0, "exec", task, "sh", "-c", script)).Output;
+    internal async Task<string> ExecAsync(string task, string script) =>
+        (await RunAsync(0, "exec", task, "sh", "-c", script)).Output;
 
     /// <summary>Runs a script in a container that Gantry does not know, with the volume at <c>/d</c>.</summary>
     internal Task<string> RunOnEngineAsync(string node, string volume, string script) =>
-        GetMachine(node).Engine.DockerAsync(Ct, "run", "--rm", "--network", "none", "-v", $"{volume}:/d", "busybox:1.36", "sh", "-c", script);
+        GetMachine(node)
+            .Engine.DockerAsync(
+                Ct,
+                "run",
+                "--rm",
+                "--network",
+                "none",
+                "-v",
+                $"{volume}:/d",
+                "busybox:1.36",
+                "sh",
+                "-c",
+                script
+            );
 
     internal async Task<VolumeItem> InspectAsync(string volume) =>
-        JsonSerializer.Deserialize(await Cluster.Server.Api.GetTextAsync($"/v1/volumes/{volume}", Ct), ApiJsonContext.Default.VolumeItem)!;
+        JsonSerializer.Deserialize(
+            await Cluster.Server.Api.GetTextAsync($"/v1/volumes/{volume}", Ct),
+            ApiJsonContext.Default.VolumeItem
+        )!;
 
-    /// <summary>Waits until one task of the stack runs, by the store and by the kernel, and has written its start.</summary>
-    internal async Task<(string Node, ClusterContainer Container)> WaitForTaskAsync(string stack, ClusterContainer? otherThan = null)
+    /// <summary>
+    /// Waits until one task of the stack runs, by the store and by the kernel, and has written its start.
+    /// </summary>
+    internal async Task<(string Node, ClusterContainer Container)> WaitForTaskAsync(
+        string stack,
+        ClusterContainer? otherThan = null
+    )
     {
         var (task, _) = await Eventually.FindAsync(
-            async ct => (await Cluster.Server.Api.TasksAsync(stack, all: false, ct)).SingleOrDefault(t =>
-                t.InService && $"{t.Id}" != otherThan?.TaskId && Cluster.Running().Where(c => c.Stack == stack).ToList() is [var only] && only.TaskId == $"{t.Id}"),
-            3 * Eventually.WaitTimeout, () => Cluster.StoryAsync($"a task of {stack} runs"), Ct);
+            async ct =>
+                (await Cluster.Server.Api.TasksAsync(stack, all: false, ct)).SingleOrDefault(t =>
+                    t.InService
+                    && $"{t.Id}" != otherThan?.TaskId
+                    && Cluster.Running().Where(c => c.Stack == stack).ToList() is [var only]
+                    && only.TaskId == $"{t.Id}"
+                ),
+            3 * Eventually.WaitTimeout,
+            () => Cluster.StoryAsync($"a task of {stack} runs"),
+            Ct
+        );
         var container = Cluster.Running().Single(c => c.Stack == stack);
-        await GetMachine(task.Node!).Engine.DockerAsync(Ct, "exec", container.Id, "sh", "-c", "until pidof sleep; do usleep 50000; done");
+        await GetMachine(task.Node!)
+            .Engine.DockerAsync(Ct, "exec", container.Id, "sh", "-c", "until pidof sleep; do usleep 50000; done");
         return (task.Node!, container);
     }
 

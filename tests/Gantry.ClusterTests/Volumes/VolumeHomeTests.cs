@@ -42,11 +42,27 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
         {
             var (worker, engine) = (lab.Cluster.Workers[0], lab.GetMachine("m2").Engine);
             await worker.KillAsync(Ct);
-            await engine.DockerAsync(Ct, ["rm", "-f", .. (await engine.DockerAsync(Ct, "ps", "-aq", "--filter", $"volume={volume}")).Split('\n', StringSplitOptions.RemoveEmptyEntries)]);
+            await engine.DockerAsync(
+                Ct,
+                [
+                    "rm",
+                    "-f",
+                    .. (await engine.DockerAsync(Ct, "ps", "-aq", "--filter", $"volume={volume}")).Split(
+                        '\n',
+                        StringSplitOptions.RemoveEmptyEntries
+                    ),
+                ]
+            );
             await engine.DockerAsync(Ct, "volume", "rm", volume);
             worker.StartAgain();
             await lab.WaitAsync(
-                async () => (await lab.Cluster.GantryAsync(Ct, "explain", service)).Output.Contains($"gantry volume reset {volume}", StringComparison.Ordinal), "explain offers a reset");
+                async () =>
+                    (await lab.Cluster.GantryAsync(Ct, "explain", service)).Output.Contains(
+                        $"gantry volume reset {volume}",
+                        StringComparison.Ordinal
+                    ),
+                "explain offers a reset"
+            );
             Assert.DoesNotContain(volume, await engine.DockerAsync(Ct, "volume", "ls", "-q"), StringComparison.Ordinal);
         }
     }
@@ -55,20 +71,51 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
     public async Task A_volume_that_exists_already_attracts_its_task_and_between_several_the_user_chooses()
     {
         var stack = RandomStack.Named("old");
-        var compose = $"services: {{db: {{{VolumeCluster.Logger}, volumes: ['data:/d']}}}}\nvolumes: {{data: {{name: {stack}}}}}";
+        var compose =
+            $"services: {{db: {{{VolumeCluster.Logger}, volumes: ['data:/d']}}}}\nvolumes: {{data: {{name: {stack}}}}}";
         await lab.RunOnEngineAsync("m3", stack, "echo precious >/d/order");
-        Assert.Contains("uses the existing volume on m3", (await lab.ApplyAsync(0, "plan", stack, compose)).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "uses the existing volume on m3",
+            (await lab.ApplyAsync(0, "plan", stack, compose)).Output,
+            StringComparison.Ordinal
+        );
 
-        await lab.RunOnEngineAsync("m1", stack, "head -c 3145728 /dev/zero >/d/other; touch -d '2001-02-03 04:05:06' /d/other /d");
-        Assert.Contains("m1: 3 MiB, last changed 2001-02-03 04:05:06 UTC; m3: ", (await lab.ApplyAsync(1, "deploy", stack, compose)).Errors, StringComparison.Ordinal);
+        await lab.RunOnEngineAsync(
+            "m1",
+            stack,
+            "head -c 3145728 /dev/zero >/d/other; touch -d '2001-02-03 04:05:06' /d/other /d"
+        );
+        Assert.Contains(
+            "m1: 3 MiB, last changed 2001-02-03 04:05:06 UTC; m3: ",
+            (await lab.ApplyAsync(1, "deploy", stack, compose)).Errors,
+            StringComparison.Ordinal
+        );
         await lab.RunAsync(0, "volume", "use", stack, "--node", "m3", "-y");
 
         // Compose still runs the service.
         var engine = lab.GetMachine("m3").Engine;
-        var earlier = await engine.DockerAsync(Ct, "run", "-d", "--network", "none", "-l", "com.docker.compose.project=old", "-v", $"{stack}:/d", "busybox:1.36", "sleep", "9999");
+        var earlier = await engine.DockerAsync(
+            Ct,
+            "run",
+            "-d",
+            "--network",
+            "none",
+            "-l",
+            "com.docker.compose.project=old",
+            "-v",
+            $"{stack}:/d",
+            "busybox:1.36",
+            "sleep",
+            "9999"
+        );
         var deploying = lab.ApplyAsync(0, "deploy", stack, compose);
         await lab.WaitAsync(
-            async () => (await lab.Cluster.Server.Api.TasksAsync(null, all: false, Ct)).Any(t => t.Observed.Message.EndsWith($"it still uses {stack}.", StringComparison.Ordinal)), "the task waits");
+            async () =>
+                (await lab.Cluster.Server.Api.TasksAsync(null, all: false, Ct)).Any(t =>
+                    t.Observed.Message.EndsWith($"it still uses {stack}.", StringComparison.Ordinal)
+                ),
+            "the task waits"
+        );
         await engine.DockerAsync(Ct, "rm", "-f", earlier);
         await deploying;
 
@@ -90,7 +137,11 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
 
         foreach (var version in (int[])[1, 2])
         {
-            await lab.ApplyAsync(0, "deploy", stack, $$$"""
+            await lab.ApplyAsync(
+                0,
+                "deploy",
+                stack,
+                $$$"""
                 x-a: &a {{{{VolumeCluster.Logger}}}, environment: {V: '{{{version}}}'}, deploy: {replicas: 2}}
                 services:
                   own: {<<: *a, volumes: ['own:/d']}
@@ -98,14 +149,23 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
                   folder: {<<: *a, volumes: ['{{{lab.GetPath(stack)}}}-{{.Task.Slot}}:/d']}
                   image: {<<: *a, image: '{{{image}}}'}
                 volumes: {own: {name: '{{{stack}}}-{{.Task.Slot}}'}, node: }
-                """);
+                """
+            );
         }
 
-        foreach (var task in from service in (string[])["own", "node", "folder", "image"] from slot in (int[])[1, 2] select $"{stack}_{service}.{slot}")
+        foreach (
+            var task in from service in (string[])["own", "node", "folder", "image"]
+            from slot in (int[])[1, 2]
+            select $"{stack}_{service}.{slot}"
+        )
             Assert.Equal((task, "start\nstop\nstart\n"), (task, await lab.ExecAsync(task, "cat /d/log")));
         await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
         foreach (var machine in lab.Cluster.Lab.Machines)
-            Assert.DoesNotContain(stack, await machine.Engine.DockerAsync(Ct, "volume", "ls", "-q"), StringComparison.Ordinal);
+            Assert.DoesNotContain(
+                stack,
+                await machine.Engine.DockerAsync(Ct, "volume", "ls", "-q"),
+                StringComparison.Ordinal
+            );
     }
 
     [Fact]
@@ -113,8 +173,17 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
     {
         var stack = RandomStack.Named("name");
         var slow = VolumeCluster.Logger.Replace("echo stop", "sleep 3; echo stop", StringComparison.Ordinal);
-        await lab.ApplyAsync(0, "deploy", stack, $"services: {{old: {{{slow}, volumes: ['data:/d']}}}}\nvolumes: {{data: }}");
-        await File.WriteAllTextAsync(lab.GetPath($"{stack}.yaml"), $"services: {{db: {{{slow}, volumes: ['data:/d']}}}}\nvolumes: {{data: }}", Ct);
+        await lab.ApplyAsync(
+            0,
+            "deploy",
+            stack,
+            $"services: {{old: {{{slow}, volumes: ['data:/d']}}}}\nvolumes: {{data: }}"
+        );
+        await File.WriteAllTextAsync(
+            lab.GetPath($"{stack}.yaml"),
+            $"services: {{db: {{{slow}, volumes: ['data:/d']}}}}\nvolumes: {{data: }}",
+            Ct
+        );
 
         await lab.RunAsync(0, "deploy", "-f", lab.GetPath($"{stack}.yaml"), stack, "-y");
 
@@ -131,7 +200,10 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
         var volume = $"{stack}_data";
         var (_, before) = await lab.WaitForTaskAsync(stack);
 
-        var (dryRun, rejected) = (await lab.RunAsync(1, "node", "drain", "m3", "--dry-run"), await lab.RunAsync(1, "node", "drain", "m3"));
+        var (dryRun, rejected) = (
+            await lab.RunAsync(1, "node", "drain", "m3", "--dry-run"),
+            await lab.RunAsync(1, "node", "drain", "m3")
+        );
 
         Assert.Contains(volume, rejected.Errors, StringComparison.Ordinal);
         Assert.Equal(rejected.Errors.Split("It can be")[0], dryRun.Errors.Split("It can be")[0]);
@@ -147,7 +219,10 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
         var moved = await lab.RunAsync(0, "volume", "move", volume, "--to", "m3");
         await lab.WaitForTaskAsync(stack);
         Assert.Equal("start\nstop\nstart\nstop\nstart\n", await lab.ExecAsync($"{stack}_db", "cat /d/log"));
-        Assert.Equal("start\nstop", await lab.RunOnEngineAsync("m3", moved.Output.TrimEnd().Split(' ')[^1], "cat /d/log"));
+        Assert.Equal(
+            "start\nstop",
+            await lab.RunOnEngineAsync("m3", moved.Output.TrimEnd().Split(' ')[^1], "cat /d/log")
+        );
         await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
     }
 }

@@ -3,7 +3,9 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.ClusterTests.Volumes;
 
-/// <summary>Whatever ends a move early, the service runs on one complete copy, the result says which, and no data is deleted.</summary>
+/// <summary>
+/// Whatever ends a move early, the service runs on one complete copy, the result says which, and no data is deleted.
+/// </summary>
 public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<VolumeCluster>
 {
     private const string Checksum = "cat /d/table* | md5sum";
@@ -15,7 +17,15 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
     {
         string[] steps =
         [
-            "manager-copy", "manager-stopping", "manager-verified", "source-copy", "source-final", "target-copy", "target-verified", "target-installed", "manager-switched",
+            "manager-copy",
+            "manager-stopping",
+            "manager-verified",
+            "source-copy",
+            "source-final",
+            "target-copy",
+            "target-verified",
+            "target-installed",
+            "manager-switched",
         ];
         var (stack, checksum) = await DeployAsync();
         foreach (var step in steps)
@@ -28,7 +38,11 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
 
             var isMoved = step == "manager-switched";
             Assert.True(outcome.ExitCode == (isMoved ? 0 : 1), $"{step}: {outcome}");
-            Assert.Contains(isMoved ? "from m2 to m3. The data on m2 is kept" : "The complete data is still on m2", outcome.Output + outcome.Errors, StringComparison.Ordinal);
+            Assert.Contains(
+                isMoved ? "from m2 to m3. The data on m2 is kept" : "The complete data is still on m2",
+                outcome.Output + outcome.Errors,
+                StringComparison.Ordinal
+            );
             await AssertCompleteAsync(stack, isMoved ? "m3" : "m2", checksum);
         }
 
@@ -41,7 +55,9 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
         var (stack, checksum) = await DeployAsync();
         var volume = $"{stack}_data";
         var root = await lab.GetMachine("m3").Engine.DockerAsync(Ct, "info", "-f", "{{.DockerRootDir}}");
-        var staging = Directory.CreateDirectory(Path.Combine(root, "volumes", $"gantry-incoming.{volume}", "_data")).FullName;
+        var staging = Directory
+            .CreateDirectory(Path.Combine(root, "volumes", $"gantry-incoming.{volume}", "_data"))
+            .FullName;
 
         // Room for the bytes, so that the copy begins, but not for all files.
         await HostTool.RunAsync(Ct, "mount", "-t", "tmpfs", "-o", "size=64m,nr_inodes=3", "gantry-test", staging);
@@ -57,7 +73,10 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
 
         Assert.Equal("start\n", await lab.ExecAsync($"{stack}_db", "cat /d/log"));
         await lab.RunAsync(0, "volume", "move", volume, "--to", "m3", "--detach");
-        await lab.WaitAsync(async () => (await lab.InspectAsync(volume)).Move?.Phase == VolumeMovePhase.Succeeded, "the move has succeeded");
+        await lab.WaitAsync(
+            async () => (await lab.InspectAsync(volume)).Move?.Phase == VolumeMovePhase.Succeeded,
+            "the move has succeeded"
+        );
         await AssertCompleteAsync(stack, "m3", checksum);
         await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
     }
@@ -66,21 +85,33 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
     private async Task<(string Stack, string Checksum)> DeployAsync()
     {
         var stack = await lab.DeployOnAsync("m2");
-        return (stack, await lab.ExecAsync($"{stack}_db", $"for n in 1 2 3; do head -c 12000000 /dev/urandom >/d/table$n; done; {Checksum}"));
+        return (
+            stack,
+            await lab.ExecAsync(
+                $"{stack}_db",
+                $"for n in 1 2 3; do head -c 12000000 /dev/urandom >/d/table$n; done; {Checksum}"
+            )
+        );
     }
 
     /// <summary>Restarts a process so that it kills itself at a step.</summary>
     /// <returns>Waits for that, and starts it again.</returns>
     private async Task<Func<Task>> ArmAsync(string step)
     {
-        var (server, worker) = (lab.Cluster.Server, lab.Cluster.Workers[step.StartsWith("source", StringComparison.Ordinal) ? 0 : 1]);
+        var (server, worker) = (
+            lab.Cluster.Server,
+            lab.Cluster.Workers[step.StartsWith("source", StringComparison.Ordinal) ? 0 : 1]
+        );
         var isManager = step.StartsWith("manager", StringComparison.Ordinal);
         await (isManager ? server.KillAsync(Ct) : worker.KillAsync(Ct));
         (isManager ? server.StartToDie : (Action<string>)worker.StartToDie)($"move.{step}");
         await WaitUntilConnectedAsync();
         return async () =>
         {
-            await lab.WaitAsync(() => Task.FromResult(isManager ? server.HasExited : worker.HasExited), $"the process has reached {step}");
+            await lab.WaitAsync(
+                () => Task.FromResult(isManager ? server.HasExited : worker.HasExited),
+                $"the process has reached {step}"
+            );
             if (isManager)
                 await server.StartAgainAsync(Ct);
             else
@@ -90,11 +121,19 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
     }
 
     // A node is still listed as ready for a moment after its worker was killed.
-    private Task WaitUntilConnectedAsync() => lab.WaitAsync(
-        async () => await lab.Cluster.NodesAsync(Ct) is not null
-            && (await lab.Cluster.Server.Api.NodesAsync(Ct)).Items.All(n => n is { State: Model.Nodes.NodeState.Ready, Problem: null })
-            && (await lab.Cluster.Server.Api.GetTextAsync("/v1/volume-uses", Ct)).Contains("\"missing\":[]", StringComparison.Ordinal),
-        "all workers are connected");
+    private Task WaitUntilConnectedAsync() =>
+        lab.WaitAsync(
+            async () =>
+                await lab.Cluster.NodesAsync(Ct) is not null
+                && (await lab.Cluster.Server.Api.NodesAsync(Ct)).Items.All(n =>
+                    n is { State: Model.Nodes.NodeState.Ready, Problem: null }
+                )
+                && (await lab.Cluster.Server.Api.GetTextAsync("/v1/volume-uses", Ct)).Contains(
+                    "\"missing\":[]",
+                    StringComparison.Ordinal
+                ),
+            "all workers are connected"
+        );
 
     private async Task AssertCompleteAsync(string stack, string node, string checksum)
     {
@@ -104,6 +143,12 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
         Assert.Matches(@"\A(start\nstop\n)*start\n\z", await lab.ExecAsync($"{stack}_db", "cat /d/log"));
         Assert.Equal(checksum.TrimEnd(), await lab.RunOnEngineAsync("m2", $"{stack}_data", Checksum));
         await lab.WaitAsync(
-            async () => !(await lab.GetMachine("m3").Engine.DockerAsync(Ct, "volume", "ls", "-q")).Contains("gantry-incoming", StringComparison.Ordinal), "no partial copy is left");
+            async () =>
+                !(await lab.GetMachine("m3").Engine.DockerAsync(Ct, "volume", "ls", "-q")).Contains(
+                    "gantry-incoming",
+                    StringComparison.Ordinal
+                ),
+            "no partial copy is left"
+        );
     }
 }

@@ -22,7 +22,8 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
         await lab.RunAsync(0, "volume", "restore", volume, backup, "--node", "m2", "-y");
         await lab.RunAsync(0, "volume", "prune", "-y");
 
-        var retained = await lab.GetMachine("m2").Engine.DockerAsync(Ct, "volume", "ls", "-q", "--filter", $"name={volume}.stale");
+        var retained = await lab.GetMachine("m2")
+            .Engine.DockerAsync(Ct, "volume", "ls", "-q", "--filter", $"name={volume}.stale");
         var name = Assert.Single(retained.Split('\n', StringSplitOptions.RemoveEmptyEntries));
         Assert.Equal("newer", await lab.RunOnEngineAsync("m2", name, "cat /d/order"));
         await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
@@ -50,7 +51,12 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
         var stack = RandomStack.Named("use");
         var (volume, backup) = ($"{stack}_data", lab.GetPath($"{stack}.tar"));
         var slow = VolumeCluster.Logger.Replace("echo stop", "sleep 3; echo stop", StringComparison.Ordinal);
-        await lab.ApplyAsync(0, "deploy", stack, $"services: {{db: {{{slow}, volumes: ['data:/d']}}}}\nvolumes: {{data: }}");
+        await lab.ApplyAsync(
+            0,
+            "deploy",
+            stack,
+            $"services: {{db: {{{slow}, volumes: ['data:/d']}}}}\nvolumes: {{data: }}"
+        );
         var (home, container) = await lab.WaitForTaskAsync(stack);
         var other = home == "m2" ? "m3" : "m2";
         await lab.RunAsync(0, "volume", "backup", volume, backup);
@@ -83,11 +89,20 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
         await lab.ExecAsync($"{stack}_renamed", "test ! -e /d/order");
         await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
 
-        async Task<string> DeployAsync(int exitCode, string service, string mount, string volume = "", params string[] options)
+        async Task<string> DeployAsync(
+            int exitCode,
+            string service,
+            string mount,
+            string volume = "",
+            params string[] options
+        )
         {
             var path = lab.GetPath($"{stack}.yaml");
             await File.WriteAllTextAsync(
-                path, $"services: {{{service}: {{{VolumeCluster.Logger}, volumes: ['{mount}']}}}}\nvolumes: {{data: {{{volume}}}}}", Ct);
+                path,
+                $"services: {{{service}: {{{VolumeCluster.Logger}, volumes: ['{mount}']}}}}\nvolumes: {{data: {{{volume}}}}}",
+                Ct
+            );
             return (await lab.RunAsync(exitCode, ["deploy", "-f", path, stack, "-y", .. options])).Errors;
         }
     }
@@ -100,18 +115,30 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
         var (node, _) = await lab.WaitForTaskAsync(stack);
         await lab.RunAsync(0, "stack", "rm", stack, "-y");
 
-        var retained = Regex.Match((await ApplyAsync(1, "deploy", "data:/d")).Errors, @"in volume (\S+)\. ").Groups[1].Value;
+        var retained = Regex
+            .Match((await ApplyAsync(1, "deploy", "data:/d")).Errors, @"in volume (\S+)\. ")
+            .Groups[1]
+            .Value;
         await lab.RunAsync(0, "deploy", "-f", lab.GetPath($"{stack}.yaml"), stack, "--allow-empty-volumes");
         await lab.RunAsync(0, "volume", "backup", $"{stack}_data", lab.GetPath("next.tar"));
         await lab.RunAsync(0, "volume", "restore", $"{stack}_next", lab.GetPath("next.tar"), "--node", node, "-y");
 
         Assert.DoesNotContain(stack, (await lab.RunAsync(0, "volume", "prune", "-y")).Output, StringComparison.Ordinal);
         Assert.Equal("start\nstop", await lab.RunOnEngineAsync(node, retained, "cat /d/log"));
-        Assert.Contains("at /typo instead of /d", $"{await ApplyAsync(0, "plan", "data:/typo")}", StringComparison.Ordinal);
+        Assert.Contains(
+            "at /typo instead of /d",
+            $"{await ApplyAsync(0, "plan", "data:/typo")}",
+            StringComparison.Ordinal
+        );
         await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
 
         Task<CommandOutcome> ApplyAsync(int exitCode, string command, string mount) =>
-            lab.ApplyAsync(exitCode, command, stack, $"services: {{db: {{{VolumeCluster.Logger}, volumes: ['{mount}']}}}}\nvolumes: {{data: }}");
+            lab.ApplyAsync(
+                exitCode,
+                command,
+                stack,
+                $"services: {{db: {{{VolumeCluster.Logger}, volumes: ['{mount}']}}}}\nvolumes: {{data: }}"
+            );
     }
 
     [Fact]

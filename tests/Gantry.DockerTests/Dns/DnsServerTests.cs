@@ -12,7 +12,11 @@ public sealed class DnsServerTests : IAsyncDisposable
     private readonly IPNetwork _shop = NetworkLab.RandomSubnet();
     private readonly IPNetwork _blog = NetworkLab.RandomSubnet();
     private readonly DnsServer _server = new(
-        new DnsSettings(null, "/dev/null"), TimeProvider.System, new Random(1), NullLogger<DnsServer>.Instance);
+        new DnsSettings(null, "/dev/null"),
+        TimeProvider.System,
+        new Random(1),
+        NullLogger<DnsServer>.Instance
+    );
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -38,8 +42,20 @@ public sealed class DnsServerTests : IAsyncDisposable
         var both = await _lab.RunAsync(shop, "both", "exec sleep 600", Ct, Dns(_shop));
         await HostTool.RunAsync(Ct, "docker", "network", "connect", blog, both);
         _server.Names = new NameTable(
-            [Network("shop_default", _shop, "shop", "web", web), Network("blog_default", _blog, "blog", "cache", cache)],
-            [new DnsClientContainer([await NetworkLab.GetAddressAsync(both, shop, Ct), await NetworkLab.GetAddressAsync(both, blog, Ct)], ["shop_default", "blog_default"])]);
+            [
+                Network("shop_default", _shop, "shop", "web", web),
+                Network("blog_default", _blog, "blog", "cache", cache),
+            ],
+            [
+                new DnsClientContainer(
+                    [
+                        await NetworkLab.GetAddressAsync(both, shop, Ct),
+                        await NetworkLab.GetAddressAsync(both, blog, Ct),
+                    ],
+                    ["shop_default", "blog_default"]
+                ),
+            ]
+        );
 
         foreach (var name in (string[])["web", "WEB", "w3", "tasks.web", "web.1", "shop_web"])
             Assert.StartsWith("web-1 ", await GetAsync("web-1", name), StringComparison.Ordinal);
@@ -56,7 +72,11 @@ public sealed class DnsServerTests : IAsyncDisposable
         NetworkLab.GetFromContainerAsync(_lab.ContainerName(container), $"http://{name}/cgi-bin/who", Ct);
 
     private static DnsNetwork Network(string id, IPNetwork subnet, string stack, string service, IPAddress address) =>
-        new(id, subnet, [new DnsServiceEntry(stack, service, service == "web" ? ["w3"] : [], [new DnsReplicaAddress("1", address)])]);
+        new(
+            id,
+            subnet,
+            [new DnsServiceEntry(stack, service, service == "web" ? ["w3"] : [], [new DnsReplicaAddress("1", address)])]
+        );
 
     private static IPEndPoint Resolver(IPNetwork subnet) => new(NetworkLab.Gateway(subnet), 53);
 

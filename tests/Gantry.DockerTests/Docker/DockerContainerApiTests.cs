@@ -14,7 +14,8 @@ public sealed class DockerContainerApiTests(LocalEngine local) : IAsyncDisposabl
         await Parallel.ForEachAsync(
             Enumerable.Range(1, 20),
             new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = Ct },
-            async (i, ct) => await _scope.RunAsync($"c{i}", "sleep 600", ct));
+            async (i, ct) => await _scope.RunAsync($"c{i}", "sleep 600", ct)
+        );
 
         var listed = await local.Engine.Containers.ListAsync(_scope.Ours, all: false, Ct);
         Assert.Equal(20, listed.Count(c => c.State == "running"));

@@ -11,15 +11,23 @@ public sealed class DockerEngineContractTests(LocalEngine local) : EngineContrac
 
     private protected override CreateContainerRequest Exits(int code) => Scope.Shell($"exit {code}");
 
-    private protected override CreateContainerRequest FailsToStart() => Scope.Shell("") with { Cmd = ["/no/such/program"] };
+    private protected override CreateContainerRequest FailsToStart() =>
+        Scope.Shell("") with
+        {
+            Cmd = ["/no/such/program"],
+        };
 
     private protected override CreateContainerRequest IgnoresItsStopSignal() =>
-        Scope.Shell("trap '' TERM; while true; do sleep 1; done") with { StopSignal = "SIGTERM" };
+        Scope.Shell("trap '' TERM; while true; do sleep 1; done") with
+        {
+            StopSignal = "SIGTERM",
+        };
 
-    private protected override CreateContainerRequest BecomesHealthy() => Runs() with
-    {
-        Healthcheck = new HealthcheckConfig { Test = ["CMD", "true"], Interval = 1_000_000_000 },
-    };
+    private protected override CreateContainerRequest BecomesHealthy() =>
+        Runs() with
+        {
+            Healthcheck = new HealthcheckConfig { Test = ["CMD", "true"], Interval = 1_000_000_000 },
+        };
 
     private protected override CreateContainerRequest Writes() => Scope.Shell("echo one; echo two; echo three");
 

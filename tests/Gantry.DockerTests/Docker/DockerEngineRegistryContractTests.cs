@@ -11,10 +11,12 @@ public sealed class DockerEngineRegistryContractTests(LocalEngine local) : Engin
 
     private protected override EngineRegistryAuth Login => _registry.Login;
 
-    public override async ValueTask InitializeAsync() => _registry = await LocalRegistry.StartAsync(TestContext.Current.CancellationToken);
+    public override async ValueTask InitializeAsync() =>
+        _registry = await LocalRegistry.StartAsync(TestContext.Current.CancellationToken);
 
     // Ballast is random: no two pushes are alike.
-    private protected override Task PushAsync(string tag) => _registry.PushAsync("team/app", tag, TestContext.Current.CancellationToken, ballastBytes: 1_024);
+    private protected override Task PushAsync(string tag) =>
+        _registry.PushAsync("team/app", tag, TestContext.Current.CancellationToken, ballastBytes: 1_024);
 
     private protected override string Image(string tag) => $"{_registry.Host}/team/app:{tag}";
 

@@ -32,10 +32,15 @@ public sealed class DockerEngineTests(LocalEngine local) : IAsyncDisposable
     {
         var id = await _scope.RunAsync("silent", "sleep 600", Ct);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var streams = Enumerable.Range(0, 150)
-            .Select(i => i % 2 == 0
-                ? local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), end.Token).ReadTextAsync(end.Token)
-                : local.Engine.Containers.WaitAsync(id, end.Token) as Task)
+        var streams = Enumerable
+            .Range(0, 150)
+            .Select(i =>
+                i % 2 == 0
+                    ? local
+                        .Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), end.Token)
+                        .ReadTextAsync(end.Token)
+                    : local.Engine.Containers.WaitAsync(id, end.Token) as Task
+            )
             .ToList();
 
         await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => local.Engine.Containers.InspectAsync(id, Ct)));

@@ -18,7 +18,10 @@ public sealed class DockerEventsTests(LocalEngine local) : IAsyncDisposable
 
         var seen = await ReadUntilAsync(since, e => e.Action == "die");
 
-        Assert.Equal(["create", "start", "die"], seen.Select(e => e.Action).Where(a => a is "create" or "start" or "die"));
+        Assert.Equal(
+            ["create", "start", "die"],
+            seen.Select(e => e.Action).Where(a => a is "create" or "start" or "die")
+        );
         Assert.All(seen, e => Assert.Equal(id, e.Actor.Id));
         Assert.Equal("3", seen[^1].Actor.Attributes["exitCode"]);
         Assert.Equal(_scope.Name("life"), seen[^1].Actor.Attributes["name"]);
@@ -44,10 +47,19 @@ public sealed class DockerEventsTests(LocalEngine local) : IAsyncDisposable
     public async Task Health_is_told_as_it_changes()
     {
         var since = EngineTimestamp.From(TimeProvider.System.GetUtcNow());
-        await _scope.RunAsync("health", _scope.Shell("sleep 600") with
-        {
-            Healthcheck = new HealthcheckConfig { Test = ["CMD", "true"], Interval = 100_000_000, Retries = 1 },
-        }, Ct);
+        await _scope.RunAsync(
+            "health",
+            _scope.Shell("sleep 600") with
+            {
+                Healthcheck = new HealthcheckConfig
+                {
+                    Test = ["CMD", "true"],
+                    Interval = 100_000_000,
+                    Retries = 1,
+                },
+            },
+            Ct
+        );
 
         var seen = await ReadUntilAsync(since, e => e.Action.StartsWith("health_status", StringComparison.Ordinal));
 
@@ -79,7 +91,9 @@ public sealed class DockerEventsTests(LocalEngine local) : IAsyncDisposable
     private async Task<List<EngineEvent>> ReadUntilAsync(EngineTimestamp since, Predicate<EngineEvent> last)
     {
         var seen = new List<EngineEvent>();
-        await foreach (var engineEvent in local.Engine.WatchEventsAsync(_scope.Ours.With("type", "container"), since, Ct))
+        await foreach (
+            var engineEvent in local.Engine.WatchEventsAsync(_scope.Ours.With("type", "container"), since, Ct)
+        )
         {
             seen.Add(engineEvent);
             if (last(engineEvent))

@@ -61,7 +61,11 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     [Fact]
     public async Task Ctrl_c_on_a_terminal_interrupts_the_process()
     {
-        var exec = await CreateAsync("trap 'echo caught; exit 130' INT; echo ready; while true; do sleep 0.1; done", input: true, tty: true);
+        var exec = await CreateAsync(
+            "trap 'echo caught; exit 130' INT; echo ready; while true; do sleep 0.1; done",
+            input: true,
+            tty: true
+        );
         await using var session = await Execs.StartAsync(exec, tty: true, Ct);
         await session.ReadOutputAsync(Ct).UntilAsync("ready", Ct);
 
@@ -87,7 +91,15 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     {
         var id = await _scope.RunAsync("host", "sleep 600", Ct);
         var exec = await Execs.CreateAsync(
-            id, new CreateExecRequest(["sh", "-c", "id -u; pwd; echo $COLOR"]) { Env = ["COLOR=blue"], User = "77", WorkingDir = "/bin" }, Ct);
+            id,
+            new CreateExecRequest(["sh", "-c", "id -u; pwd; echo $COLOR"])
+            {
+                Env = ["COLOR=blue"],
+                User = "77",
+                WorkingDir = "/bin",
+            },
+            Ct
+        );
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
 
         Assert.Equal("77\n/bin\nblue\n", await session.ReadOutputAsync(Ct).ReadTextAsync(Ct));
@@ -161,6 +173,10 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     private async Task<string> CreateAsync(string script, bool input = false, bool tty = false)
     {
         var id = await _scope.RunAsync("host", "sleep 600", Ct);
-        return await Execs.CreateAsync(id, new CreateExecRequest(["sh", "-c", script]) { AttachStdin = input, Tty = tty }, Ct);
+        return await Execs.CreateAsync(
+            id,
+            new CreateExecRequest(["sh", "-c", script]) { AttachStdin = input, Tty = tty },
+            Ct
+        );
     }
 }

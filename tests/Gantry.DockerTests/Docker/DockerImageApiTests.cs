@@ -26,13 +26,18 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
             var id = await _scope.RunAsync("run", _scope.Shell("") with { Image = $"{repository}:v1", Cmd = null }, Ct);
             await local.Engine.Containers.WaitAsync(id, Ct);
 
-            Assert.Equal("hello\n", await local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(), Ct).ReadTextAsync(Ct));
+            Assert.Equal(
+                "hello\n",
+                await local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(), Ct).ReadTextAsync(Ct)
+            );
             Assert.Equal([$"{repository}:v1"], image.RepoTags);
             Assert.Equal(local.HasContainerdStore ? [$"{repository}@{image.Id}"] : [], image.RepoDigests);
             Assert.Contains("COLOR=blue", image.Config?.Env ?? []);
             Assert.Equal("linux", image.Os);
 
-            var used = await Assert.ThrowsAsync<EngineException>(() => Images.RemoveAsync($"{repository}:v1", force: false, Ct));
+            var used = await Assert.ThrowsAsync<EngineException>(() =>
+                Images.RemoveAsync($"{repository}:v1", force: false, Ct)
+            );
             Assert.True(used.IsConflict, used.Message);
             await local.Engine.Containers.RemoveAsync(id, force: true, volumes: true, Ct);
         }
@@ -42,16 +47,31 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
         }
     }
 
-    /// <summary>Engines before 25, and those with containerd's store, name the layers in an archive after something else: all are sent.</summary>
+    /// <summary>
+    /// Engines before 25, and those with containerd's store, name the layers in an archive after something else: all
+    /// are sent.
+    /// </summary>
     [Fact]
     public async Task Another_node_is_sent_only_the_layers_that_it_lacks()
     {
-        var transfers = new ImageTransferClient(local.Engine, _ => throw new InvalidOperationException("Nothing is asked for."), Path.GetTempPath(), TimeProvider.System);
+        var transfers = new ImageTransferClient(
+            local.Engine,
+            _ => throw new InvalidOperationException("Nothing is asked for."),
+            Path.GetTempPath(),
+            TimeProvider.System
+        );
         var image = await Images.InspectAsync(LocalEngine.Busybox, Ct);
 
         // An image that is not here, made from one that is.
         var (sender, receiver) = DuplexStream.CreatePair();
-        var receiving = transfers.ReceiveAsync(receiver, new ImageOffer($"sha256:{new string('1', 64)}", 1, [.. image.RootFS!.Layers!, "sha256:2"]), name: null, takesName: false, _ => { }, Ct);
+        var receiving = transfers.ReceiveAsync(
+            receiver,
+            new ImageOffer($"sha256:{new string('1', 64)}", 1, [.. image.RootFS!.Layers!, "sha256:2"]),
+            name: null,
+            takesName: false,
+            _ => { },
+            Ct
+        );
         var known = (await sender.ReadMessageAsync<ImageOfferResponse>(Ct)).KnownLayers;
         await sender.DisposeAsync();
         await Assert.ThrowsAnyAsync<Exception>(() => receiving);
@@ -99,10 +119,16 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     [InlineData("[::ffff:169.254.1.1]:5000/app")]
     public async Task A_link_local_address_is_no_registry(string image)
     {
-        var pulled = await Assert.ThrowsAsync<EngineException>(async () => await Images.PullAsync(image, platform: null, login: null, Ct).ToListAsync(Ct));
-        var exception = await Assert.ThrowsAsync<EngineException>(() => Images.InspectInRegistryAsync(image, login: null, Ct));
+        var pulled = await Assert.ThrowsAsync<EngineException>(async () =>
+            await Images.PullAsync(image, platform: null, login: null, Ct).ToListAsync(Ct)
+        );
+        var exception = await Assert.ThrowsAsync<EngineException>(() =>
+            Images.InspectInRegistryAsync(image, login: null, Ct)
+        );
 
-        Assert.All([pulled, exception], rejected => Assert.Contains("link-local", rejected.Message, StringComparison.Ordinal));
+        Assert.All([pulled, exception], rejected =>
+            Assert.Contains("link-local", rejected.Message, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -181,8 +207,6 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
 
     private async Task PullAsync(string image, EngineRegistryAuth? login)
     {
-        await foreach (var _ in Images.PullAsync(image, platform: null, login, Ct))
-        {
-        }
+        await foreach (var _ in Images.PullAsync(image, platform: null, login, Ct)) { }
     }
 }

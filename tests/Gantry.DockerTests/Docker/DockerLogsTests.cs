@@ -48,7 +48,10 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     {
         var id = await DeadAsync("echo a; sleep 0.2; echo b; sleep 0.2; echo c");
         var stamped = await ReadAsync(id, new ContainerLogQuery(Timestamps: true));
-        var times = stamped.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => Nanos(l.Split(' ')[0])).ToList();
+        var times = stamped
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(l => Nanos(l.Split(' ')[0]))
+            .ToList();
 
         Assert.Equal("b\nc\n", await ReadAsync(id, new ContainerLogQuery(Since: new EngineTimestamp(times[1]))));
         Assert.Equal("a\nb\n", await ReadAsync(id, new ContainerLogQuery(Until: new EngineTimestamp(times[2] - 1))));
@@ -57,8 +60,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     [Fact]
     public async Task Following_delivers_lines_as_they_come_and_ends_with_the_container()
     {
-        var id = await _scope.RunAsync(
-            "log", "echo ready; while [ ! -e /go ]; do sleep 0.05; done; echo done", Ct);
+        var id = await _scope.RunAsync("log", "echo ready; while [ ! -e /go ]; do sleep 0.05; done; echo done", Ct);
         var text = new StringBuilder();
 
         await foreach (var frame in local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), Ct))
@@ -79,7 +81,9 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     {
         var id = await _scope.RunAsync("log", "sleep 600", Ct);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var reading = local.Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), giveUp.Token).ReadTextAsync(giveUp.Token);
+        var reading = local
+            .Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), giveUp.Token)
+            .ReadTextAsync(giveUp.Token);
 
         Assert.False(reading.IsCompleted);
         await giveUp.CancelAsync();
@@ -110,7 +114,9 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     [Fact]
     public async Task Logs_of_a_missing_container_are_not_found()
     {
-        var e = await Assert.ThrowsAsync<EngineException>(() => ReadAsync(_scope.Name("none"), new ContainerLogQuery()));
+        var e = await Assert.ThrowsAsync<EngineException>(() =>
+            ReadAsync(_scope.Name("none"), new ContainerLogQuery())
+        );
 
         Assert.True(e.IsNotFound, e.Message);
     }
@@ -125,7 +131,8 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     }
 
     // The two outputs are two pipes: their order is not promised.
-    private static string SortLines(string text) => text == "one\nthree\ntwo\n" || text == "two\none\nthree\n" ? "one\ntwo\nthree\n" : text;
+    private static string SortLines(string text) =>
+        text == "one\nthree\ntwo\n" || text == "two\none\nthree\n" ? "one\ntwo\nthree\n" : text;
 
     private Task<string> ReadAsync(string id, ContainerLogQuery query) =>
         local.Engine.Containers.ReadLogsAsync(id, query, Ct).ReadTextAsync(Ct);

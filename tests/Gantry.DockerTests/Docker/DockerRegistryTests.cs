@@ -39,7 +39,9 @@ public sealed class DockerRegistryTests(LocalEngine local)
         await using var registry = await LocalRegistry.StartAsync(Ct);
         await registry.PushAsync("team/app", "v1", Ct);
 
-        var e = await Assert.ThrowsAsync<EngineException>(() => PullAsync($"{registry.Host}/team/app:v2", registry.Login));
+        var e = await Assert.ThrowsAsync<EngineException>(() =>
+            PullAsync($"{registry.Host}/team/app:v2", registry.Login)
+        );
 
         Assert.Equal(EngineFailureReason.Refused, e.Failure);
         Assert.True(e.IsNotFound, e.Message);
@@ -55,8 +57,12 @@ public sealed class DockerRegistryTests(LocalEngine local)
         var invalid = registry.Login with { Password = "guess" };
 
         var pull = await Assert.ThrowsAsync<EngineException>(() => PullAsync($"{registry.Host}/team/app:v1", invalid));
-        var nobody = await Assert.ThrowsAsync<EngineException>(() => PullAsync($"{registry.Host}/team/app:v1", login: null));
-        var exception = await Assert.ThrowsAsync<EngineException>(() => Images.InspectInRegistryAsync($"{registry.Host}/team/app:v1", invalid, Ct));
+        var nobody = await Assert.ThrowsAsync<EngineException>(() =>
+            PullAsync($"{registry.Host}/team/app:v1", login: null)
+        );
+        var exception = await Assert.ThrowsAsync<EngineException>(() =>
+            Images.InspectInRegistryAsync($"{registry.Host}/team/app:v1", invalid, Ct)
+        );
         var login = await Assert.ThrowsAsync<EngineException>(() => local.Engine.CheckLoginAsync(invalid, Ct));
         await local.Engine.CheckLoginAsync(registry.Login, Ct);
 

@@ -89,7 +89,10 @@ public abstract class EngineContract : IAsyncDisposable
         await Scope.CreateAsync("name", Runs(), Ct);
 
         Assert.True(e.IsConflict);
-        Assert.Contains($"The container name \"/{Scope.Name("name")}\" is already in use by container \"{first}\"", e.Message);
+        Assert.Contains(
+            $"The container name \"/{Scope.Name("name")}\" is already in use by container \"{first}\"",
+            e.Message
+        );
     }
 
     [Fact]
@@ -196,10 +199,17 @@ public abstract class EngineContract : IAsyncDisposable
 
         Assert.Equal([second, first], (await Containers.ListAsync(Scope.Ours, all: true, Ct)).Select(c => c.Id));
         Assert.Equal([first], (await Containers.ListAsync(Scope.Ours, all: false, Ct)).Select(c => c.Id));
-        Assert.Equal([second], (await Containers.ListAsync(Scope.Ours.With("status", "created"), all: true, Ct)).Select(c => c.Id));
+        Assert.Equal(
+            [second],
+            (await Containers.ListAsync(Scope.Ours.With("status", "created"), all: true, Ct)).Select(c => c.Id)
+        );
         Assert.Empty(await Containers.ListAsync(Scope.Ours.With("label", "other"), all: true, Ct));
-        Assert.Equal(HttpStatusCode.BadRequest,
-            (await FailsAsync(Containers.ListAsync(EngineObjectFilter.None.With("colour", "blue"), all: true, Ct))).Status);
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (
+                await FailsAsync(Containers.ListAsync(EngineObjectFilter.None.With("colour", "blue"), all: true, Ct))
+            ).Status
+        );
     }
 
     [Fact]
@@ -242,7 +252,10 @@ public abstract class EngineContract : IAsyncDisposable
 
         var all = await Events.UntilAsync(Scope.Engine.WatchEventsAsync(filter, since, Ct), "destroy", Ct);
         var rest = await Events.UntilAsync(
-            Scope.Engine.WatchEventsAsync(filter, new EngineTimestamp(all[1].TimeNano + 1), Ct), "destroy", Ct);
+            Scope.Engine.WatchEventsAsync(filter, new EngineTimestamp(all[1].TimeNano + 1), Ct),
+            "destroy",
+            Ct
+        );
 
         Assert.Equal(["create", "start", "kill", "die", "destroy"], all.Select(e => e.Action));
         Assert.Equal(["kill", "die", "destroy"], rest.Select(e => e.Action));
@@ -256,12 +269,26 @@ public abstract class EngineContract : IAsyncDisposable
         var id = await Scope.RunAsync("writes", Writes(), Ct);
         await Containers.WaitAsync(id, Ct);
 
-        Assert.Equal("one\ntwo\nthree\n", await Containers.ReadLogsAsync(id, new ContainerLogQuery(), Ct).ReadTextAsync(Ct));
-        Assert.Equal("one\ntwo\nthree\n", await Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), Ct).ReadTextAsync(Ct));
-        Assert.Equal("three\n", await Containers.ReadLogsAsync(id, new ContainerLogQuery(Tail: 1), Ct).ReadTextAsync(Ct));
-        Assert.Equal("", await Containers.ReadLogsAsync(id, new ContainerLogQuery(StandardOutput: false), Ct).ReadTextAsync(Ct));
-        Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{1,9}Z three\n$",
-            await Containers.ReadLogsAsync(id, new ContainerLogQuery(Tail: 1, Timestamps: true), Ct).ReadTextAsync(Ct));
+        Assert.Equal(
+            "one\ntwo\nthree\n",
+            await Containers.ReadLogsAsync(id, new ContainerLogQuery(), Ct).ReadTextAsync(Ct)
+        );
+        Assert.Equal(
+            "one\ntwo\nthree\n",
+            await Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), Ct).ReadTextAsync(Ct)
+        );
+        Assert.Equal(
+            "three\n",
+            await Containers.ReadLogsAsync(id, new ContainerLogQuery(Tail: 1), Ct).ReadTextAsync(Ct)
+        );
+        Assert.Equal(
+            "",
+            await Containers.ReadLogsAsync(id, new ContainerLogQuery(StandardOutput: false), Ct).ReadTextAsync(Ct)
+        );
+        Assert.Matches(
+            @"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{1,9}Z three\n$",
+            await Containers.ReadLogsAsync(id, new ContainerLogQuery(Tail: 1, Timestamps: true), Ct).ReadTextAsync(Ct)
+        );
     }
 
     [Fact]
@@ -285,5 +312,6 @@ public abstract class EngineContract : IAsyncDisposable
 
     private static EngineTimestamp Now() => EngineTimestamp.From(TimeProvider.System.GetUtcNow());
 
-    private static async Task<EngineException> FailsAsync(Task call) => await Assert.ThrowsAsync<EngineException>(() => call);
+    private static async Task<EngineException> FailsAsync(Task call) =>
+        await Assert.ThrowsAsync<EngineException>(() => call);
 }

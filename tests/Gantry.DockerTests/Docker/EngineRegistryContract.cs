@@ -87,13 +87,12 @@ public abstract class EngineRegistryContract : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    private async Task<string> DigestAsync(string tag) => (await Engine.Images.InspectInRegistryAsync(Image(tag), Login, Ct)).Descriptor.Digest;
+    private async Task<string> DigestAsync(string tag) =>
+        (await Engine.Images.InspectInRegistryAsync(Image(tag), Login, Ct)).Descriptor.Digest;
 
     private async Task PullAsync(string image)
     {
         _pulled.Add(image);
-        await foreach (var _ in Engine.Images.PullAsync(image, platform: null, Login, Ct))
-        {
-        }
+        await foreach (var _ in Engine.Images.PullAsync(image, platform: null, Login, Ct)) { }
     }
 }

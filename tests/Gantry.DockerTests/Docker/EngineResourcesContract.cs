@@ -35,7 +35,10 @@ public abstract class EngineResourcesContract : IAsyncDisposable
         Assert.Equal(Scope.Subnet, Assert.Single(details.Addressing?.Config ?? []).Subnet);
         Assert.Equal(Scope.Labels, details.Labels);
         Assert.Equal(Scope.Address(9) + "/28", details.Containers[requested].Ipv4Address);
-        Assert.Equal((Scope.Address(9), Scope.Address(14), 28), (address.IpAddress, address.Gateway, address.IpPrefixLength));
+        Assert.Equal(
+            (Scope.Address(9), Scope.Address(14), 28),
+            (address.IpAddress, address.Gateway, address.IpPrefixLength)
+        );
         Assert.True(IPNetwork.Parse(Scope.Subnet).Contains(IPAddress.Parse(other.IpAddress ?? "")));
         Assert.Equal("", after.IpAddress);
     }
@@ -87,8 +90,12 @@ public abstract class EngineResourcesContract : IAsyncDisposable
         var network = await MakeNetworkAsync("net");
         var id = await Scope.RunAsync("joins", Runs(), Ct);
 
-        await Engine.Networks.ConnectAsync(network, id,
-            new EndpointSettings { Addresses = new EndpointAddresses { Ipv4Address = Scope.Address(5) } }, Ct);
+        await Engine.Networks.ConnectAsync(
+            network,
+            id,
+            new EndpointSettings { Addresses = new EndpointAddresses { Ipv4Address = Scope.Address(5) } },
+            Ct
+        );
         var connected = await Engine.Containers.InspectAsync(id, Ct);
         await Engine.Networks.DisconnectAsync(network, id, force: false, Ct);
         var disconnected = await Engine.Containers.InspectAsync(id, Ct);
@@ -106,7 +113,10 @@ public abstract class EngineResourcesContract : IAsyncDisposable
             ExposedPorts = new Dictionary<string, EmptyObject> { ["80/tcp"] = new() },
             HostConfig = new HostConfig
             {
-                PortBindings = new Dictionary<string, IReadOnlyList<PortBinding>?> { ["80/tcp"] = [new("127.0.0.1", port)] },
+                PortBindings = new Dictionary<string, IReadOnlyList<PortBinding>?>
+                {
+                    ["80/tcp"] = [new("127.0.0.1", port)],
+                },
             },
         };
         var first = await Scope.RunAsync("first", body, Ct);
@@ -118,19 +128,29 @@ public abstract class EngineResourcesContract : IAsyncDisposable
 
         Assert.Equal(HttpStatusCode.InternalServerError, e.Status);
         Assert.Contains("port is already allocated", e.Message);
-        Assert.Equal(port, (await Engine.Containers.InspectAsync(second, Ct)).NetworkSettings.Ports["80/tcp"]?[0].HostPort);
+        Assert.Equal(
+            port,
+            (await Engine.Containers.InspectAsync(second, Ct)).NetworkSettings.Ports["80/tcp"]?[0].HostPort
+        );
     }
 
     [Fact]
     public async Task A_binding_of_a_port_that_is_not_exposed_is_ignored()
     {
-        var id = await Scope.RunAsync("hidden", Runs() with
-        {
-            HostConfig = new HostConfig
+        var id = await Scope.RunAsync(
+            "hidden",
+            Runs() with
             {
-                PortBindings = new Dictionary<string, IReadOnlyList<PortBinding>?> { ["80/tcp"] = [new("127.0.0.1", FreePort())] },
+                HostConfig = new HostConfig
+                {
+                    PortBindings = new Dictionary<string, IReadOnlyList<PortBinding>?>
+                    {
+                        ["80/tcp"] = [new("127.0.0.1", FreePort())],
+                    },
+                },
             },
-        }, Ct);
+            Ct
+        );
 
         Assert.Empty((await Engine.Containers.InspectAsync(id, Ct)).NetworkSettings.Ports);
     }
@@ -141,11 +161,28 @@ public abstract class EngineResourcesContract : IAsyncDisposable
         var name = Scope.Name("vol");
         var first = await Engine.Volumes.CreateAsync(new CreateVolumeRequest(name) { Labels = Scope.Labels }, Ct);
         var again = await Engine.Volumes.CreateAsync(
-            new CreateVolumeRequest(name) { Labels = new Dictionary<string, string> { ["other"] = "yes" } }, Ct);
-        var id = await Scope.CreateAsync("uses", Runs() with
-        {
-            HostConfig = new HostConfig { Mounts = [new Mount { Type = "volume", Source = name, Target = "/data" }] },
-        }, Ct);
+            new CreateVolumeRequest(name) { Labels = new Dictionary<string, string> { ["other"] = "yes" } },
+            Ct
+        );
+        var id = await Scope.CreateAsync(
+            "uses",
+            Runs() with
+            {
+                HostConfig = new HostConfig
+                {
+                    Mounts =
+                    [
+                        new Mount
+                        {
+                            Type = "volume",
+                            Source = name,
+                            Target = "/data",
+                        },
+                    ],
+                },
+            },
+            Ct
+        );
 
         var used = await FailsAsync(Engine.Volumes.RemoveAsync(name, force: false, Ct));
         var mount = Assert.Single((await Engine.Containers.InspectAsync(id, Ct)).Mounts);
@@ -167,7 +204,13 @@ public abstract class EngineResourcesContract : IAsyncDisposable
     public async Task An_anonymous_volume_goes_with_its_container_when_asked()
     {
         var id = await Scope.CreateAsync(
-            "anonymous", Runs() with { Volumes = new Dictionary<string, EmptyObject> { ["/data"] = new() } }, Ct);
+            "anonymous",
+            Runs() with
+            {
+                Volumes = new Dictionary<string, EmptyObject> { ["/data"] = new() },
+            },
+            Ct
+        );
         var volume = Assert.Single((await Engine.Containers.InspectAsync(id, Ct)).Mounts).Name ?? "";
         var before = await Engine.Volumes.InspectAsync(volume, Ct);
 
@@ -183,7 +226,8 @@ public abstract class EngineResourcesContract : IAsyncDisposable
         return Scope.DisposeAsync();
     }
 
-    private static async Task<EngineException> FailsAsync(Task call) => await Assert.ThrowsAsync<EngineException>(() => call);
+    private static async Task<EngineException> FailsAsync(Task call) =>
+        await Assert.ThrowsAsync<EngineException>(() => call);
 
     private static string FreePort()
     {
@@ -192,19 +236,31 @@ public abstract class EngineResourcesContract : IAsyncDisposable
         return ((IPEndPoint)listener.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
     }
 
-    private Task<string> MakeNetworkAsync(string suffix) => Engine.Networks.CreateAsync(
-        new CreateNetworkRequest(Scope.Name(suffix))
-        {
-            Labels = Scope.Labels,
-            Addressing = new NetworkIpamConfig { Config = [new IpamAddressPool(Scope.Subnet, Gateway: Scope.Address(14))] },
-        }, Ct);
+    private Task<string> MakeNetworkAsync(string suffix) =>
+        Engine.Networks.CreateAsync(
+            new CreateNetworkRequest(Scope.Name(suffix))
+            {
+                Labels = Scope.Labels,
+                Addressing = new NetworkIpamConfig
+                {
+                    Config = [new IpamAddressPool(Scope.Subnet, Gateway: Scope.Address(14))],
+                },
+            },
+            Ct
+        );
 
-    private CreateContainerRequest On(string network, string? address = null) => Runs() with
-    {
-        HostConfig = new HostConfig { NetworkMode = network },
-        NetworkingConfig = new NetworkingConfig(new Dictionary<string, EndpointSettings>
+    private CreateContainerRequest On(string network, string? address = null) =>
+        Runs() with
         {
-            [network] = new() { Addresses = address is null ? null : new EndpointAddresses { Ipv4Address = address } },
-        }),
-    };
+            HostConfig = new HostConfig { NetworkMode = network },
+            NetworkingConfig = new NetworkingConfig(
+                new Dictionary<string, EndpointSettings>
+                {
+                    [network] = new()
+                    {
+                        Addresses = address is null ? null : new EndpointAddresses { Ipv4Address = address },
+                    },
+                }
+            ),
+        };
 }

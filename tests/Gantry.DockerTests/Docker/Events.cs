@@ -6,7 +6,10 @@ internal static class Events
 {
     /// <summary>Everything up to this action.</summary>
     public static async Task<List<EngineEvent>> UntilAsync(
-        IAsyncEnumerable<EngineEvent> events, string action, CancellationToken ct)
+        IAsyncEnumerable<EngineEvent> events,
+        string action,
+        CancellationToken ct
+    )
     {
         var seen = new List<EngineEvent>();
         await foreach (var engineEvent in events.WithCancellation(ct))

@@ -11,7 +11,9 @@ namespace Gantry.DockerTests.Docker;
 internal sealed class FakeEngineSocket : IAsyncDisposable
 {
     private readonly string _path = Path.Combine(
-        Path.GetTempPath(), $"gt-{RandomNumberGenerator.GetHexString(10, lowercase: true)}.sock");
+        Path.GetTempPath(),
+        $"gt-{RandomNumberGenerator.GetHexString(10, lowercase: true)}.sock"
+    );
 
     private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
     private readonly CancellationTokenSource _end = new();
@@ -31,12 +33,21 @@ internal sealed class FakeEngineSocket : IAsyncDisposable
         $"HTTP/1.1 {status}\r\n{headers}Content-Length: {Encoding.UTF8.GetByteCount(body)}\r\n\r\n{body}";
 
     /// <summary>A healthy ping, the engine's range of API versions, and this for everything else.</summary>
-    public static Func<string, string?> Pinging(Func<string, string?> others, string version = "1.41", string oldest = "1.24") => line => line switch
-    {
-        "GET /_ping HTTP/1.1" => Answer("200 OK", "OK", $"Api-Version: {version}\r\n"),
-        "GET /version HTTP/1.1" => Answer("200 OK", $$"""{"Version":"0","ApiVersion":"{{version}}","MinAPIVersion":"{{oldest}}"}"""),
-        _ => others(line),
-    };
+    public static Func<string, string?> Pinging(
+        Func<string, string?> others,
+        string version = "1.41",
+        string oldest = "1.24"
+    ) =>
+        line =>
+            line switch
+            {
+                "GET /_ping HTTP/1.1" => Answer("200 OK", "OK", $"Api-Version: {version}\r\n"),
+                "GET /version HTTP/1.1" => Answer(
+                    "200 OK",
+                    $$"""{"Version":"0","ApiVersion":"{{version}}","MinAPIVersion":"{{oldest}}"}"""
+                ),
+                _ => others(line),
+            };
 
     public async ValueTask DisposeAsync()
     {

@@ -15,9 +15,16 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         await using var registry = await LocalRegistry.StartAsync(Ct);
         await registry.PushAsync("team/app", "v1", Ct);
         var image = $"{registry.Host}/team/app:v1";
-        await using var worker = new RealWorker(local.Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login));
+        await using var worker = new RealWorker(local.Engine, (_, _) =>
+            Task.FromResult<EngineRegistryAuth?>(registry.Login)
+        );
         using var imageCollector = new ImageGarbageCollector(
-            local.Engine, worker.Pulled, _ => 0.99, TimeProvider.System, NullLogger<ImageGarbageCollector>.Instance);
+            local.Engine,
+            worker.Pulled,
+            _ => 0.99,
+            TimeProvider.System,
+            NullLogger<ImageGarbageCollector>.Instance
+        );
         var task = worker.NewTask(RealWorker.Shell("sleep 1000") with { Image = image });
         await worker.RunAsync(task, Ct);
         Assert.NotEmpty(worker.Pulled.All);
@@ -43,9 +50,16 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         await using var registry = await LocalRegistry.StartAsync(Ct);
         await registry.PushAsync("team/app", "v2", Ct);
         var image = $"{registry.Host}/team/app:v2";
-        await using var worker = new RealWorker(local.Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login));
+        await using var worker = new RealWorker(local.Engine, (_, _) =>
+            Task.FromResult<EngineRegistryAuth?>(registry.Login)
+        );
         using var imageCollector = new ImageGarbageCollector(
-            local.Engine, worker.Pulled, _ => 0.99, TimeProvider.System, NullLogger<ImageGarbageCollector>.Instance);
+            local.Engine,
+            worker.Pulled,
+            _ => 0.99,
+            TimeProvider.System,
+            NullLogger<ImageGarbageCollector>.Instance
+        );
         await worker.Node.Images.EnsureAsync(image, new ContainerSpec(image), _ => { }, Ct);
         var theirs = $"gt-{registry.Host.Split(':')[1]}";
         await local.Engine.Images.TagAsync(image, theirs, "mine", Ct);

@@ -15,7 +15,11 @@ internal static class Output
     }
 
     /// <summary>Reads until the text is there, and leaves the rest alone.</summary>
-    public static async Task<string> UntilAsync(this IAsyncEnumerable<OutputFrame> frames, string requested, CancellationToken ct)
+    public static async Task<string> UntilAsync(
+        this IAsyncEnumerable<OutputFrame> frames,
+        string requested,
+        CancellationToken ct
+    )
     {
         var text = new StringBuilder();
         await foreach (var frame in frames.WithCancellation(ct))

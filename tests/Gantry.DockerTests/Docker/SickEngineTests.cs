@@ -8,7 +8,10 @@ namespace Gantry.DockerTests.Docker;
 public sealed class SickEngineTests
 {
     private static readonly EngineTimeouts Short = new(
-        Ping: TimeSpan.FromMilliseconds(150), Call: TimeSpan.FromMilliseconds(300), PullSilence: TimeSpan.FromMilliseconds(450));
+        Ping: TimeSpan.FromMilliseconds(150),
+        Call: TimeSpan.FromMilliseconds(300),
+        PullSilence: TimeSpan.FromMilliseconds(450)
+    );
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -33,14 +36,23 @@ public sealed class SickEngineTests
     public async Task A_ping_gives_up_earlier_than_a_call()
     {
         await using var socket = new FakeEngineSocket(_ => null);
-        using var engine = new DockerEngine(socket.Address, TimeProvider.System, Short with { Call = TimeSpan.FromMinutes(5) });
+        using var engine = new DockerEngine(
+            socket.Address,
+            TimeProvider.System,
+            Short with
+            {
+                Call = TimeSpan.FromMinutes(5),
+            }
+        );
 
         var ping = await FailsAsync(engine.PingAsync(Ct));
         var call = await FailsAsync(engine.GetInfoAsync(Ct));
 
         Assert.Equal(EngineFailureReason.DeadlinePassed, ping.Failure);
         Assert.Equal(EngineFailureReason.DeadlinePassed, call.Failure);
-        Assert.All([ping, call], e => Assert.Contains("did not respond within 0.15 s", e.Message, StringComparison.Ordinal));
+        Assert.All([ping, call], e =>
+            Assert.Contains("did not respond within 0.15 s", e.Message, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -85,19 +97,27 @@ public sealed class SickEngineTests
         var e = await FailsAsync(engine.GetInfoAsync(Ct));
 
         Assert.Equal(EngineFailureReason.Unsupported, e.Failure);
-        Assert.Contains("it supports API version 1.40, but Gantry needs at least 1.41 (Docker Engine 20.10). Upgrade Docker", e.Message);
+        Assert.Contains(
+            "it supports API version 1.40, but Gantry needs at least 1.41 (Docker Engine 20.10). Upgrade Docker",
+            e.Message
+        );
     }
 
     [Fact]
     public async Task An_engine_that_dropped_all_versions_that_we_know_is_refused_with_what_to_do()
     {
-        await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => null, version: "1.99", oldest: "1.49"));
+        await using var socket = new FakeEngineSocket(
+            FakeEngineSocket.Pinging(_ => null, version: "1.99", oldest: "1.49")
+        );
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
         var e = await FailsAsync(engine.GetInfoAsync(Ct));
 
         Assert.Equal(EngineFailureReason.Unsupported, e.Failure);
-        Assert.Contains("it no longer supports API versions below 1.49, but this version of Gantry supports at most 1.48. Upgrade Gantry", e.Message);
+        Assert.Contains(
+            "it no longer supports API versions below 1.49, but this version of Gantry supports at most 1.48. Upgrade Gantry",
+            e.Message
+        );
     }
 
     [Theory]
@@ -108,11 +128,17 @@ public sealed class SickEngineTests
     public async Task Calls_speak_the_newest_version_that_both_know(string oldest, string offered, string path)
     {
         var requested = "";
-        await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(line =>
-        {
-            requested = line;
-            return FakeEngineSocket.Answer("200 OK", "{}");
-        }, offered, oldest));
+        await using var socket = new FakeEngineSocket(
+            FakeEngineSocket.Pinging(
+                line =>
+                {
+                    requested = line;
+                    return FakeEngineSocket.Answer("200 OK", "{}");
+                },
+                offered,
+                oldest
+            )
+        );
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
         await engine.GetInfoAsync(Ct);
@@ -123,7 +149,9 @@ public sealed class SickEngineTests
     [Fact]
     public async Task A_field_that_an_old_engine_would_ignore_is_refused_before_anything_is_sent()
     {
-        await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => throw new InvalidOperationException("sent")));
+        await using var socket = new FakeEngineSocket(
+            FakeEngineSocket.Pinging(_ => throw new InvalidOperationException("sent"))
+        );
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
         var body = new CreateContainerRequest
         {
@@ -131,7 +159,15 @@ public sealed class SickEngineTests
             HostConfig = new HostConfig
             {
                 Annotations = new Dictionary<string, string> { ["a"] = "b" },
-                Mounts = [new Mount { Type = "volume", Target = "/x", VolumeOptions = new VolumeMountOptions { Subpath = "y" } }],
+                Mounts =
+                [
+                    new Mount
+                    {
+                        Type = "volume",
+                        Target = "/x",
+                        VolumeOptions = new VolumeMountOptions { Subpath = "y" },
+                    },
+                ],
             },
         };
 
@@ -139,7 +175,9 @@ public sealed class SickEngineTests
 
         Assert.Equal(EngineFailureReason.Unsupported, e.Failure);
         Assert.Contains(
-            "does not support HostConfig.Annotations (API 1.43), VolumeOptions.Subpath (API 1.45)", e.Message);
+            "does not support HostConfig.Annotations (API 1.43), VolumeOptions.Subpath (API 1.45)",
+            e.Message
+        );
     }
 
     [Fact]
@@ -164,8 +202,11 @@ public sealed class SickEngineTests
     public async Task An_event_stream_that_is_cut_in_the_middle_of_an_event_ends_in_unreachable()
     {
         const string Whole = """{"Type":"container","Action":"start","Actor":{"ID":"c1"},"timeNano":5}""";
-        await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(
-            _ => $"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{Whole.Length + 10:x}\r\n{Whole}{Whole[..10]}\r\n0\r\n\r\n"));
+        await using var socket = new FakeEngineSocket(
+            FakeEngineSocket.Pinging(_ =>
+                $"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{Whole.Length + 10:x}\r\n{Whole}{Whole[..10]}\r\n0\r\n\r\n"
+            )
+        );
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
         var seen = new List<string>();
 
@@ -188,7 +229,9 @@ public sealed class SickEngineTests
             {"status":"Pulling from team/app","id":"v1"}
             {"errorDetail":{"message":"toomanyrequests: slow down"},"error":"toomanyrequests: slow down"}
             """;
-        await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer("200 OK", Body)));
+        await using var socket = new FakeEngineSocket(
+            FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer("200 OK", Body))
+        );
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
         var e = await FailsAsync(DrainAsync(engine.Images.PullAsync("team/app:v1", platform: null, login: null, Ct)));
@@ -201,8 +244,11 @@ public sealed class SickEngineTests
     public async Task A_pull_that_falls_silent_is_given_up()
     {
         const string First = """{"status":"Downloading","id":"a","progressDetail":{"current":1,"total":9}}""";
-        await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(
-            _ => $"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{First.Length:x}\r\n{First}\r\n"));
+        await using var socket = new FakeEngineSocket(
+            FakeEngineSocket.Pinging(_ =>
+                $"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n{First.Length:x}\r\n{First}\r\n"
+            )
+        );
         using var engine = new DockerEngine(socket.Address, TimeProvider.System, Short);
         var seen = new List<PullProgress>();
 
@@ -224,7 +270,9 @@ public sealed class SickEngineTests
     [InlineData("409 Conflict", """{"message":"name is taken"}""", "name is taken")]
     public async Task Whatever_form_an_error_has_its_reason_is_told(string status, string body, string reason)
     {
-        await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer(status, body)));
+        await using var socket = new FakeEngineSocket(
+            FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer(status, body))
+        );
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
         var e = await FailsAsync(engine.Containers.StartAsync("web", Ct));
@@ -236,7 +284,9 @@ public sealed class SickEngineTests
     [Fact]
     public async Task An_answer_that_is_no_json_is_told_as_such()
     {
-        await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer("200 OK", "<html>")));
+        await using var socket = new FakeEngineSocket(
+            FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer("200 OK", "<html>"))
+        );
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
         var e = await FailsAsync(engine.GetInfoAsync(Ct));
@@ -249,11 +299,13 @@ public sealed class SickEngineTests
     public async Task A_name_cannot_become_another_path()
     {
         var requested = "";
-        await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(line =>
-        {
-            requested = line;
-            return FakeEngineSocket.Answer("404 Not Found", """{"message":"no such container"}""");
-        }));
+        await using var socket = new FakeEngineSocket(
+            FakeEngineSocket.Pinging(line =>
+            {
+                requested = line;
+                return FakeEngineSocket.Answer("404 Not Found", """{"message":"no such container"}""");
+            })
+        );
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
 
         await FailsAsync(engine.Containers.RemoveAsync("../volumes/db?force=1", force: false, volumes: false, Ct));
@@ -261,7 +313,8 @@ public sealed class SickEngineTests
         Assert.Equal("DELETE /v1.41/containers/..%2Fvolumes%2Fdb%3Fforce%3D1 HTTP/1.1", requested);
     }
 
-    private static async Task<EngineException> FailsAsync(Task call) => await Assert.ThrowsAsync<EngineException>(() => call);
+    private static async Task<EngineException> FailsAsync(Task call) =>
+        await Assert.ThrowsAsync<EngineException>(() => call);
 
     private static async Task NextAsync<T>(IAsyncEnumerable<T> values)
     {
@@ -271,8 +324,6 @@ public sealed class SickEngineTests
 
     private static async Task DrainAsync<T>(IAsyncEnumerable<T> values)
     {
-        await foreach (var _ in values)
-        {
-        }
+        await foreach (var _ in values) { }
     }
 }

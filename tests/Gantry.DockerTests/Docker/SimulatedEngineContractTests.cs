@@ -25,9 +25,17 @@ public sealed class SimulatedEngineContractTests : EngineContract
     internal static SimulatedEngine MakeEngine()
     {
         var engine = new SimulatedEngine(TimeProvider.System, "contract");
-        engine.AddLocalImage("sim:runs", new SimulatedImage { Exec = _ => new SimulatedCommandResult(ExitCode: 5, "hi\n") });
-        engine.AddLocalImage("writes:v1", new SimulatedImage { RunsFor = TimeSpan.Zero, Output = ["one", "two", "three"] });
-        foreach (var image in (string[])["sim:exit-3", "sim:fails-to-start", "sim:stops-after-1m", "sim:healthy-after-100ms"])
+        engine.AddLocalImage(
+            "sim:runs",
+            new SimulatedImage { Exec = _ => new SimulatedCommandResult(ExitCode: 5, "hi\n") }
+        );
+        engine.AddLocalImage(
+            "writes:v1",
+            new SimulatedImage { RunsFor = TimeSpan.Zero, Output = ["one", "two", "three"] }
+        );
+        foreach (
+            var image in (string[])["sim:exit-3", "sim:fails-to-start", "sim:stops-after-1m", "sim:healthy-after-100ms"]
+        )
             engine.AddLocalImage(image);
         return engine;
     }

@@ -17,7 +17,10 @@ public sealed class SimulatedEngineRegistryContractTests : EngineRegistryContrac
 
     private protected override Task PushAsync(string tag)
     {
-        _engine.AddRemoteImage(Image(tag), new SimulatedImage { Content = (++_pushes).ToString(CultureInfo.InvariantCulture) });
+        _engine.AddRemoteImage(
+            Image(tag),
+            new SimulatedImage { Content = (++_pushes).ToString(CultureInfo.InvariantCulture) }
+        );
         return Task.CompletedTask;
     }
 

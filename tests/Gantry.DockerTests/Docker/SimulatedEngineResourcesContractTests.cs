@@ -5,7 +5,8 @@ namespace Gantry.DockerTests.Docker;
 
 public sealed class SimulatedEngineResourcesContractTests : EngineResourcesContract
 {
-    private protected override EngineScope Scope { get; } = new(SimulatedEngineContractTests.MakeEngine(), "gt-simulated");
+    private protected override EngineScope Scope { get; } =
+        new(SimulatedEngineContractTests.MakeEngine(), "gt-simulated");
 
     private protected override CreateContainerRequest Runs() => new() { Image = "sim:runs", Labels = Scope.Labels };
 }

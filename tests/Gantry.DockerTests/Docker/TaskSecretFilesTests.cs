@@ -14,7 +14,10 @@ public sealed class TaskSecretFilesTests
     [Theory]
     [InlineData("--make-shared", "ramfs")]
     [InlineData("--make-private", "tmpfs")]
-    public async Task Secrets_cannot_be_swapped_out_wherever_the_engine_sees_what_the_worker_mounts(string propagation, string fileSystem)
+    public async Task Secrets_cannot_be_swapped_out_wherever_the_engine_sees_what_the_worker_mounts(
+        string propagation,
+        string fileSystem
+    )
     {
         var ct = TestContext.Current.CancellationToken;
         var run = Directory.CreateTempSubdirectory("gantry-run-").FullName;
@@ -22,14 +25,36 @@ public sealed class TaskSecretFilesTests
         try
         {
             var (folder, ids) = (Path.Combine(run, "files"), IdGenerator.CreateSecure());
-            var files = new TaskSecretFiles(folder, (_, _, _, _) => Task.FromResult<SecretValue?>(new SecretValue([1])));
+            var files = new TaskSecretFiles(folder, (_, _, _, _) =>
+                Task.FromResult<SecretValue?>(new SecretValue([1]))
+            );
             var spec = new ContainerSpec("app") { Secrets = [new SecretOrConfigMount("key", "/run/secrets/key")] };
-            var task = new AssignedTask(ids.CreateTaskId(), "shop", "web", ids.CreateServiceId(), Slot: 1, Revision: 1, "hash", "app", spec, DesiredTaskState.Running, TaskState.Assigned);
+            var task = new AssignedTask(
+                ids.CreateTaskId(),
+                "shop",
+                "web",
+                ids.CreateServiceId(),
+                Slot: 1,
+                Revision: 1,
+                "hash",
+                "app",
+                spec,
+                DesiredTaskState.Running,
+                TaskState.Assigned
+            );
             using var engine = new DockerEngine(EngineAddress.Default, TimeProvider.System);
 
-            var mounted = await files.MountAsync(task, new WorkerIdentity(ids.CreateNodeId(), "here", "127.0.0.1"), engine, ct);
+            var mounted = await files.MountAsync(
+                task,
+                new WorkerIdentity(ids.CreateNodeId(), "here", "127.0.0.1"),
+                engine,
+                ct
+            );
 
-            Assert.Equal(fileSystem, await HostTool.RunAsync(ct, "stat", "-f", "-c", "%T", Assert.Single(mounted.Mounts).Source!));
+            Assert.Equal(
+                fileSystem,
+                await HostTool.RunAsync(ct, "stat", "-f", "-c", "%T", Assert.Single(mounted.Mounts).Source!)
+            );
             TaskSecretFiles.RemoveFolder(folder);
             Assert.Empty(Directory.GetFileSystemEntries(run));
         }

@@ -28,7 +28,11 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
 
         foreach (var address in (IPAddress[])[IPAddress.Loopback, Lab.HostAddress])
         {
-            var answers = await SendRequestsAsync(url => NetworkLab.GetFromHostAsync(url, Ct), address, times: 2 * Replicas);
+            var answers = await SendRequestsAsync(
+                url => NetworkLab.GetFromHostAsync(url, Ct),
+                address,
+                times: 2 * Replicas
+            );
             AssertAllReplicas(answers, times: 2);
         }
     }
@@ -54,7 +58,10 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         foreach (var address in (IPAddress[])[Lab.HostAddress, NetworkLab.Gateway(_subnets[0])])
         {
             var answers = await SendRequestsAsync(
-                url => NetworkLab.GetFromContainerAsync(Lab.ContainerName(container), url, Ct), address, times: Replicas);
+                url => NetworkLab.GetFromContainerAsync(Lab.ContainerName(container), url, Ct),
+                address,
+                times: Replicas
+            );
             AssertAllReplicas(answers);
         }
     }
@@ -82,8 +89,9 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
 
         var outside = await Lab.GetFromClientAsync(Url(Lab.HostAddress), Ct);
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        var error = await Assert.ThrowsAsync<SocketException>(
-            () => socket.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _port), Ct).AsTask());
+        var error = await Assert.ThrowsAsync<SocketException>(() =>
+            socket.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _port), Ct).AsTask()
+        );
 
         Assert.Equal("ConnectionRefused", outside);
         Assert.Equal(SocketError.ConnectionRefused, error.SocketErrorCode);
@@ -116,8 +124,23 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         await HostTool.RunAsync(Ct, "nft", "delete", "table", "ip", $"gantry_{Lab.Suffix}");
         Assert.Equal(PortRouteApplyResult.Repaired, await ApplyAsync(_backends));
 
-        await HostTool.RunAsync(Ct, "iptables", "-w", "-D", "DOCKER-USER", "-m", "connmark", "--mark",
-            "0x10000000/0x10000000", "-m", "comment", "--comment", $"gantry_{Lab.Suffix}", "-j", "ACCEPT");
+        await HostTool.RunAsync(
+            Ct,
+            "iptables",
+            "-w",
+            "-D",
+            "DOCKER-USER",
+            "-m",
+            "connmark",
+            "--mark",
+            "0x10000000/0x10000000",
+            "-m",
+            "comment",
+            "--comment",
+            $"gantry_{Lab.Suffix}",
+            "-j",
+            "ACCEPT"
+        );
         Assert.Equal(PortRouteApplyResult.Repaired, await ApplyAsync(_backends));
 
         Assert.StartsWith("web", await Lab.GetFromClientAsync(Url(Lab.HostAddress), Ct), StringComparison.Ordinal);
@@ -131,12 +154,21 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
 
         await _routes.FollowAsync(CreateRuleset(_backends, null), Ct);
 
-        AssertAllReplicas(await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas));
-        AssertAllReplicas(await SendRequestsAsync(
-            url => NetworkLab.GetFromContainerAsync(Lab.ContainerName("web1"), url, Ct), Lab.HostAddress, times: Replicas));
+        AssertAllReplicas(
+            await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas)
+        );
+        AssertAllReplicas(
+            await SendRequestsAsync(
+                url => NetworkLab.GetFromContainerAsync(Lab.ContainerName("web1"), url, Ct),
+                Lab.HostAddress,
+                times: Replicas
+            )
+        );
         await HostTool.RunAsync(Ct, "nft", "flush", "chain", "ip", $"gantry_{Lab.Suffix}", "ports");
         await ApplyAsync(_backends);
-        AssertAllReplicas(await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas));
+        AssertAllReplicas(
+            await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas)
+        );
         Assert.Equal(PortRouteApplyResult.Unchanged, await ApplyAsync(_backends));
     }
 
@@ -145,15 +177,27 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     {
         await _routes.FollowAsync(CreateRuleset(_backends, null), Ct);
 
-        AssertAllReplicas(await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas));
+        AssertAllReplicas(
+            await SendRequestsAsync(url => Lab.GetFromClientAsync(url, Ct), Lab.HostAddress, times: Replicas)
+        );
         Assert.Equal(PortRouteApplyResult.Unchanged, await ApplyAsync(_backends));
     }
 
     [Fact]
     public async Task A_UDP_client_that_never_stops_follows_its_replicas()
     {
-        await using var first = await UdpResponder.StartAsync(Lab.ContainerName("web1"), _backends[0].Address, "web1", Ct);
-        await using var second = await UdpResponder.StartAsync(Lab.ContainerName("web2"), _backends[1].Address, "web2", Ct);
+        await using var first = await UdpResponder.StartAsync(
+            Lab.ContainerName("web1"),
+            _backends[0].Address,
+            "web1",
+            Ct
+        );
+        await using var second = await UdpResponder.StartAsync(
+            Lab.ContainerName("web2"),
+            _backends[1].Address,
+            "web2",
+            Ct
+        );
         using var client = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         await client.ConnectAsync(new IPEndPoint(Lab.HostAddress, _port), Ct);
 
@@ -165,8 +209,11 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         await PublishAsync(second.EndPoint);
         Assert.Equal("web2", await SendAsync(client));
 
-        Task PublishAsync(IPEndPoint backend) => _routes.ApplyAsync(
-            new DesiredNftablesRuleset([new PortRoute(null, _port, PortProtocol.Udp, [backend])], _subnets), Ct);
+        Task PublishAsync(IPEndPoint backend) =>
+            _routes.ApplyAsync(
+                new DesiredNftablesRuleset([new PortRoute(null, _port, PortProtocol.Udp, [backend])], _subnets),
+                Ct
+            );
     }
 
     [Fact]
@@ -181,7 +228,12 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         // Between the list and the deletion the client connects anew, from the same port to the other replica.
         ConntrackTable.Forget(flow =>
         {
-            if (after is not null || !flow.HasEnded || flow.Destination.Port != _port || !flow.Answering.Equals(_backends[0]))
+            if (
+                after is not null
+                || !flow.HasEnded
+                || flow.Destination.Port != _port
+                || !flow.Answering.Equals(_backends[0])
+            )
                 return false;
             after = Connect();
             return true;
@@ -218,9 +270,19 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         var secret = ((IPEndPoint)listener.LocalEndpoint).Port;
         var stranger = Lab.ContainerName("stranger");
         var gateway = NetworkLab.Gateway(_subnets[1]);
-        await HostTool.RunAsync(Ct, "docker", "exec", stranger, "sh", "-c",
-            $"ip addr del 127.0.0.1/8 dev lo; ip route add 127.0.0.1 via {gateway}");
-        var settings = await File.ReadAllTextAsync($"/proc/sys/net/ipv4/conf/{await BridgeAsync(gateway)}/route_localnet", Ct);
+        await HostTool.RunAsync(
+            Ct,
+            "docker",
+            "exec",
+            stranger,
+            "sh",
+            "-c",
+            $"ip addr del 127.0.0.1/8 dev lo; ip route add 127.0.0.1 via {gateway}"
+        );
+        var settings = await File.ReadAllTextAsync(
+            $"/proc/sys/net/ipv4/conf/{await BridgeAsync(gateway)}/route_localnet",
+            Ct
+        );
         Assert.Equal("1", settings.Trim());
 
         var answer = await NetworkLab.GetFromContainerAsync(stranger, $"http://127.0.0.1:{secret}/", Ct);
@@ -232,7 +294,11 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     public async Task Tables_of_others_are_not_touched()
     {
         var foreign = $"foreign_{Lab.Suffix}";
-        await HostTool.RunAsync(Ct, "nft", $"add table ip {foreign}; add chain ip {foreign} c; add rule ip {foreign} c accept");
+        await HostTool.RunAsync(
+            Ct,
+            "nft",
+            $"add table ip {foreign}; add chain ip {foreign} c; add rule ip {foreign} c accept"
+        );
         try
         {
             var before = await HostTool.RunAsync(Ct, "nft", "-a", "list", "table", "ip", foreign);
@@ -254,12 +320,18 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     {
         var route = new PortRoute(null, _port, PortProtocol.Sctp, [_backends[0]]);
 
-        Assert.Equal(PortRouteApplyResult.Applied, await _routes.ApplyAsync(new DesiredNftablesRuleset([route], _subnets), Ct));
+        Assert.Equal(
+            PortRouteApplyResult.Applied,
+            await _routes.ApplyAsync(new DesiredNftablesRuleset([route], _subnets), Ct)
+        );
 
         var rules = await HostTool.RunAsync(Ct, "nft", "list", "chain", "ip", $"gantry_{Lab.Suffix}", "ports");
         Assert.Contains($"sctp dport {_port} ", rules, StringComparison.Ordinal);
         Assert.Contains($"dnat to {_backends[0]}", rules, StringComparison.Ordinal);
-        Assert.Equal(PortRouteApplyResult.Unchanged, await _routes.ApplyAsync(new DesiredNftablesRuleset([route], _subnets), Ct));
+        Assert.Equal(
+            PortRouteApplyResult.Unchanged,
+            await _routes.ApplyAsync(new DesiredNftablesRuleset([route], _subnets), Ct)
+        );
     }
 
     [Fact]
@@ -331,5 +403,6 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     private static void AssertAllReplicas(IReadOnlyList<string> answers, int times = 1) =>
         Assert.Equal(
             [.. Enumerable.Range(1, Replicas).SelectMany(i => Enumerable.Repeat($"web{i}", times))],
-            answers.Select(answer => answer.Split(' ')[0]).Order(StringComparer.Ordinal));
+            answers.Select(answer => answer.Split(' ')[0]).Order(StringComparer.Ordinal)
+        );
 }

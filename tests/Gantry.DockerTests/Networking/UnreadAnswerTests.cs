@@ -6,7 +6,10 @@ using Gantry.Worker.Tasks;
 
 namespace Gantry.DockerTests.Networking;
 
-/// <summary>A server that has written its answer and closed is not done: the kernel holds the answer until the client has read it.</summary>
+/// <summary>
+/// A server that has written its answer and closed is not done: the kernel holds the answer until the client has read
+/// it.
+/// </summary>
 public sealed class UnreadAnswerTests(LocalEngine engine)
 {
     private const int Length = 16_000;
@@ -22,17 +25,30 @@ public sealed class UnreadAnswerTests(LocalEngine engine)
         {
             var container = await engine.Engine.Containers.InspectAsync(id, Ct);
             var pid = container.State.Pid;
-            var address = IPAddress.Parse(await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{.NetworkSettings.IPAddress}}", id));
+            var address = IPAddress.Parse(
+                await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{.NetworkSettings.IPAddress}}", id)
+            );
             using var client = await ConnectAsync(new IPEndPoint(address, 8080));
 
             // The child that answered has ended, so nothing but the kernel remembers this client.
             await Eventually.HoldsAsync(
-                async () => (await File.ReadAllTextAsync($"/proc/{pid}/net/tcp6", Ct)).Contains(" 04 ", StringComparison.Ordinal), "the server has closed", Ct);
+                async () =>
+                    (await File.ReadAllTextAsync($"/proc/{pid}/net/tcp6", Ct)).Contains(
+                        " 04 ",
+                        StringComparison.Ordinal
+                    ),
+                "the server has closed",
+                Ct
+            );
             Assert.Equal(1, InboundConnectionCounter.Count(pid));
 
             using var answer = new StreamReader(new NetworkStream(client), Encoding.ASCII);
             Assert.EndsWith("y\n", await answer.ReadToEndAsync(Ct), StringComparison.Ordinal);
-            await Eventually.HoldsAsync(() => Task.FromResult(InboundConnectionCounter.Count(pid) == 0), "the client has its answer", Ct);
+            await Eventually.HoldsAsync(
+                () => Task.FromResult(InboundConnectionCounter.Count(pid) == 0),
+                "the client has its answer",
+                Ct
+            );
         }
         finally
         {

@@ -17,15 +17,20 @@ public sealed class RealProbesTests(LocalEngine local) : IAsyncDisposable
     public async Task A_web_server_is_healthy_by_http_tcp_and_command_and_unhealthy_when_it_fails()
     {
         const string Script = "mkdir /www; echo hello > /www/index.html; httpd -p 8080 -h /www; sleep 1000";
-        var task = _worker.NewTask(RealWorker.Shell(Script) with
-        {
-            Probes =
-            [
-                new HealthProbe(HealthProbeType.Http, 8080, "/index.html") { Interval = Interval },
-                new HealthProbe(HealthProbeType.Tcp, 8080) { Interval = Interval },
-                new HealthProbe(HealthProbeType.Command, Command: ["test", "-f", "/www/index.html"]) { Interval = Interval },
-            ],
-        });
+        var task = _worker.NewTask(
+            RealWorker.Shell(Script) with
+            {
+                Probes =
+                [
+                    new HealthProbe(HealthProbeType.Http, 8080, "/index.html") { Interval = Interval },
+                    new HealthProbe(HealthProbeType.Tcp, 8080) { Interval = Interval },
+                    new HealthProbe(HealthProbeType.Command, Command: ["test", "-f", "/www/index.html"])
+                    {
+                        Interval = Interval,
+                    },
+                ],
+            }
+        );
         await _worker.RunAsync(task, Ct);
         await HasAsync(TaskHealth.Healthy);
 
@@ -35,8 +40,12 @@ public sealed class RealProbesTests(LocalEngine local) : IAsyncDisposable
 
         Assert.Contains("404", _worker.FindStatus(task)?.HealthOutput);
 
-        Task HasAsync(TaskHealth health) => Eventually.HoldsAsync(
-            () => Task.FromResult(_worker.FindStatus(task)?.Health == health), $"the task is {health}; it says {_worker.FindStatus(task)}", Ct);
+        Task HasAsync(TaskHealth health) =>
+            Eventually.HoldsAsync(
+                () => Task.FromResult(_worker.FindStatus(task)?.Health == health),
+                $"the task is {health}; it says {_worker.FindStatus(task)}",
+                Ct
+            );
     }
 
     // The first timeout passes before the engine has started anything.
@@ -47,12 +56,22 @@ public sealed class RealProbesTests(LocalEngine local) : IAsyncDisposable
     {
         var task = await _worker.RunAsync("sleep 1000", Ct);
         var container = ObservedTaskContainer.From(await local.Engine.Containers.InspectAsync(task.ContainerName, Ct));
-        var hangs = new HealthProbe(HealthProbeType.Command, Command: ["sleep", "987"]) { Timeout = TimeSpan.FromMilliseconds(timeoutMilliseconds) };
+        var hangs = new HealthProbe(HealthProbeType.Command, Command: ["sleep", "987"])
+        {
+            Timeout = TimeSpan.FromMilliseconds(timeoutMilliseconds),
+        };
 
         var result = await _worker.Node.Probes.RunAsync(hangs, container, address: null, Ct);
 
-        Assert.Equal((false, $"No response within {hangs.Timeout.Value.TotalSeconds} s."), (result.HasPassed, result.Output));
-        await Eventually.HoldsAsync(async () => !(await ProcessesAsync(container.Id)).Contains("sleep 987", StringComparison.Ordinal), "it is gone", Ct);
+        Assert.Equal(
+            (false, $"No response within {hangs.Timeout.Value.TotalSeconds} s."),
+            (result.HasPassed, result.Output)
+        );
+        await Eventually.HoldsAsync(
+            async () => !(await ProcessesAsync(container.Id)).Contains("sleep 987", StringComparison.Ordinal),
+            "it is gone",
+            Ct
+        );
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();

@@ -16,7 +16,9 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     [Fact]
     public async Task Both_outputs_and_the_exit_code_come_back()
     {
-        var outcome = await ExecAsync(new ExecRequest(["sh", "-c", "echo good; echo bad >&2; exit 7"]), _ => Task.CompletedTask);
+        var outcome = await ExecAsync(new ExecRequest(["sh", "-c", "echo good; echo bad >&2; exit 7"]), _ =>
+            Task.CompletedTask
+        );
 
         Assert.Equal(("good\n", "bad\n", 7), (outcome.Output, outcome.Errors, outcome.End.ExitCode));
     }
@@ -36,7 +38,13 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     [Fact]
     public async Task A_terminal_has_the_size_that_was_asked_for_and_follows_a_resize()
     {
-        var request = new ExecRequest(["sh", "-c", "read a; stty size; read b; stty size"], Tty: true, Stdin: true, Rows: 33, Columns: 99);
+        var request = new ExecRequest(
+            ["sh", "-c", "read a; stty size; read b; stty size"],
+            Tty: true,
+            Stdin: true,
+            Rows: 33,
+            Columns: 99
+        );
 
         var outcome = await ExecAsync(request, async client =>
         {
@@ -74,8 +82,20 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     {
         var task = await _worker.RunAsync("sleep 1000", Ct);
 
-        var started = await ExecAsync(task, new ExecRequest(["sh", "-c", "mkfifo /tmp/started; cat /tmp/started > /tmp/read"], Detach: true), _ => Task.CompletedTask);
-        var seen = await ExecAsync(task, new ExecRequest(["sh", "-c", "until test -p /tmp/started; do :; done; echo on > /tmp/started; until test -s /tmp/read; do :; done; cat /tmp/read"]), _ => Task.CompletedTask);
+        var started = await ExecAsync(
+            task,
+            new ExecRequest(["sh", "-c", "mkfifo /tmp/started; cat /tmp/started > /tmp/read"], Detach: true),
+            _ => Task.CompletedTask
+        );
+        var seen = await ExecAsync(
+            task,
+            new ExecRequest([
+                "sh",
+                "-c",
+                "until test -p /tmp/started; do :; done; echo on > /tmp/started; until test -s /tmp/read; do :; done; cat /tmp/read",
+            ]),
+            _ => Task.CompletedTask
+        );
 
         Assert.Equal(("", "", 0), (started.Output, started.Errors, started.End.ExitCode));
         Assert.Equal("on\n", seen.Output);
@@ -110,12 +130,16 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
         var task = await _worker.RunAsync("sleep 1000", Ct);
         var (mine, client) = DuplexStream.CreatePair();
         var running = RunAsync(task, mine);
-        await ControlAsync(client, new ExecControlMessage(Start: new ExecRequest(["sh", "-c", "echo up; cat"], Stdin: true)));
+        await ControlAsync(
+            client,
+            new ExecControlMessage(Start: new ExecRequest(["sh", "-c", "echo up; cat"], Stdin: true))
+        );
         Assert.Equal(ExecChannel.Stdout, (await ExecFrame.ReadFromAsync(client, Ct))?.Channel);
 
         await client.DisposeAsync();
 
-        await running.WaitAsync(TimeSpan.FromSeconds(10), TimeProvider.System, Ct)
+        await running
+            .WaitAsync(TimeSpan.FromSeconds(10), TimeProvider.System, Ct)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         Assert.True(running.IsCompleted);
     }
@@ -123,18 +147,31 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
 
     private static ValueTask ControlAsync(Stream client, ExecControlMessage control) =>
-        new ExecFrame(ExecChannel.Control, JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage)).WriteToAsync(client, Ct);
+        new ExecFrame(
+            ExecChannel.Control,
+            JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage)
+        ).WriteToAsync(client, Ct);
 
     private async Task RunAsync(AssignedTask task, Stream stream)
     {
         await using (stream)
-            await new ExecStream(_worker.Node, _worker.Tasks).RunAsync(new WorkerStreamRequest("s1", WorkerStreamType.Exec, task.Id), stream, Ct);
+            await new ExecStream(_worker.Node, _worker.Tasks).RunAsync(
+                new WorkerStreamRequest("s1", WorkerStreamType.Exec, task.Id),
+                stream,
+                Ct
+            );
     }
 
-    private async Task<(string Output, string Errors, ExecControlMessage End)> ExecAsync(ExecRequest request, Func<Stream, Task> talk) =>
-        await ExecAsync(await _worker.RunAsync("sleep 1000", Ct), request, talk);
+    private async Task<(string Output, string Errors, ExecControlMessage End)> ExecAsync(
+        ExecRequest request,
+        Func<Stream, Task> talk
+    ) => await ExecAsync(await _worker.RunAsync("sleep 1000", Ct), request, talk);
 
-    private async Task<(string Output, string Errors, ExecControlMessage End)> ExecAsync(AssignedTask task, ExecRequest request, Func<Stream, Task> talk)
+    private async Task<(string Output, string Errors, ExecControlMessage End)> ExecAsync(
+        AssignedTask task,
+        ExecRequest request,
+        Func<Stream, Task> talk
+    )
     {
         var (mine, client) = DuplexStream.CreatePair();
         var running = RunAsync(task, mine);
@@ -147,7 +184,9 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
             if (frame.Channel == ExecChannel.Control)
                 end = JsonSerializer.Deserialize(frame.Payload.Span, ApiJsonContext.Default.ExecControlMessage) ?? end;
             else
-                (frame.Channel == ExecChannel.Stderr ? errors : output).Append(Encoding.UTF8.GetString(frame.Payload.Span));
+                (frame.Channel == ExecChannel.Stderr ? errors : output).Append(
+                    Encoding.UTF8.GetString(frame.Payload.Span)
+                );
         }
 
         await running.WaitAsync(TimeSpan.FromSeconds(10), TimeProvider.System, Ct);

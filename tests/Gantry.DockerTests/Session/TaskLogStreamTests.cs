@@ -26,7 +26,9 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
         Assert.Equal(["one", "two"], Texts(lines, "stdout"));
         Assert.Equal(["bad"], Texts(lines, "stderr"));
         Assert.All(lines, l => Assert.Equal($"{task.Stack}_web.1", l.Task));
-        Assert.All(lines, l => Assert.InRange(TimeProvider.System.GetUtcNow() - l.At, TimeSpan.Zero, TimeSpan.FromMinutes(1)));
+        Assert.All(lines, l =>
+            Assert.InRange(TimeProvider.System.GetUtcNow() - l.At, TimeSpan.Zero, TimeSpan.FromMinutes(1))
+        );
     }
 
     [Fact]
@@ -79,7 +81,12 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     [Fact]
     public async Task Output_that_the_engine_does_not_keep_is_not_shown_as_none()
     {
-        var task = _worker.NewTask(RealWorker.Shell("echo one; sleep 1000") with { Logging = new LogDriverConfig("none", new Dictionary<string, string>()) });
+        var task = _worker.NewTask(
+            RealWorker.Shell("echo one; sleep 1000") with
+            {
+                Logging = new LogDriverConfig("none", new Dictionary<string, string>()),
+            }
+        );
         await _worker.RunAsync(task, Ct);
 
         var line = Assert.Single(await ReadAsync(task, new TaskLogOptions()));
@@ -93,12 +100,14 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     public async Task The_output_of_a_container_that_is_being_removed_is_not_missed()
     {
         // The engine refuses its log from the start, and it takes its time to stop: so the moment of a removal lasts.
-        var task = _worker.NewTask(RealWorker.Shell("sleep 1000") with
-        {
-            Logging = new LogDriverConfig("none", new Dictionary<string, string>()),
-            StopSignal = "SIGCONT",
-            StopGracePeriod = TimeSpan.FromMinutes(1),
-        });
+        var task = _worker.NewTask(
+            RealWorker.Shell("sleep 1000") with
+            {
+                Logging = new LogDriverConfig("none", new Dictionary<string, string>()),
+                StopSignal = "SIGCONT",
+                StopGracePeriod = TimeSpan.FromMinutes(1),
+            }
+        );
         await _worker.RunAsync(task, Ct);
 
         _worker.Tasks.Find(task.Id)?.SetDesired(task with { Desired = DesiredTaskState.Remove });
@@ -109,19 +118,31 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
 
-    private static IEnumerable<string> Texts(IEnumerable<LogLine> lines, string stream) => lines.Where(l => l.Stream == stream).Select(l => l.Text);
+    private static IEnumerable<string> Texts(IEnumerable<LogLine> lines, string stream) =>
+        lines.Where(l => l.Stream == stream).Select(l => l.Text);
 
-    private Task WroteAsync(AssignedTask task, int lines) => Eventually.HoldsAsync(
-        async () => (await ReadAsync(task, new TaskLogOptions())).Count >= lines, $"{lines} lines were written", Ct);
+    private Task WroteAsync(AssignedTask task, int lines) =>
+        Eventually.HoldsAsync(
+            async () => (await ReadAsync(task, new TaskLogOptions())).Count >= lines,
+            $"{lines} lines were written",
+            Ct
+        );
 
     private async Task<List<LogLine>> ReadAsync(AssignedTask task, TaskLogOptions options)
     {
         using var stream = new MemoryStream();
-        await new TaskLogStream(_worker.Node, _worker.Tasks, TimeProvider.System).RunAsync(new WorkerStreamRequest("s1", WorkerStreamType.Logs, task.Id) { Logs = options }, stream, Ct);
+        await new TaskLogStream(_worker.Node, _worker.Tasks, TimeProvider.System).RunAsync(
+            new WorkerStreamRequest("s1", WorkerStreamType.Logs, task.Id) { Logs = options },
+            stream,
+            Ct
+        );
         return
         [
-            .. Encoding.UTF8.GetString(stream.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                .Select(line => JsonSerializer.Deserialize(line, ApiJsonContext.Default.LogLine)).OfType<LogLine>(),
+            .. Encoding
+                .UTF8.GetString(stream.ToArray())
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(line => JsonSerializer.Deserialize(line, ApiJsonContext.Default.LogLine))
+                .OfType<LogLine>(),
         ];
     }
 }

@@ -6,14 +6,17 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.DockerTests.State;
 
-/// <summary>A disk that runs full, as a small tmpfs. Here since mounting needs root, as the rest of this tier.</summary>
+/// <summary>
+/// A disk that runs full, as a small tmpfs. Here since mounting needs root, as the rest of this tier.
+/// </summary>
 public sealed class FullDiskTests : IAsyncLifetime
 {
     private readonly string _mount = Directory.CreateTempSubdirectory("gantry-full-disk-").FullName;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync() => await HostTool.RunAsync(Ct, "mount", "-t", "tmpfs", "-o", "size=4m", "gantry-test", _mount);
+    public async ValueTask InitializeAsync() =>
+        await HostTool.RunAsync(Ct, "mount", "-t", "tmpfs", "-o", "size=4m", "gantry-test", _mount);
 
     public async ValueTask DisposeAsync()
     {
@@ -33,7 +36,9 @@ public sealed class FullDiskTests : IAsyncLifetime
             var before = store.Current;
 
             // What fits into pages that the log has already may still go through; a megabyte does not.
-            var rejected = await Assert.ThrowsAsync<StoreUnavailableException>(() => WriteAsync(store, "large", new string('x', 1 << 20)));
+            var rejected = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+                WriteAsync(store, "large", new string('x', 1 << 20))
+            );
 
             Assert.Equal(StoreFailureReason.Full, rejected.Trouble);
             Assert.Contains("full", rejected.Message);

@@ -9,8 +9,14 @@ namespace Gantry.DockerTests.Testing;
 /// </summary>
 internal static class BusyboxTar
 {
-    private const UnixFileMode Executable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
-        | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
+    private const UnixFileMode Executable =
+        UnixFileMode.UserRead
+        | UnixFileMode.UserWrite
+        | UnixFileMode.UserExecute
+        | UnixFileMode.GroupRead
+        | UnixFileMode.GroupExecute
+        | UnixFileMode.OtherRead
+        | UnixFileMode.OtherExecute;
 
     public static async Task<Stream> CreateAsync(CancellationToken ct)
     {
@@ -21,11 +27,15 @@ internal static class BusyboxTar
             await writer.WriteEntryAsync(new PaxTarEntry(TarEntryType.Directory, "bin/") { Mode = Executable }, ct);
             await using var content = File.OpenRead(binary);
             await writer.WriteEntryAsync(
-                new PaxTarEntry(TarEntryType.RegularFile, "bin/busybox") { Mode = Executable, DataStream = content }, ct);
+                new PaxTarEntry(TarEntryType.RegularFile, "bin/busybox") { Mode = Executable, DataStream = content },
+                ct
+            );
             foreach (var command in (await ListAsync(binary, ct)).Where(c => c != "busybox"))
             {
                 await writer.WriteEntryAsync(
-                    new PaxTarEntry(TarEntryType.SymbolicLink, "bin/" + command) { LinkName = "busybox" }, ct);
+                    new PaxTarEntry(TarEntryType.SymbolicLink, "bin/" + command) { LinkName = "busybox" },
+                    ct
+                );
             }
         }
 
@@ -34,11 +44,13 @@ internal static class BusyboxTar
     }
 
     private static string Find() =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
+        (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(':')
             .Select(folder => Path.Combine(folder, "busybox"))
             .FirstOrDefault(File.Exists)
         ?? throw new InvalidOperationException(
-            "busybox is not in PATH. The tests make their image from it: apt-get install busybox-static.");
+            "busybox is not in PATH. The tests make their image from it: apt-get install busybox-static."
+        );
 
     private static async Task<string[]> ListAsync(string binary, CancellationToken ct)
     {

@@ -19,9 +19,14 @@ internal sealed class EngineScope(IEngine engine, string prefix) : IAsyncDisposa
 
     public EngineObjectFilter Ours => EngineObjectFilter.FromLabel($"{LabelKey}={prefix}");
 
-    /// <summary>A subnet of 13 addresses that hardly anybody else has: engines refuse two networks that overlap.</summary>
-    public string Subnet { get; } = string.Create(CultureInfo.InvariantCulture,
-        $"10.{RandomNumberGenerator.GetInt32(192, 250)}.{RandomNumberGenerator.GetInt32(256)}.{16 * RandomNumberGenerator.GetInt32(16)}/28");
+    /// <summary>
+    /// A subnet of 13 addresses that hardly anybody else has: engines refuse two networks that overlap.
+    /// </summary>
+    public string Subnet { get; } =
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"10.{RandomNumberGenerator.GetInt32(192, 250)}.{RandomNumberGenerator.GetInt32(256)}.{16 * RandomNumberGenerator.GetInt32(16)}/28"
+        );
 
     /// <param name="host">1 to 14.</param>
     public string Address(int host)
@@ -34,14 +39,15 @@ internal sealed class EngineScope(IEngine engine, string prefix) : IAsyncDisposa
     public string Name(string suffix) => $"{prefix}-{suffix}";
 
     /// <summary>A body for a container that runs this shell text.</summary>
-    public CreateContainerRequest Shell(string script) => new()
-    {
-        Image = LocalEngine.Busybox,
-        Cmd = ["sh", "-c", script],
-        Labels = Labels,
-        // PID 1 has no default signal actions, so a shell ignores TERM and each stop would take its whole grace.
-        StopSignal = "SIGKILL",
-    };
+    public CreateContainerRequest Shell(string script) =>
+        new()
+        {
+            Image = LocalEngine.Busybox,
+            Cmd = ["sh", "-c", script],
+            Labels = Labels,
+            // PID 1 has no default signal actions, so a shell ignores TERM and each stop would take its whole grace.
+            StopSignal = "SIGKILL",
+        };
 
     /// <returns>The id.</returns>
     public async Task<string> CreateAsync(string suffix, CreateContainerRequest body, CancellationToken ct) =>
@@ -54,7 +60,8 @@ internal sealed class EngineScope(IEngine engine, string prefix) : IAsyncDisposa
         return id;
     }
 
-    public Task<string> RunAsync(string suffix, string script, CancellationToken ct) => RunAsync(suffix, Shell(script), ct);
+    public Task<string> RunAsync(string suffix, string script, CancellationToken ct) =>
+        RunAsync(suffix, Shell(script), ct);
 
     public async ValueTask DisposeAsync()
     {

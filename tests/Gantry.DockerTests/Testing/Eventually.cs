@@ -13,7 +13,10 @@ internal static class Eventually
         var start = time.GetTimestamp();
         while (!await condition())
         {
-            Assert.True(time.GetElapsedTime(start) < Deadline, $"After {Deadline.TotalSeconds:0} s it was still not so: {claim}.");
+            Assert.True(
+                time.GetElapsedTime(start) < Deadline,
+                $"After {Deadline.TotalSeconds:0} s it was still not so: {claim}."
+            );
             await Task.Delay(Interval, time, ct);
         }
     }

@@ -14,17 +14,23 @@ internal static class HostTool
         var (exitCode, output, errors) = await TryRunAsync(ct, command);
         return exitCode == 0
             ? output.TrimEnd()
-            : throw new InvalidOperationException($"'{string.Join(' ', command)}' ended with {exitCode}: {errors}{output}");
+            : throw new InvalidOperationException(
+                $"'{string.Join(' ', command)}' ended with {exitCode}: {errors}{output}"
+            );
     }
 
     public static async Task<(int ExitCode, string Output, string Errors)> TryRunAsync(
-        CancellationToken ct, params string[] command)
+        CancellationToken ct,
+        params string[] command
+    )
     {
-        using var process = Process.Start(new ProcessStartInfo(command[0], command[1..])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
+        using var process = Process.Start(
+            new ProcessStartInfo(command[0], command[1..])
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            }
+        )!;
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeoutCts.CancelAfter(MaxRun);
         try
@@ -38,7 +44,9 @@ internal static class HostTool
         {
             process.Kill(entireProcessTree: true);
             ct.ThrowIfCancellationRequested();
-            throw new TimeoutException($"'{string.Join(' ', command)}' did not end within {MaxRun.TotalMinutes:0} min.");
+            throw new TimeoutException(
+                $"'{string.Join(' ', command)}' did not end within {MaxRun.TotalMinutes:0} min."
+            );
         }
     }
 }

@@ -18,10 +18,16 @@ public sealed class LocalEngine : IAsyncLifetime
 
     internal DockerEngine Engine { get; private set; } = new(EngineAddress.Default, TimeProvider.System);
 
-    /// <summary>Whether it has containerd's image store, the default since Docker 29. It names its images and errors in its own way.</summary>
+    /// <summary>
+    /// Whether it has containerd's image store, the default since Docker 29. It names its images and errors in its own
+    /// way.
+    /// </summary>
     internal bool HasContainerdStore { get; private set; }
 
-    /// <summary>From Docker 25 on, <c>docker save</c> names each layer after its digest; with containerd's store, after that of its compressed form.</summary>
+    /// <summary>
+    /// From Docker 25 on, <c>docker save</c> names each layer after its digest; with containerd's store, after that of
+    /// its compressed form.
+    /// </summary>
     internal bool NamesLayersByDigest { get; private set; }
 
     public async ValueTask InitializeAsync()
@@ -33,19 +39,25 @@ public sealed class LocalEngine : IAsyncLifetime
         try
         {
             HasContainerdStore = (await Engine.GetInfoAsync(ct)).Driver == "overlayfs";
-            NamesLayersByDigest = Version.Parse((await Engine.GetVersionAsync(ct)).ApiVersion) >= new Version(1, 44) && !HasContainerdStore;
+            NamesLayersByDigest =
+                Version.Parse((await Engine.GetVersionAsync(ct)).ApiVersion) >= new Version(1, 44)
+                && !HasContainerdStore;
         }
         catch (EngineException ex)
         {
             throw new InvalidOperationException(
                 "These tests need a Docker Engine. Start one (apt-get install docker.io, then dockerd or systemctl start "
-                + $"docker) or set DOCKER_HOST to its unix socket. {ex.Message}", ex);
+                    + $"docker) or set DOCKER_HOST to its unix socket. {ex.Message}",
+                ex
+            );
         }
 
         await MakeBusyboxAsync(ct);
     }
 
-    /// <summary>A test's own corner of the engine: names and a label that no other run has, all removed in the end.</summary>
+    /// <summary>
+    /// A test's own corner of the engine: names and a label that no other run has, all removed in the end.
+    /// </summary>
     internal EngineScope NewScope() => new(Engine, "gt-" + RandomNumberGenerator.GetHexString(10, lowercase: true));
 
     public ValueTask DisposeAsync()

@@ -30,23 +30,28 @@ internal sealed class LocalRegistry : IAsyncDisposable
     {
         Host = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{port}");
         File.WriteAllText(Path.Combine(_folder, "htpasswd"), PasswordLine + "\n");
-        File.WriteAllText(Path.Combine(_folder, "config.yml"), $"""
+        File.WriteAllText(
+            Path.Combine(_folder, "config.yml"),
+            $"""
             version: 0.1
             log: {"{"}level: error{"}"}
             storage: {"{"}filesystem: {"{"}rootdirectory: {_folder}/data{"}"}{"}"}
             http: {"{"}addr: "{Host}"{"}"}
             auth: {"{"}htpasswd: {"{"}realm: test, path: {_folder}/htpasswd{"}"}{"}"}
-            """);
+            """
+        );
         _http = new HttpClient { BaseAddress = new Uri($"http://{Host}/") };
         _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue(
-            "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{UserName}:{Password}")));
+            "Basic",
+            Convert.ToBase64String(Encoding.UTF8.GetBytes($"{UserName}:{Password}"))
+        );
         _process = Process.Start(
             new ProcessStartInfo("docker-registry", ["serve", Path.Combine(_folder, "config.yml")])
             {
                 RedirectStandardError = true,
                 RedirectStandardOutput = true,
-            })
-            ?? throw new InvalidOperationException("docker-registry did not start.");
+            }
+        ) ?? throw new InvalidOperationException("docker-registry did not start.");
         // Unread pipes fill up and stop it.
         _process.ErrorDataReceived += (_, _) => { };
         _process.OutputDataReceived += (_, _) => { };
@@ -60,7 +65,11 @@ internal sealed class LocalRegistry : IAsyncDisposable
 
     public static async Task<LocalRegistry> StartAsync(CancellationToken ct)
     {
-        if (!(Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(f => File.Exists(Path.Combine(f, "docker-registry"))))
+        if (
+            !(Environment.GetEnvironmentVariable("PATH") ?? "")
+                .Split(':')
+                .Any(f => File.Exists(Path.Combine(f, "docker-registry")))
+        )
             throw new InvalidOperationException("docker-registry is not in PATH: apt-get install docker-registry.");
 
         var registry = new LocalRegistry(FreePort());
@@ -85,18 +94,26 @@ internal sealed class LocalRegistry : IAsyncDisposable
         }
 
         var config = Encoding.UTF8.GetBytes(
-            $$$"""{"architecture":"amd64","os":"linux","config":{"Cmd":["sh"]},"rootfs":{"type":"layers","diff_ids":[{{{string.Join(",", layers.Select(l => $"\"{l.DiffId}\""))}}}]}}""");
+            $$$"""{"architecture":"amd64","os":"linux","config":{"Cmd":["sh"]},"rootfs":{"type":"layers","diff_ids":[{{{string.Join(",", layers.Select(l => $"\"{l.DiffId}\""))}}}]}}"""
+        );
         foreach (var layer in layers)
             await UploadAsync(repository, layer.Packed, ct);
         await UploadAsync(repository, config, ct);
 
         const string Type = "application/vnd.docker.distribution.manifest.v2+json";
-        var manifest = Encoding.UTF8.GetBytes($$"""
+        var manifest = Encoding.UTF8.GetBytes(
+            $$"""
             {"schemaVersion":2,"mediaType":"{{Type}}",
-             "config":{"mediaType":"application/vnd.docker.container.image.v1+json","size":{{config.Length}},"digest":"{{Digest(config)}}"},
+             "config":{"mediaType":"application/vnd.docker.container.image.v1+json","size":{{config.Length}},"digest":"{{Digest(
+                config
+            )}}"},
              "layers":[{{string.Join(",", layers.Select(l => l.Json))}}]}
-            """);
-        using var content = new ByteArrayContent(manifest) { Headers = { ContentType = new MediaTypeHeaderValue(Type) } };
+            """
+        );
+        using var content = new ByteArrayContent(manifest)
+        {
+            Headers = { ContentType = new MediaTypeHeaderValue(Type) },
+        };
         using var response = await _http.PutAsync($"v2/{repository}/manifests/{tag}", content, ct);
         response.EnsureSuccessStatusCode();
         return Digest(manifest);
@@ -126,7 +143,10 @@ internal sealed class LocalRegistry : IAsyncDisposable
         await using (var writer = new TarWriter(tar, leaveOpen: true))
         {
             await using var content = new MemoryStream(RandomNumberGenerator.GetBytes(bytes));
-            await writer.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, "ballast") { DataStream = content }, ct);
+            await writer.WriteEntryAsync(
+                new PaxTarEntry(TarEntryType.RegularFile, "ballast") { DataStream = content },
+                ct
+            );
         }
 
         tar.Position = 0;
@@ -144,7 +164,8 @@ internal sealed class LocalRegistry : IAsyncDisposable
     {
         using var begun = await _http.PostAsync($"v2/{repository}/blobs/uploads/", content: null, ct);
         begun.EnsureSuccessStatusCode();
-        var place = begun.Headers.Location?.ToString() ?? throw new InvalidDataException("The registry gave no upload address.");
+        var place = begun.Headers.Location?.ToString()
+            ?? throw new InvalidDataException("The registry gave no upload address.");
         using var content = new ByteArrayContent(blob);
         using var done = await _http.PutAsync($"{place}&digest={Uri.EscapeDataString(Digest(blob))}", content, ct);
         done.EnsureSuccessStatusCode();

@@ -22,7 +22,9 @@ internal sealed class NetworkLab : IAsyncDisposable
 
     public string Suffix => _name.Replace("gantry-lab-", "lab_", StringComparison.Ordinal);
 
-    /// <summary>The host's end of the veth: an address of the host that is neither loopback nor a container bridge.</summary>
+    /// <summary>
+    /// The host's end of the veth: an address of the host that is neither loopback nor a container bridge.
+    /// </summary>
     public IPAddress HostAddress { get; private set; } = IPAddress.None;
 
     public IPAddress ClientAddress { get; private set; } = IPAddress.None;
@@ -53,12 +55,40 @@ internal sealed class NetworkLab : IAsyncDisposable
     }
 
     /// <returns>The container's name.</returns>
-    public async Task<string> RunAsync(string network, string name, string script, CancellationToken ct, params string[] options)
+    public async Task<string> RunAsync(
+        string network,
+        string name,
+        string script,
+        CancellationToken ct,
+        params string[] options
+    )
     {
         var container = $"{_name}-{name}";
         _containers.Add(container);
-        await HostTool.RunAsync(ct, ["docker", "run", "-d", "--init", "--pull", "never", "--label", _name, "--name", container,
-            "--hostname", name, "--network", network, .. options, Image, "sh", "-c", script]);
+        await HostTool.RunAsync(
+            ct,
+            [
+                "docker",
+                "run",
+                "-d",
+                "--init",
+                "--pull",
+                "never",
+                "--label",
+                _name,
+                "--name",
+                container,
+                "--hostname",
+                name,
+                "--network",
+                network,
+                .. options,
+                Image,
+                "sh",
+                "-c",
+                script,
+            ]
+        );
         return container;
     }
 
@@ -71,18 +101,32 @@ internal sealed class NetworkLab : IAsyncDisposable
             name,
             $"mkdir -p /www/cgi-bin && printf '{WhoScript}' > /www/cgi-bin/who && chmod +x /www/cgi-bin/who && exec httpd -f -p 0.0.0.0:80 -h /www",
             ct,
-            options);
+            options
+        );
         var address = await GetAddressAsync(container, network, ct);
         await Eventually.HoldsAsync(
-            async () => (await GetFromHostAsync($"http://{address}/cgi-bin/who", ct)).StartsWith(name, StringComparison.Ordinal),
+            async () =>
+                (await GetFromHostAsync($"http://{address}/cgi-bin/who", ct)).StartsWith(
+                    name,
+                    StringComparison.Ordinal
+                ),
             $"{name} answers on {address}",
-            ct);
+            ct
+        );
         return address;
     }
 
     public static async Task<IPAddress> GetAddressAsync(string container, string network, CancellationToken ct) =>
-        IPAddress.Parse(await HostTool.RunAsync(ct, "docker", "inspect", "-f",
-            $"{{{{(index .NetworkSettings.Networks \"{network}\").IPAddress}}}}", container));
+        IPAddress.Parse(
+            await HostTool.RunAsync(
+                ct,
+                "docker",
+                "inspect",
+                "-f",
+                $"{{{{(index .NetworkSettings.Networks \"{network}\").IPAddress}}}}",
+                container
+            )
+        );
 
     public async Task AddClientAsync(CancellationToken ct)
     {
@@ -91,7 +135,20 @@ internal sealed class NetworkLab : IAsyncDisposable
         var (hostEnd, clientEnd) = ($"gl{_name[^8..]}h", $"gl{_name[^8..]}c");
         _hasClient = true;
         await HostTool.RunAsync(ct, "ip", "netns", "add", _name);
-        await HostTool.RunAsync(ct, "ip", "link", "add", hostEnd, "type", "veth", "peer", "name", clientEnd, "netns", _name);
+        await HostTool.RunAsync(
+            ct,
+            "ip",
+            "link",
+            "add",
+            hostEnd,
+            "type",
+            "veth",
+            "peer",
+            "name",
+            clientEnd,
+            "netns",
+            _name
+        );
         await HostTool.RunAsync(ct, "ip", "addr", "add", $"{HostAddress}/25", "dev", hostEnd);
         await HostTool.RunAsync(ct, "ip", "link", "set", hostEnd, "up");
         await HostTool.RunAsync(ct, "ip", "-n", _name, "addr", "add", $"{ClientAddress}/25", "dev", clientEnd);
@@ -136,7 +193,11 @@ internal sealed class NetworkLab : IAsyncDisposable
             ConnectCallback = async (context, connectCt) =>
             {
                 var socket = open();
-                await socket.ConnectAsync(IPAddress.Parse(context.DnsEndPoint.Host), context.DnsEndPoint.Port, connectCt);
+                await socket.ConnectAsync(
+                    IPAddress.Parse(context.DnsEndPoint.Host),
+                    context.DnsEndPoint.Port,
+                    connectCt
+                );
                 return new NetworkStream(socket, ownsSocket: true);
             },
         };

@@ -12,7 +12,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.DockerTests.Testing;
 
-/// <summary>A worker's tasks on the real engine, under a cluster id of their own. Disposing it removes them all.</summary>
+/// <summary>
+/// A worker's tasks on the real engine, under a cluster id of their own. Disposing it removes them all.
+/// </summary>
 internal sealed class RealWorker : IAsyncDisposable
 {
     private readonly IEngine _engine;
@@ -24,13 +26,33 @@ internal sealed class RealWorker : IAsyncDisposable
         _engine = engine;
         Pulled = new PulledImages([], _ => { });
         var images = new NodeImagePuller(
-            engine, loginFor ?? ((_, _) => Task.FromResult<EngineRegistryAuth?>(null)),
-            new ImageTransferClient(engine, _ => throw new WorkerConnectionException("There is no manager."), Path.GetTempPath(), TimeProvider.System), Pulled, TimeProvider.System, NullLogger<NodeImagePuller>.Instance);
+            engine,
+            loginFor ?? ((_, _) => Task.FromResult<EngineRegistryAuth?>(null)),
+            new ImageTransferClient(
+                engine,
+                _ => throw new WorkerConnectionException("There is no manager."),
+                Path.GetTempPath(),
+                TimeProvider.System
+            ),
+            Pulled,
+            TimeProvider.System,
+            NullLogger<NodeImagePuller>.Instance
+        );
         Node = new TaskRunnerContext(
-            engine, _cluster, images, new NodeNetworkProvisioner(engine, _cluster, UsedSubnetDetector.GetInterfaceRanges, _ => { }), new NodeVolumeProvisioner(engine, _cluster),
-            new ProbeRunner(engine, TimeProvider.System), new TaskStatusOutbox(), new ContainerStartLimiter(4), new WorkerIdentity(_ids.CreateNodeId(), "here", "127.0.0.1"))
+            engine,
+            _cluster,
+            images,
+            new NodeNetworkProvisioner(engine, _cluster, UsedSubnetDetector.GetInterfaceRanges, _ => { }),
+            new NodeVolumeProvisioner(engine, _cluster),
+            new ProbeRunner(engine, TimeProvider.System),
+            new TaskStatusOutbox(),
+            new ContainerStartLimiter(4),
+            new WorkerIdentity(_ids.CreateNodeId(), "here", "127.0.0.1")
+        )
         {
-            Files = new TaskSecretFiles($"/run/gantry/files/{_cluster}", (_, _, _, _) => Task.FromResult<SecretValue?>(null)),
+            Files = new TaskSecretFiles($"/run/gantry/files/{_cluster}", (_, _, _, _) =>
+                Task.FromResult<SecretValue?>(null)
+            ),
         };
         Tasks = new NodeTaskReconciler(Node, _ => { }, TimeProvider.System, NullLogger<NodeTaskReconciler>.Instance);
     }
@@ -41,8 +63,20 @@ internal sealed class RealWorker : IAsyncDisposable
 
     public NodeTaskReconciler Tasks { get; }
 
-    public AssignedTask NewTask(ContainerSpec spec) => new(
-        _ids.CreateTaskId(), _cluster, "web", _ids.CreateServiceId(), Slot: 1, Revision: 1, "hash", spec.Image, spec, DesiredTaskState.Running, TaskState.Assigned);
+    public AssignedTask NewTask(ContainerSpec spec) =>
+        new(
+            _ids.CreateTaskId(),
+            _cluster,
+            "web",
+            _ids.CreateServiceId(),
+            Slot: 1,
+            Revision: 1,
+            "hash",
+            spec.Image,
+            spec,
+            DesiredTaskState.Running,
+            TaskState.Assigned
+        );
 
     /// <summary>Returns when the task runs.</summary>
     public async Task<AssignedTask> RunAsync(string script, CancellationToken ct, bool tty = false)
@@ -54,27 +88,39 @@ internal sealed class RealWorker : IAsyncDisposable
 
     public async Task RunAsync(AssignedTask task, CancellationToken ct)
     {
-        await Tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(new Assignments(Term: 1, Version: 1, IsFull: true, [task], [])), ct);
+        await Tasks.PostAsync(
+            new NodeTaskReconcilerMessage.AssignmentsReceived(
+                new Assignments(Term: 1, Version: 1, IsFull: true, [task], [])
+            ),
+            ct
+        );
         await Tasks.StartAsync(ct);
         await Eventually.HoldsAsync(
-            () => Task.FromResult(FindStatus(task) is { State: >= TaskState.Running }), $"the task runs; it says {FindStatus(task)}", ct);
+            () => Task.FromResult(FindStatus(task) is { State: >= TaskState.Running }),
+            $"the task runs; it says {FindStatus(task)}",
+            ct
+        );
     }
 
-    public ObservedTaskStatus? FindStatus(AssignedTask task) => Node.Outbox.TakePending().Reports.FirstOrDefault(r => r.Id == task.Id)?.Observed;
+    public ObservedTaskStatus? FindStatus(AssignedTask task) =>
+        Node.Outbox.TakePending().Reports.FirstOrDefault(r => r.Id == task.Id)?.Observed;
 
     // PID 1 has no default signal actions, so a shell ignores TERM and each stop would take its whole grace.
-    public static ContainerSpec Shell(string script) => new(LocalEngine.Busybox)
-    {
-        Command = ["sh", "-c", script],
-        StopSignal = "SIGKILL",
-    };
+    public static ContainerSpec Shell(string script) =>
+        new(LocalEngine.Busybox) { Command = ["sh", "-c", script], StopSignal = "SIGKILL" };
 
     public async ValueTask DisposeAsync()
     {
         await Tasks.StopAsync(CancellationToken.None);
         Tasks.Dispose();
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        foreach (var container in await _engine.Containers.ListAsync(EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={_cluster}"), all: true, timeoutCts.Token))
+        foreach (
+            var container in await _engine.Containers.ListAsync(
+                EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={_cluster}"),
+                all: true,
+                timeoutCts.Token
+            )
+        )
             await _engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, timeoutCts.Token);
         await Node.Networks.RemoveUnusedAsync(new HashSet<string>(), timeoutCts.Token);
         Node.Networks.Dispose();

@@ -20,7 +20,12 @@ internal sealed class UdpResponder : IAsyncDisposable
 
     public IPEndPoint EndPoint => (IPEndPoint)_socket.LocalEndPoint!;
 
-    public static async Task<UdpResponder> StartAsync(string container, IPAddress address, string name, CancellationToken ct)
+    public static async Task<UdpResponder> StartAsync(
+        string container,
+        IPAddress address,
+        string name,
+        CancellationToken ct
+    )
     {
         var pid = await HostTool.RunAsync(ct, "docker", "inspect", "-f", "{{.State.Pid}}", container);
         var socket = NetworkNamespace.Open($"/proc/{pid}/ns/net", SocketType.Dgram, ProtocolType.Udp);
@@ -42,8 +47,17 @@ internal sealed class UdpResponder : IAsyncDisposable
         while (true)
         {
             var from = await _socket.ReceiveFromAsync(
-                buffer, SocketFlags.None, new IPEndPoint(IPAddress.Any, 0), _stop.Token);
-            await _socket.SendToAsync(Encoding.ASCII.GetBytes(name), SocketFlags.None, from.RemoteEndPoint, _stop.Token);
+                buffer,
+                SocketFlags.None,
+                new IPEndPoint(IPAddress.Any, 0),
+                _stop.Token
+            );
+            await _socket.SendToAsync(
+                Encoding.ASCII.GetBytes(name),
+                SocketFlags.None,
+                from.RemoteEndPoint,
+                _stop.Token
+            );
         }
     }
 }

@@ -15,20 +15,29 @@ public sealed class CaCommandTests
     public async Task Rotating_waits_and_says_who_is_missing_until_every_node_has_followed()
     {
         await using var server = new ScriptedServer();
-        server.Json(Rotate, Under(0, "n1", "n2"), ApiJsonContext.Default.CaItem)
+        server
+            .Json(Rotate, Under(0, "n1", "n2"), ApiJsonContext.Default.CaItem)
             .Json("GET /v1/ca", Under(1, "n2"), ApiJsonContext.Default.CaItem)
             .Json("GET /v1/ca", Over, ApiJsonContext.Default.CaItem);
 
         var result = await RunAdvancingClockAsync(new CliRun(server), "ca", "rotate");
 
-        Assert.Equal((0, "0 of 2 nodes use the new CA, not updated yet: n1, n2\n1 of 2 nodes use the new CA, not updated yet: n2\nCA rotated: bbbb\n"), (result.ExitCode, result.Out));
+        Assert.Equal(
+            (
+                0,
+                "0 of 2 nodes use the new CA, not updated yet: n1, n2\n1 of 2 nodes use the new CA, not updated yet: n2\nCA rotated: bbbb\n"
+            ),
+            (result.ExitCode, result.Out)
+        );
     }
 
     [Fact]
     public async Task At_its_deadline_it_names_who_is_missing_and_how_to_end_it()
     {
         await using var server = new ScriptedServer();
-        server.Json(Rotate, Under(1, "n2"), ApiJsonContext.Default.CaItem).Json("GET /v1/ca", Under(1, "n2"), ApiJsonContext.Default.CaItem);
+        server
+            .Json(Rotate, Under(1, "n2"), ApiJsonContext.Default.CaItem)
+            .Json("GET /v1/ca", Under(1, "n2"), ApiJsonContext.Default.CaItem);
 
         var result = await RunAdvancingClockAsync(new CliRun(server), "ca", "rotate", "--timeout", "90s");
 
@@ -40,7 +49,8 @@ public sealed class CaCommandTests
             hint: To keep waiting, run gantry ca rotate. To finish without these nodes, run gantry ca rotate --finish.
 
             """,
-            result.Error);
+            result.Error
+        );
     }
 
     [Theory]
@@ -56,7 +66,10 @@ public sealed class CaCommandTests
 
         Assert.Matches(values, result.Out);
         Wording.Check(result.Out);
-        Assert.Equal($"{{\"finish\":{(line.Contains("--finish", StringComparison.Ordinal) ? "true" : "false")}}}", Assert.Single(server.Requests).Body);
+        Assert.Equal(
+            $"{{\"finish\":{(line.Contains("--finish", StringComparison.Ordinal) ? "true" : "false")}}}",
+            Assert.Single(server.Requests).Body
+        );
     }
 
     [Fact]
@@ -78,12 +91,29 @@ public sealed class CaCommandTests
             n2            down
 
             """,
-            result.Out);
+            result.Out
+        );
     }
 
-    private static CaItem Under(int following, params string[] missing) => new("bbbb", Until, new CaRotationItem(
-        "aaaa", Canned.Now.AddMinutes(-2), "ana", IsFinishing: false, following,
-        [.. missing.Select(name => new CaRotationPendingNode(NodeId.Parse("nnnnnnnnnnnnnnnn"), name, NodeState.Down))]));
+    private static CaItem Under(int following, params string[] missing) =>
+        new(
+            "bbbb",
+            Until,
+            new CaRotationItem(
+                "aaaa",
+                Canned.Now.AddMinutes(-2),
+                "ana",
+                IsFinishing: false,
+                following,
+                [
+                    .. missing.Select(name => new CaRotationPendingNode(
+                        NodeId.Parse("nnnnnnnnnnnnnnnn"),
+                        name,
+                        NodeState.Down
+                    )),
+                ]
+            )
+        );
 
     // Each look at the server is due in half a second of the test's clock.
     private static async Task<CliResult> RunAdvancingClockAsync(CliRun run, params string[] line)

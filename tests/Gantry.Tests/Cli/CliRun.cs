@@ -45,14 +45,16 @@ internal sealed class CliRun
         return new CliResult(code, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()));
     }
 
-    public CliEnvironment CreateEnvironment(Stream output, Stream error) => new(
-        _variables.GetValueOrDefault,
-        () => WorkingDirectory,
-        new MemoryStream(Encoding.UTF8.GetBytes(Input)),
-        output,
-        error,
-        IsTerminal,
-        IsTerminal,
-        () => 80,
-        Clock ?? Time);
+    public CliEnvironment CreateEnvironment(Stream output, Stream error) =>
+        new(
+            _variables.GetValueOrDefault,
+            () => WorkingDirectory,
+            new MemoryStream(Encoding.UTF8.GetBytes(Input)),
+            output,
+            error,
+            IsTerminal,
+            IsTerminal,
+            () => 80,
+            Clock ?? Time
+        );
 }

@@ -25,8 +25,16 @@ public sealed class ClosedOutputTests
         await using var server = new ScriptedServer();
         server.On("GET /v1/stacks", async (_, stream, ct) =>
         {
-            var list = System.Text.Json.JsonSerializer.Serialize(Canned.List(Canned.Stack("shop")), ApiJsonContext.Default.ListResponseStackItem);
-            await stream.WriteAsync(System.Text.Encoding.UTF8.GetBytes($"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\nevent: list\ndata: {list}\n\n"), ct);
+            var list = System.Text.Json.JsonSerializer.Serialize(
+                Canned.List(Canned.Stack("shop")),
+                ApiJsonContext.Default.ListResponseStackItem
+            );
+            await stream.WriteAsync(
+                System.Text.Encoding.UTF8.GetBytes(
+                    $"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\nevent: list\ndata: {list}\n\n"
+                ),
+                ct
+            );
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct);
         });
 
@@ -35,14 +43,20 @@ public sealed class ClosedOutputTests
     }
 
     [Fact]
-    public async Task A_full_disk_is_an_error() => Assert.Equal(
-        (1, "error: Cannot write the output: No space left on device.\n"),
-        await RunAsync(Nowhere, "$G --help >/dev/full", keepsError: true));
+    public async Task A_full_disk_is_an_error() =>
+        Assert.Equal(
+            (1, "error: Cannot write the output: No space left on device.\n"),
+            await RunAsync(Nowhere, "$G --help >/dev/full", keepsError: true)
+        );
 
     /// <param name="script">Of bash: <c>$G</c> is gantry, and <c>$w</c> a pipe whose reader has ended.</param>
     private static async Task<(int Code, string Error)> RunAsync(string host, string script, bool keepsError)
     {
-        var start = new ProcessStartInfo("bash", ["-c", $"exec {{w}}> >(exec true); wait $!; {script}"]) { RedirectStandardError = true, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("bash", ["-c", $"exec {{w}}> >(exec true); wait $!; {script}"])
+        {
+            RedirectStandardError = true,
+            RedirectStandardOutput = true,
+        };
         start.Environment["G"] = Path.Combine(AppContext.BaseDirectory, "gantry");
         start.Environment["GANTRY_HOST"] = host;
         using var process = Process.Start(start)!;

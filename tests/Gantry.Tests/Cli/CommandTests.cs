@@ -31,10 +31,22 @@ public sealed class CommandTests
     [InlineData("task logs shop_web.1", "GET /v1/tasks/shop_web.1/logs")]
     [InlineData("task logs shop_web.1 --until 10m", "GET /v1/tasks/shop_web.1/logs?until=" + TenMinutesAgo)]
     [InlineData("task exec shop_web.1 ls", "GET /v1/tasks/shop_web.1/exec")]
-    [InlineData("node update n1 --label-add a=b --label-rm c", "POST /v1/nodes/n1/update", """{"availability":null,"labelAdd":{"a":"b"},"labelRemove":["c"]}""")]
+    [InlineData(
+        "node update n1 --label-add a=b --label-rm c",
+        "POST /v1/nodes/n1/update",
+        """{"availability":null,"labelAdd":{"a":"b"},"labelRemove":["c"]}"""
+    )]
     [InlineData("node update n1 --availability drain --dry-run", "POST /v1/nodes/n1/update?dryRun=true")]
-    [InlineData("node label n1 zone=eu note=a- old-", "POST /v1/nodes/n1/update", """{"availability":null,"labelAdd":{"note":"a-","zone":"eu"},"labelRemove":["old"]}""")]
-    [InlineData("node label n1 zone- --dry-run", "POST /v1/nodes/n1/update?dryRun=true", """{"availability":null,"labelAdd":null,"labelRemove":["zone"]}""")]
+    [InlineData(
+        "node label n1 zone=eu note=a- old-",
+        "POST /v1/nodes/n1/update",
+        """{"availability":null,"labelAdd":{"note":"a-","zone":"eu"},"labelRemove":["old"]}"""
+    )]
+    [InlineData(
+        "node label n1 zone- --dry-run",
+        "POST /v1/nodes/n1/update?dryRun=true",
+        """{"availability":null,"labelAdd":null,"labelRemove":["zone"]}"""
+    )]
     [InlineData("node cordon n1", "POST /v1/nodes/n1/update", "\"availability\":\"pause\"")]
     [InlineData("node uncordon n1 --dry-run", "POST /v1/nodes/n1/update?dryRun=true", "\"availability\":\"active\"")]
     [InlineData("node ps n1", "GET /v1/tasks?node=n1&previous=true")]
@@ -47,21 +59,48 @@ public sealed class CommandTests
     [InlineData("node declare-lost n1", "POST /v1/nodes/n1/declare-lost")]
     [InlineData("node declare-lost n1 --dry-run", "POST /v1/nodes/n1/declare-lost?dryRun=true")]
     [InlineData("node token create", "POST /v1/join-tokens", """{"role":"worker","lifeSeconds":3600,"uses":1}""")]
-    [InlineData("node token create --ttl 2d --uses 5 --dry-run", "POST /v1/join-tokens?dryRun=true", """{"role":"worker","lifeSeconds":172800,"uses":5}""")]
+    [InlineData(
+        "node token create --ttl 2d --uses 5 --dry-run",
+        "POST /v1/join-tokens?dryRun=true",
+        """{"role":"worker","lifeSeconds":172800,"uses":5}"""
+    )]
     [InlineData("node token ls", "GET /v1/join-tokens")]
     [InlineData("node token revoke abc", "DELETE /v1/join-tokens/abc")]
     [InlineData("rebalance", "POST /v1/rebalance", """{"moves":5,"perService":1}""")]
-    [InlineData("rebalance --moves 9 --per-service 2 --dry-run", "POST /v1/rebalance?dryRun=true", """{"moves":9,"perService":2}""")]
+    [InlineData(
+        "rebalance --moves 9 --per-service 2 --dry-run",
+        "POST /v1/rebalance?dryRun=true",
+        """{"moves":9,"perService":2}"""
+    )]
     [InlineData("registry rm r.example --dry-run", "DELETE /v1/registries/r.example?dryRun=true")]
     [InlineData("cluster inspect", "GET /v1/cluster")]
-    [InlineData("cluster update --strategy roundrobin", "POST /v1/cluster/update", """{"strategy":"roundRobin","addressPool":null,""")]
-    [InlineData("cluster update --heartbeat 500ms --down-after 1m", "POST /v1/cluster/update", "\"heartbeatEvery\":\"00:00:00.5000000\",\"suspectAfter\":null,\"downAfter\":\"00:01:00\"")]
+    [InlineData(
+        "cluster update --strategy roundrobin",
+        "POST /v1/cluster/update",
+        """{"strategy":"roundRobin","addressPool":null,"""
+    )]
+    [InlineData(
+        "cluster update --heartbeat 500ms --down-after 1m",
+        "POST /v1/cluster/update",
+        "\"heartbeatEvery\":\"00:00:00.5000000\",\"suspectAfter\":null,\"downAfter\":\"00:01:00\""
+    )]
     [InlineData("cluster update --rebalance auto", "POST /v1/cluster/update", "\"rebalance\":\"auto\"")]
-    [InlineData("cluster update --node-certificate-life 12h", "POST /v1/cluster/update", "\"nodeCertificateLife\":\"12:00:00\"")]
+    [InlineData(
+        "cluster update --node-certificate-life 12h",
+        "POST /v1/cluster/update",
+        "\"nodeCertificateLife\":\"12:00:00\""
+    )]
     [InlineData("ca inspect", "GET /v1/ca")]
     [InlineData("ca rotate -d", "POST /v1/ca/rotate", """{"finish":false}""")]
-    [InlineData("cluster update --address-pool 10.0.0.0/9 --dry-run", "POST /v1/cluster/update?dryRun=true", "10.0.0.0/9")]
-    [InlineData("events --since 10m --until 5m --stack shop --limit 3", $"GET /v1/events?since={TenMinutesAgo}&until={FiveMinutesAgo}&stack=shop&limit=3")]
+    [InlineData(
+        "cluster update --address-pool 10.0.0.0/9 --dry-run",
+        "POST /v1/cluster/update?dryRun=true",
+        "10.0.0.0/9"
+    )]
+    [InlineData(
+        "events --since 10m --until 5m --stack shop --limit 3",
+        $"GET /v1/events?since={TenMinutesAgo}&until={FiveMinutesAgo}&stack=shop&limit=3"
+    )]
     [InlineData("top --service web", "GET /v1/usage/tasks?service=web")]
     [InlineData("top shop", "GET /v1/usage/tasks?stack=shop")]
     [InlineData("ps --node n1", "GET /v1/tasks?node=n1")]
@@ -118,7 +157,9 @@ public sealed class CommandTests
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
 
-        var result = await new CliRun(server).RunAsync([.. line.Split(' ').Select(word => word.Replace('\u00a0', ' '))]);
+        var result = await new CliRun(server).RunAsync([
+            .. line.Split(' ').Select(word => word.Replace('\u00a0', ' ')),
+        ]);
 
         Assert.Equal((2, ""), (result.ExitCode, result.Out));
         Assert.Empty(server.Requests);
@@ -144,11 +185,24 @@ public sealed class CommandTests
     public async Task The_form_that_is_asked_for_is_all_that_is_printed(string line, string begin)
     {
         await using var server = new ScriptedServer();
-        server.Json("POST /v1/services/web/scale", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse)
+        server
+            .Json("POST /v1/services/web/scale", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse)
             .Json("POST /v1/services/web/restart", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse)
-            .Json("GET /v1/system", new ServerStatus("1.2.3", "c", "node-1", "1.7", Canned.Now, "20.10", "sqlite", []), ApiJsonContext.Default.ServerStatus)
-            .Json("GET /v1/services/web/explanation", new Explanation("shop_web", "running", "All is well.", [], [], [], null), ApiJsonContext.Default.Explanation)
-            .Json("GET /v1/cluster", new ClusterItem("c1", Gantry.Model.Services.SchedulingStrategy.Spread, "10.0.0.0/8", 1, [], Canned.Now), ApiJsonContext.Default.ClusterItem)
+            .Json(
+                "GET /v1/system",
+                new ServerStatus("1.2.3", "c", "node-1", "1.7", Canned.Now, "20.10", "sqlite", []),
+                ApiJsonContext.Default.ServerStatus
+            )
+            .Json(
+                "GET /v1/services/web/explanation",
+                new Explanation("shop_web", "running", "All is well.", [], [], [], null),
+                ApiJsonContext.Default.Explanation
+            )
+            .Json(
+                "GET /v1/cluster",
+                new ClusterItem("c1", Gantry.Model.Services.SchedulingStrategy.Spread, "10.0.0.0/8", 1, [], Canned.Now),
+                ApiJsonContext.Default.ClusterItem
+            )
             .Json("PUT /v1/stacks/shop?dryRun=true", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse);
         await server.WriteComposeAsync();
 
@@ -163,11 +217,21 @@ public sealed class CommandTests
     public async Task A_stack_that_is_stopped_already_is_not_called_up_to_date()
     {
         await using var server = new ScriptedServer();
-        server.Json("POST /v1/stacks/shop/stop", Canned.Answer() with { Warnings = ["Stack 'shop' is already stopped."] }, ApiJsonContext.Default.StackChangeResponse);
+        server.Json(
+            "POST /v1/stacks/shop/stop",
+            Canned.Answer() with
+            {
+                Warnings = ["Stack 'shop' is already stopped."],
+            },
+            ApiJsonContext.Default.StackChangeResponse
+        );
 
         var result = await new CliRun(server).RunAsync("stack", "stop", "shop");
 
-        Assert.Equal((0, "", "warning: Stack 'shop' is already stopped.\n"), (result.ExitCode, result.Out, result.Error));
+        Assert.Equal(
+            (0, "", "warning: Stack 'shop' is already stopped.\n"),
+            (result.ExitCode, result.Out, result.Error)
+        );
     }
 
     [Fact]
@@ -176,12 +240,22 @@ public sealed class CommandTests
         await using var server = new ScriptedServer();
         server.Events(
             "GET /v1/registries",
-            """event: list""" + "\n" + """data: {"items":[{"host":"a.example","username":"ana","updatedAt":"2030-01-01T00:00:00+00:00"}],"revision":"1.7"}""" + "\n\n",
-            """event: change""" + "\n" + """data: {"type":"put","id":"b.example","revision":"1.8","item":{"host":"b.example","username":"bob","updatedAt":"2030-01-01T00:00:00+00:00"}}""" + "\n\n");
+            """event: list"""
+                + "\n"
+                + """data: {"items":[{"host":"a.example","username":"ana","updatedAt":"2030-01-01T00:00:00+00:00"}],"revision":"1.7"}"""
+                + "\n\n",
+            """event: change"""
+                + "\n"
+                + """data: {"type":"put","id":"b.example","revision":"1.8","item":{"host":"b.example","username":"bob","updatedAt":"2030-01-01T00:00:00+00:00"}}"""
+                + "\n\n"
+        );
         var run = new CliRun(server);
 
         Assert.Equal("a.example\nb.example\n", (await run.RunAsync("registry", "ls", "--watch", "-q")).Out);
-        Assert.EndsWith("---\nhost: b.example\nusername: bob\nupdatedAt: \"2030-01-01T00:00:00+00:00\"\n", (await run.RunAsync("registry", "ls", "--watch", "-o", "yaml")).Out);
+        Assert.EndsWith(
+            "---\nhost: b.example\nusername: bob\nupdatedAt: \"2030-01-01T00:00:00+00:00\"\n",
+            (await run.RunAsync("registry", "ls", "--watch", "-o", "yaml")).Out
+        );
     }
 
     [Theory]
@@ -190,7 +264,11 @@ public sealed class CommandTests
     public async Task Ids_are_shortened_unless_they_must_not_be(string option, string expected)
     {
         await using var server = new ScriptedServer();
-        server.Json("GET /v1/tasks", Canned.List(Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.Zero)), ApiJsonContext.Default.ListResponseTaskItem);
+        server.Json(
+            "GET /v1/tasks",
+            Canned.List(Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.Zero)),
+            ApiJsonContext.Default.ListResponseTaskItem
+        );
 
         var result = await new CliRun(server).RunAsync($"ps{option}".Split(' '));
 
@@ -235,7 +313,10 @@ public sealed class CommandTests
         await run.RunAsync("context", "add", "second", "--address", "unix:///b");
         await run.RunAsync("context", "add", "third", "--address", "unix:///c", "--use");
 
-        Assert.Equal(["first", "second", "third *"], (await run.RunAsync("context", "ls", "--format", "{{.Name}}")).Out.TrimEnd('\n').Split('\n'));
+        Assert.Equal(
+            ["first", "second", "third *"],
+            (await run.RunAsync("context", "ls", "--format", "{{.Name}}")).Out.TrimEnd('\n').Split('\n')
+        );
     }
 
     [Theory]

@@ -24,9 +24,12 @@ public sealed class CompletionTests
     {
         using var folder = new TempFolder();
         var path = folder.Write("script", CompletionScripts.Read("bash"));
-        const string session = "gantry() { printf '%s\\n' \"got:$*\"; }; source \"$0\"; COMP_WORDS=(gantry stack r); COMP_CWORD=2; _gantry; echo \"${COMPREPLY[0]}\"";
+        const string session =
+            "gantry() { printf '%s\\n' \"got:$*\"; }; source \"$0\"; COMP_WORDS=(gantry stack r); COMP_CWORD=2; _gantry; echo \"${COMPREPLY[0]}\"";
 
-        using var process = Process.Start(new ProcessStartInfo("bash", ["-c", session, path]) { RedirectStandardOutput = true })!;
+        using var process = Process.Start(
+            new ProcessStartInfo("bash", ["-c", session, path]) { RedirectStandardOutput = true }
+        )!;
         var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal("got:__complete -- stack r\n", output);
@@ -44,7 +47,11 @@ public sealed class CompletionTests
     public async Task Names_are_those_of_now_and_are_kept_for_two_seconds()
     {
         await using var server = new ScriptedServer();
-        server.Json("GET /v1/stacks", Canned.List(Canned.Stack("shop"), Canned.Stack("blog")), ApiJsonContext.Default.ListResponseStackItem);
+        server.Json(
+            "GET /v1/stacks",
+            Canned.List(Canned.Stack("shop"), Canned.Stack("blog")),
+            ApiJsonContext.Default.ListResponseStackItem
+        );
         var run = new CliRun(server);
 
         var all = await run.RunAsync("__complete", "--", "stack", "ps", "");
@@ -90,9 +97,12 @@ public sealed class CompletionTests
         await using var server = new ScriptedServer();
         foreach (var other in (string[])["stacks", "services", "tasks", "nodes", "registries", "deployments"])
         {
-            server.Json($"GET /v1/{other}", other == kind
-                ? $$"""{"items":[{"{{member}}":"shop_web","more":[]},{"{{member}}":"shop_db"}],"revision":"1.7"}"""
-                : """{"items":[],"revision":"1.7"}""");
+            server.Json(
+                $"GET /v1/{other}",
+                other == kind
+                    ? $$"""{"items":[{"{{member}}":"shop_web","more":[]},{"{{member}}":"shop_db"}],"revision":"1.7"}"""
+                    : """{"items":[],"revision":"1.7"}"""
+            );
         }
 
         var result = await new CliRun(server).RunAsync(["__complete", "--", .. line.Split(' ')]);
@@ -131,7 +141,13 @@ public sealed class CompletionTests
     [Fact]
     public async Task A_server_that_is_not_there_costs_an_empty_list()
     {
-        var result = await new CliRun { ["GANTRY_HOST"] = "unix:///nowhere/x.sock" }.RunAsync("__complete", "--", "stack", "ps", "");
+        var result = await new CliRun { ["GANTRY_HOST"] = "unix:///nowhere/x.sock" }.RunAsync(
+            "__complete",
+            "--",
+            "stack",
+            "ps",
+            ""
+        );
 
         Assert.Equal((0, "", ""), (result.ExitCode, result.Out, result.Error));
     }

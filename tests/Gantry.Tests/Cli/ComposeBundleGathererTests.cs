@@ -14,17 +14,32 @@ public sealed class ComposeBundleGathererTests : IDisposable
     [Fact]
     public async Task Takes_the_files_that_the_text_names_and_the_variables_that_they_name()
     {
-        _project.Write("compose.yaml", "services: {web: {image: 'x:${TAG}', env_file: 'conf/${TAG}.env', environment: [PASSED]}}");
+        _project.Write(
+            "compose.yaml",
+            "services: {web: {image: 'x:${TAG}', env_file: 'conf/${TAG}.env', environment: [PASSED]}}"
+        );
         _project.Write("compose.override.yaml", "services: {web: {hostname: h}}");
         _project.Write("conf/2.env", "A=${FROM_ENV_FILE}\n");
         _project.Write(".env", "TAG=1\nUNUSED=x\n");
-        var run = new CliRun(home: _project.Path) { ["TAG"] = "2", ["PASSED"] = "p", ["FROM_ENV_FILE"] = "f", ["SECRET"] = "s" };
+        var run = new CliRun(home: _project.Path)
+        {
+            ["TAG"] = "2",
+            ["PASSED"] = "p",
+            ["FROM_ENV_FILE"] = "f",
+            ["SECRET"] = "s",
+        };
 
         var gathered = await GatherAsync(run, new([], [], [], "shop", null, false));
 
-        Assert.Equal(["compose.yaml", "compose.override.yaml"], gathered.Bundle.ComposeFiles.Select(f => Path.GetFileName(f.Path)));
+        Assert.Equal(
+            ["compose.yaml", "compose.override.yaml"],
+            gathered.Bundle.ComposeFiles.Select(f => Path.GetFileName(f.Path))
+        );
         Assert.Equal(["conf/2.env"], gathered.Bundle.Files.Select(f => f.Path));
-        Assert.Equal(["FROM_ENV_FILE=f", "PASSED=p", "TAG=2"], gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}").Order());
+        Assert.Equal(
+            ["FROM_ENV_FILE=f", "PASSED=p", "TAG=2"],
+            gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}").Order()
+        );
         Assert.IsType<ComposeReadResult.ValidStack>(gathered.Reading);
     }
 
@@ -37,22 +52,43 @@ public sealed class ComposeBundleGathererTests : IDisposable
         var gathered = await GatherAsync(new CliRun(home: _project.Path), new([], [], [], "shop", null, false));
 
         var stack = Assert.IsType<ComposeReadResult.ValidStack>(gathered.Reading).Stack;
-        Assert.Equal(Path.Combine(_project.Path, ".meet/web"), Assert.Single(stack.Services[0].Container.Mounts).Source);
+        Assert.Equal(
+            Path.Combine(_project.Path, ".meet/web"),
+            Assert.Single(stack.Services[0].Container.Mounts).Source
+        );
     }
 
     [Fact]
     public async Task Takes_what_files_of_extends_name_in_turn()
     {
         _project.Write("compose.yaml", "services: {web: {extends: {file: 'base/${KIND}.yaml', service: web}}}");
-        _project.Write("base/app.yaml", "services: {web: {env_file: app.env, environment: [PASSED], extends: {file: deep/root.yaml, service: web}}}");
+        _project.Write(
+            "base/app.yaml",
+            "services: {web: {env_file: app.env, environment: [PASSED], extends: {file: deep/root.yaml, service: web}}}"
+        );
         _project.Write("base/app.env", "A=${FROM_ENV_FILE}\n");
-        _project.Write("base/deep/root.yaml", "services: {web: {image: 'x:${TAG}', extends: {file: ../app.yaml, service: other}}, other: {image: y}}");
-        var run = new CliRun(home: _project.Path) { ["KIND"] = "app", ["TAG"] = "2", ["PASSED"] = "p", ["FROM_ENV_FILE"] = "f" };
+        _project.Write(
+            "base/deep/root.yaml",
+            "services: {web: {image: 'x:${TAG}', extends: {file: ../app.yaml, service: other}}, other: {image: y}}"
+        );
+        var run = new CliRun(home: _project.Path)
+        {
+            ["KIND"] = "app",
+            ["TAG"] = "2",
+            ["PASSED"] = "p",
+            ["FROM_ENV_FILE"] = "f",
+        };
 
         var gathered = await GatherAsync(run, new([], [], [], "shop", null, false));
 
-        Assert.Equal(["base/app.yaml", "base/app.env", "base/deep/root.yaml"], gathered.Bundle.Files.Select(f => f.Path));
-        Assert.Equal(["FROM_ENV_FILE=f", "KIND=app", "PASSED=p", "TAG=2"], gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}").Order());
+        Assert.Equal(
+            ["base/app.yaml", "base/app.env", "base/deep/root.yaml"],
+            gathered.Bundle.Files.Select(f => f.Path)
+        );
+        Assert.Equal(
+            ["FROM_ENV_FILE=f", "KIND=app", "PASSED=p", "TAG=2"],
+            gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}").Order()
+        );
     }
 
     [Fact]
@@ -62,29 +98,55 @@ public sealed class ComposeBundleGathererTests : IDisposable
         _project.Write(".env", "PART=app\nOWN=o\n");
         _project.Write("own.yaml", "services: {own: {image: 'x:${OWN}'}}");
         _project.Write("app/.env", "NEXT=deep\nTAG=${FROM_ENV_FILE}\nPART=other\n");
-        _project.Write("app/app.yaml", "include: [{path: '${NEXT}/next.yaml', env_file: more.env}]\nservices: {app: {image: 'x:${TAG}', env_file: '${PART}.env'}}");
+        _project.Write(
+            "app/app.yaml",
+            "include: [{path: '${NEXT}/next.yaml', env_file: more.env}]\nservices: {app: {image: 'x:${TAG}', env_file: '${PART}.env'}}"
+        );
         _project.Write("app/app.env", "A=1\n");
         _project.Write("app/more.env", "LABELS=l\n");
-        _project.Write("app/deep/next.yaml", "include: [../app.yaml]\nservices: {next: {image: y, label_file: '${LABELS}.txt'}}");
+        _project.Write(
+            "app/deep/next.yaml",
+            "include: [../app.yaml]\nservices: {next: {image: y, label_file: '${LABELS}.txt'}}"
+        );
         _project.Write("app/deep/l.txt", "l=${FROM_LABEL_FILE}\n");
         var run = new CliRun(home: _project.Path) { ["FROM_ENV_FILE"] = "f", ["FROM_LABEL_FILE"] = "l" };
 
         var gathered = await GatherAsync(run, new([], [], [], "shop", null, false));
 
         Assert.Equal(
-            ["app/.env", "app/app.yaml", "app/app.env", "app/more.env", "app/deep/next.yaml", "app/deep/l.txt", "own.yaml"],
-            gathered.Bundle.Files.Select(f => f.Path));
-        Assert.Equal(["FROM_ENV_FILE=f", "OWN=o", "PART=app"], gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}").Order());
-        Assert.Contains(((ComposeReadResult.ValidationFailure)gathered.Reading).Problems, p => p.Code == "include_cycle");
+            [
+                "app/.env",
+                "app/app.yaml",
+                "app/app.env",
+                "app/more.env",
+                "app/deep/next.yaml",
+                "app/deep/l.txt",
+                "own.yaml",
+            ],
+            gathered.Bundle.Files.Select(f => f.Path)
+        );
+        Assert.Equal(
+            ["FROM_ENV_FILE=f", "OWN=o", "PART=app"],
+            gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}").Order()
+        );
+        Assert.Contains(((ComposeReadResult.ValidationFailure)gathered.Reading).Problems, p =>
+            p.Code == "include_cycle"
+        );
     }
 
     [Fact]
     public async Task Takes_the_seccomp_profiles_that_services_name()
     {
-        _project.Write("compose.yaml", "services: {web: {image: x, security_opt: ['seccomp=${KIND}.json', 'apparmor=mine', 'seccomp:unconfined']}}");
+        _project.Write(
+            "compose.yaml",
+            "services: {web: {image: x, security_opt: ['seccomp=${KIND}.json', 'apparmor=mine', 'seccomp:unconfined']}}"
+        );
         _project.Write("strict.json", "{}");
 
-        var gathered = await GatherAsync(new CliRun(home: _project.Path) { ["KIND"] = "strict" }, new([], [], [], "shop", null, false));
+        var gathered = await GatherAsync(
+            new CliRun(home: _project.Path) { ["KIND"] = "strict" },
+            new([], [], [], "shop", null, false)
+        );
 
         Assert.Equal(["strict.json"], gathered.Bundle.Files.Select(f => f.Path));
         Assert.IsType<ComposeReadResult.ValidStack>(gathered.Reading);
@@ -110,7 +172,9 @@ public sealed class ComposeBundleGathererTests : IDisposable
         _project.Write("nested.yaml", "include: [folder/outside.yaml]");
         _project.Write("compose.yaml", text);
 
-        var error = await Assert.ThrowsAsync<CliException>(() => GatherAsync(new CliRun(home: _project.Path), new([], [], [], "shop", null, false)));
+        var error = await Assert.ThrowsAsync<CliException>(() =>
+            GatherAsync(new CliRun(home: _project.Path), new([], [], [], "shop", null, false))
+        );
 
         Assert.EndsWith($"which is outside the project directory {_project.Path}.", error.Message);
     }
@@ -123,7 +187,10 @@ public sealed class ComposeBundleGathererTests : IDisposable
         _project.Write("a.env", "TAG=2\n");
         _project.Write("b.env", "TAG=3\n");
 
-        var gathered = await GatherAsync(new CliRun(home: _project.Path), new([], ["a.env", "b.env"], [], "shop", null, false));
+        var gathered = await GatherAsync(
+            new CliRun(home: _project.Path),
+            new([], ["a.env", "b.env"], [], "shop", null, false)
+        );
 
         Assert.Equal(["TAG=3"], gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}"));
     }
@@ -139,8 +206,18 @@ public sealed class ComposeBundleGathererTests : IDisposable
 
         var fromDotenv = await GatherAsync(new CliRun(home: _project.Path), new([], [], [], null, null, false));
         var fromVariable = await GatherAsync(
-            new CliRun(home: _project.Path) { ["COMPOSE_FILE"] = "two.yaml;a/one.yaml", ["COMPOSE_PATH_SEPARATOR"] = ";", ["COMPOSE_PROJECT_NAME"] = "" }, new([], [], ["p"], null, null, false));
-        var specified = await GatherAsync(new CliRun(home: _project.Path) { ["COMPOSE_FILE"] = "none.yaml" }, new(["two.yaml"], [], [], "s", null, false));
+            new CliRun(home: _project.Path)
+            {
+                ["COMPOSE_FILE"] = "two.yaml;a/one.yaml",
+                ["COMPOSE_PATH_SEPARATOR"] = ";",
+                ["COMPOSE_PROJECT_NAME"] = "",
+            },
+            new([], [], ["p"], null, null, false)
+        );
+        var specified = await GatherAsync(
+            new CliRun(home: _project.Path) { ["COMPOSE_FILE"] = "none.yaml" },
+            new(["two.yaml"], [], [], "s", null, false)
+        );
 
         Assert.Equal(["a/one.yaml", "two.yaml"], fromDotenv.Bundle.ComposeFiles.Select(f => f.Path));
         Assert.Equal(("a", $"{_project.Path}/a"), (fromDotenv.StackName, fromDotenv.Bundle.ProjectDirectory));
@@ -170,7 +247,11 @@ public sealed class ComposeBundleGathererTests : IDisposable
             var run = new CliRun(home: _project.Path);
             foreach (var (name, value) in variables)
                 run[name] = value;
-            return ((ComposeReadResult.ValidStack)(await GatherAsync(run, new([], envFiles, [], "s", null, false))).Reading).Stack.Services.Single().Container.Image;
+            return (
+                (ComposeReadResult.ValidStack)(await GatherAsync(run, new([], envFiles, [], "s", null, false))).Reading
+            )
+                .Stack.Services.Single()
+                .Container.Image;
         }
     }
 
@@ -186,7 +267,12 @@ public sealed class ComposeBundleGathererTests : IDisposable
         _project.Write("compose.override.yml", "services: {web: {hostname: i}}");
         _project.Write("elsewhere/deep/file", "");
 
-        var result = await new CliRun(home: _project.Path) { WorkingDirectory = "/" }.RunAsync("stack", "config", "--project-directory", $"{_project.Path}/elsewhere/deep");
+        var result = await new CliRun(home: _project.Path) { WorkingDirectory = "/" }.RunAsync(
+            "stack",
+            "config",
+            "--project-directory",
+            $"{_project.Path}/elsewhere/deep"
+        );
 
         Assert.Equal(0, result.ExitCode);
         Assert.Contains("image: x\n", result.Out);
@@ -199,7 +285,11 @@ public sealed class ComposeBundleGathererTests : IDisposable
     [InlineData("given", "given", null)]
     [InlineData(null, "from-env", "from-env")]
     [InlineData(null, "from-file", null)]
-    public async Task The_stack_is_named_by_the_command_line_the_environment_or_the_file(string? given, string expected, string? variable)
+    public async Task The_stack_is_named_by_the_command_line_the_environment_or_the_file(
+        string? given,
+        string expected,
+        string? variable
+    )
     {
         _project.Write("compose.yaml", "name: from-file\nservices: {web: {image: x}}");
         var run = new CliRun(home: _project.Path);
@@ -241,8 +331,13 @@ public sealed class ComposeBundleGathererTests : IDisposable
         File.CreateSymbolicLink(Path.Combine(_project.Path, "folder"), elsewhere.Path);
         _project.Write("compose.yaml", $"services: {{web: {{image: x, env_file: '{path}'}}}}");
 
-        var error = await Assert.ThrowsAsync<CliException>(() => GatherAsync(new CliRun(home: _project.Path), new([], [], [], "shop", null, false)));
-        var allowed = await GatherAsync(new CliRun(home: _project.Path), new([], [], [], "shop", null, AllowsOutside: true));
+        var error = await Assert.ThrowsAsync<CliException>(() =>
+            GatherAsync(new CliRun(home: _project.Path), new([], [], [], "shop", null, false))
+        );
+        var allowed = await GatherAsync(
+            new CliRun(home: _project.Path),
+            new([], [], [], "shop", null, AllowsOutside: true)
+        );
 
         Assert.Matches($"{Regex.Escape(path)}.* outside .*{Regex.Escape(_project.Path)}", error.Message);
         Assert.Equal(path != "../outside.env", allowed.Bundle.Files.Count == 1);
@@ -278,9 +373,18 @@ public sealed class ComposeBundleGathererTests : IDisposable
     [Fact]
     public async Task A_missing_file_is_a_usage_error() =>
         Assert.Equal(
-            (2, $"error: The compose file nope.yaml does not exist.\nhint: The file was expected at {_project.Path}/nope.yaml.\n"),
-            await new CliRun(home: _project.Path).RunAsync("validate", "-f", "nope.yaml") is var r ? (r.ExitCode, r.Error) : default);
+            (
+                2,
+                $"error: The compose file nope.yaml does not exist.\nhint: The file was expected at {_project.Path}/nope.yaml.\n"
+            ),
+            await new CliRun(home: _project.Path).RunAsync("validate", "-f", "nope.yaml") is var r
+                ? (r.ExitCode, r.Error)
+                : default
+        );
 
     private static Task<GatheredComposeBundle> GatherAsync(CliRun run, ComposeFileOptions source) =>
-        new ComposeBundleGatherer(run.CreateEnvironment(Stream.Null, Stream.Null)).GatherAsync(source, TestContext.Current.CancellationToken);
+        new ComposeBundleGatherer(run.CreateEnvironment(Stream.Null, Stream.Null)).GatherAsync(
+            source,
+            TestContext.Current.CancellationToken
+        );
 }

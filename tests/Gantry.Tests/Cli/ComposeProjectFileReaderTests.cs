@@ -16,7 +16,13 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
 
         var result = await new CliRun(home: _project.Path).RunAsync("stack", "config", "--allow-outside");
 
-        Assert.Equal((7, "error: The env file /dev/zero is larger than 16 MiB.\nhint: Check that you specified the right file.\n"), (result.ExitCode, result.Error));
+        Assert.Equal(
+            (
+                7,
+                "error: The env file /dev/zero is larger than 16 MiB.\nhint: Check that you specified the right file.\n"
+            ),
+            (result.ExitCode, result.Error)
+        );
     }
 
     [Fact]
@@ -28,10 +34,16 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
         using (var created = Process.Start("mkfifo", pipe))
             await created.WaitForExitAsync(interrupt.Token);
 
-        var running = Task.Run(() => new CliRun(home: _project.Path).RunAsync(interrupt.Token, "stack", "config"), TestContext.Current.CancellationToken);
+        var running = Task.Run(
+            () => new CliRun(home: _project.Path).RunAsync(interrupt.Token, "stack", "config"),
+            TestContext.Current.CancellationToken
+        );
         await interrupt.CancelAsync();
 
-        Assert.Equal(130, (await running.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken)).ExitCode);
+        Assert.Equal(
+            130,
+            (await running.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken)).ExitCode
+        );
 
         // Whoever still waits in the system's call goes on.
         await using var writer = new FileStream(pipe, FileMode.Open, FileAccess.ReadWrite);
@@ -45,7 +57,10 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
         using (var created = Process.Start("mkfifo", pipe))
             await created.WaitForExitAsync(TestContext.Current.CancellationToken);
 
-        var running = Task.Run(() => new CliRun(home: _project.Path).RunAsync("stack", "config"), TestContext.Current.CancellationToken);
+        var running = Task.Run(
+            () => new CliRun(home: _project.Path).RunAsync("stack", "config"),
+            TestContext.Current.CancellationToken
+        );
         await File.WriteAllTextAsync(pipe, "A=from the pipe\n", TestContext.Current.CancellationToken);
 
         Assert.Contains("A: from the pipe", (await running).Out, StringComparison.Ordinal);
@@ -57,7 +72,11 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
     [InlineData("repo/.git", "../.git/common.env", 7)]
     [InlineData("repo/app/.git", "../common.env", 7)]
     [InlineData(".git", "../common.env", 7)]
-    public async Task An_env_file_may_be_anywhere_in_the_repository_unless_that_is_the_home_directory(string git, string file, int exitCode)
+    public async Task An_env_file_may_be_anywhere_in_the_repository_unless_that_is_the_home_directory(
+        string git,
+        string file,
+        int exitCode
+    )
     {
         foreach (var folder in (string[])[".", "repo", git])
             _project.Write($"{folder}/common.env", "A=b\n");

@@ -11,7 +11,9 @@ public sealed class ConfigTests : IDisposable
 
     public ConfigTests()
     {
-        _project.Write("compose.yaml", """
+        _project.Write(
+            "compose.yaml",
+            """
             name: shop
             include: ['${PARTS}/db.yaml']
             services:
@@ -27,8 +29,12 @@ public sealed class ConfigTests : IDisposable
               debug: {image: busybox, profiles: [dev, test], scale: '${SCALE:-2}'}
             networks: {front: , unused: }
             volumes: {logs: , files: }
-            """);
-        _project.Write("parts/db.yaml", "services: {db: {image: 'postgres:${DB_TAG}', volumes: ['./init:/init:ro', '${SEED}:/seed']}}");
+            """
+        );
+        _project.Write(
+            "parts/db.yaml",
+            "services: {db: {image: 'postgres:${DB_TAG}', volumes: ['./init:/init:ro', '${SEED}:/seed']}}"
+        );
         _project.Write("parts/.env", "DB_TAG=17\n");
         _project.Write(".env", "PARTS=parts\nPORT=8080\nWHO=you\nSEED=/seed\n");
     }
@@ -39,14 +45,42 @@ public sealed class ConfigTests : IDisposable
     public async Task Prints_as_the_golden_file_shows()
     {
         var reported = new StringBuilder();
-        foreach (var line in new[] { "", "-o json", "--no-interpolate", "--services", "--profile dev --services", "--images", "--volumes", "--networks", "--profiles", "--environment", "--hash *", "--hash web,db", "--hash web,nobody", "-q" })
+        foreach (
+            var line in new[]
+            {
+                "",
+                "-o json",
+                "--no-interpolate",
+                "--services",
+                "--profile dev --services",
+                "--images",
+                "--volumes",
+                "--networks",
+                "--profiles",
+                "--environment",
+                "--hash *",
+                "--hash web,db",
+                "--hash web,nobody",
+                "-q",
+            }
+        )
         {
             var result = await RunAsync(line);
-            reported.Append($"$ gantry stack config {line}".TrimEnd()).Append('\n').Append(result.Out).Append(result.Error).Append(result.ExitCode == 0 ? "" : $"[{result.ExitCode}]\n").Append('\n');
+            reported
+                .Append($"$ gantry stack config {line}".TrimEnd())
+                .Append('\n')
+                .Append(result.Out)
+                .Append(result.Error)
+                .Append(result.ExitCode == 0 ? "" : $"[{result.ExitCode}]\n")
+                .Append('\n');
         }
 
         // The paths of bind mounts are in the hashes.
-        var text = Regex.Replace(reported.ToString().Replace(_project.Path, "/project", StringComparison.Ordinal), "\\b[0-9a-f]{64}\\b", "HASH");
+        var text = Regex.Replace(
+            reported.ToString().Replace(_project.Path, "/project", StringComparison.Ordinal),
+            "\\b[0-9a-f]{64}\\b",
+            "HASH"
+        );
         await ExpectAsync("config.txt", text);
     }
 
@@ -76,7 +110,13 @@ public sealed class ConfigTests : IDisposable
         var result = await RunAsync(line);
 
         Assert.Equal((line.Contains("none", StringComparison.Ordinal) ? 1 : 2, ""), (result.ExitCode, result.Out));
-        Assert.StartsWith(error, result.Error.Split('\n').SkipWhile(l => !l.StartsWith("error: ", StringComparison.Ordinal)).Aggregate("", (a, b) => $"{a}{b}\n"));
+        Assert.StartsWith(
+            error,
+            result
+                .Error.Split('\n')
+                .SkipWhile(l => !l.StartsWith("error: ", StringComparison.Ordinal))
+                .Aggregate("", (a, b) => $"{a}{b}\n")
+        );
     }
 
     [Theory]
@@ -88,13 +128,19 @@ public sealed class ConfigTests : IDisposable
         var result = await RunAsync(line);
 
         Assert.Equal((0, ""), (result.ExitCode, result.Out));
-        Assert.StartsWith(beginning, await File.ReadAllTextAsync(Path.Combine(_project.Path, "out.yaml"), TestContext.Current.CancellationToken));
+        Assert.StartsWith(
+            beginning,
+            await File.ReadAllTextAsync(Path.Combine(_project.Path, "out.yaml"), TestContext.Current.CancellationToken)
+        );
     }
 
     [Fact]
     public async Task Without_interpolation_a_required_variable_may_be_missing_and_the_output_means_the_same()
     {
-        _project.Write("compose.yaml", "name: shop\nservices: {web: {image: 'x:${TAG:?give one}', env_file: ['${A}.env', b.env], ports: ['${P:-1}:2', '3:4']}}");
+        _project.Write(
+            "compose.yaml",
+            "name: shop\nservices: {web: {image: 'x:${TAG:?give one}', env_file: ['${A}.env', b.env], ports: ['${P:-1}:2', '3:4']}}"
+        );
         _project.Write("a.env", "V=1\n");
         _project.Write("b.env", "V=2\n");
         var run = new CliRun(home: _project.Path) { ["A"] = "a" };
@@ -112,7 +158,11 @@ public sealed class ConfigTests : IDisposable
     }
 
     private Task<CliResult> RunAsync(string line) =>
-        new CliRun(home: _project.Path).RunAsync(["stack", "config", .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
+        new CliRun(home: _project.Path).RunAsync([
+            "stack",
+            "config",
+            .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+        ]);
 
     private static async Task ExpectAsync(string file, string reported, [CallerFilePath] string here = "")
     {

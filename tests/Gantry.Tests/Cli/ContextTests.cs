@@ -16,7 +16,19 @@ public sealed class ContextTests
         var run = new CliRun(home: home.Path);
 
         await run.RunAsync("context", "add", "local", "--host", "unix:///run/x.sock");
-        await run.RunAsync("context", "add", "far", "--address", "https://a.example", "--address", "https://b.example:4001", "--token-file", "token", "--ca", "ca.pem");
+        await run.RunAsync(
+            "context",
+            "add",
+            "far",
+            "--address",
+            "https://a.example",
+            "--address",
+            "https://b.example:4001",
+            "--token-file",
+            "token",
+            "--ca",
+            "ca.pem"
+        );
         await run.RunAsync("context", "use", "far");
         var list = await run.RunAsync("context", "ls");
         var removed = await run.RunAsync("context", "rm", "local");
@@ -29,7 +41,8 @@ public sealed class ContextTests
             far *   https://a.example:4000, https://b.example:4001   yes     yes
 
             """,
-            list.Out);
+            list.Out
+        );
         Assert.Equal((0, 9), (removed.ExitCode, missing.ExitCode));
     }
 
@@ -53,7 +66,10 @@ public sealed class ContextTests
     {
         using var home = new TempFolder();
         var file = new CliContextFile(Path.Combine(home.Path, "a", "config.yaml"));
-        var contexts = new CliContextFileContent("far", [new("local", ["unix:///x"]), new("far", ["https://a:1"], "t\"o#k: en", Authority)]);
+        var contexts = new CliContextFileContent(
+            "far",
+            [new("local", ["unix:///x"]), new("far", ["https://a:1"], "t\"o#k: en", Authority)]
+        );
 
         file.Save(contexts);
         file.Save(contexts);
@@ -72,7 +88,11 @@ public sealed class ContextTests
         var ours = new CliContextFileEntry("host", ["https://a:1"], "first", "ours");
         var theirs = new CliContextFileEntry("host", ["https://b:1"], "theirs", "theirs");
 
-        var contexts = CliContextFileContent.Empty.WithCluster(ours).WithCluster(theirs).WithCluster(ours with { Token = "second" }).WithCluster(theirs with { Token = "newer" });
+        var contexts = CliContextFileContent
+            .Empty.WithCluster(ours)
+            .WithCluster(theirs)
+            .WithCluster(ours with { Token = "second" })
+            .WithCluster(theirs with { Token = "newer" });
 
         Assert.Equal([("host", "second"), ("host-2", "newer")], contexts.Contexts.Select(c => (c.Name, c.Token)));
     }
@@ -80,7 +100,9 @@ public sealed class ContextTests
     [Fact]
     public void A_line_that_is_not_understood_is_named()
     {
-        var error = Assert.Throws<CliException>(() => CliContextFileSerializer.Parse("current: x\nbroken\n", "config.yaml"));
+        var error = Assert.Throws<CliException>(() =>
+            CliContextFileSerializer.Parse("current: x\nbroken\n", "config.yaml")
+        );
 
         Assert.Equal("config.yaml:2: cannot parse this line.", error.Message);
     }
@@ -96,7 +118,9 @@ public sealed class ContextTests
     {
         using var home = new TempFolder();
         var variables = new Dictionary<string, string> { ["HOME"] = home.Path };
-        CliContextFile.FromEnvironment(variables.GetValueOrDefault).Save(new CliContextFileContent(null, [new("far", ["https://a.example"], "known")]));
+        CliContextFile
+            .FromEnvironment(variables.GetValueOrDefault)
+            .Save(new CliContextFileContent(null, [new("far", ["https://a.example"], "known")]));
 
         var target = ApiClientConfigurationResolver.Resolve(host, context, variables.GetValueOrDefault);
 
@@ -108,6 +132,8 @@ public sealed class ContextTests
     {
         var variables = new Dictionary<string, string> { ["GANTRY_TOKEN"] = "a\r\nX: y", ["HOME"] = "/nowhere" };
 
-        Assert.Throws<CliException>(() => ApiClientConfigurationResolver.Resolve("https://a", null, variables.GetValueOrDefault));
+        Assert.Throws<CliException>(() =>
+            ApiClientConfigurationResolver.Resolve("https://a", null, variables.GetValueOrDefault)
+        );
     }
 }

@@ -19,7 +19,8 @@ public sealed class DeployTests
             Watch,
             Canned.ChangeEvent(Canned.Progress(DeploymentState.Running, 1, "waits for health"), 1),
             Canned.ChangeEvent(Canned.Progress(DeploymentState.Running, 1, "waits for health"), 2),
-            Canned.ChangeEvent(Canned.Progress(DeploymentState.Succeeded, 3), 3));
+            Canned.ChangeEvent(Canned.Progress(DeploymentState.Succeeded, 3), 3)
+        );
 
         var result = await new CliRun(server).RunAsync("deploy", "shop");
 
@@ -30,7 +31,8 @@ public sealed class DeployTests
             2030-01-01T00:00:00Z shop deployed in 4.2s
 
             """,
-            result.Out);
+            result.Out
+        );
         Assert.Equal((0, ""), (result.ExitCode, result.Error));
     }
 
@@ -44,7 +46,8 @@ public sealed class DeployTests
         server.Events(
             Watch,
             Canned.ChangeEvent(Canned.Progress(DeploymentState.Running, 1) with { EngineWarnings = [LeftOut] }, 1),
-            Canned.ChangeEvent(Canned.Progress(end, 3) with { EngineWarnings = [LeftOut] }, 2));
+            Canned.ChangeEvent(Canned.Progress(end, 3) with { EngineWarnings = [LeftOut] }, 2)
+        );
 
         var result = await new CliRun(server).RunAsync("deploy", "shop");
 
@@ -60,14 +63,16 @@ public sealed class DeployTests
         server.Events(
             Watch,
             Canned.ChangeEvent(Canned.Progress(DeploymentState.Running, 1, "waits for health"), 1),
-            Canned.ChangeEvent(Canned.Progress(DeploymentState.Succeeded, 3), 2));
+            Canned.ChangeEvent(Canned.Progress(DeploymentState.Succeeded, 3), 2)
+        );
 
         var result = await new CliRun(server) { IsTerminal = true, ["NO_COLOR"] = "1" }.RunAsync("deploy", "shop");
 
         Assert.Equal(
-            "\r\e[2Kweb  1/3 [======>             ] in progress\n\r\e[2K  waits for health\n\r\e[2K0.0s\n\e[J" +
-            "\e[3A\r\e[2Kweb  3/3 [====================] done\n\r\e[2Kshop deployed in 4.2s\n\e[J",
-            result.Out);
+            "\r\e[2Kweb  1/3 [======>             ] in progress\n\r\e[2K  waits for health\n\r\e[2K0.0s\n\e[J"
+                + "\e[3A\r\e[2Kweb  3/3 [====================] done\n\r\e[2Kshop deployed in 4.2s\n\e[J",
+            result.Out
+        );
     }
 
     [Fact]
@@ -76,7 +81,8 @@ public sealed class DeployTests
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
         var run = new CliRun(server) { Clock = new EagerTime(TimeSpan.FromSeconds(2)) };
         var first = Canned.ChangeEvent(Canned.Progress(DeploymentState.Running, 1), 1);
-        server.Raw(Watch, $"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nContent-Length: 100000\r\n\r\n{first}")
+        server
+            .Raw(Watch, $"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nContent-Length: 100000\r\n\r\n{first}")
             .Events(Watch, Canned.ChangeEvent(Canned.Progress(DeploymentState.Succeeded, 3), 2));
 
         var result = await run.RunAsync("deploy", "shop");
@@ -89,7 +95,10 @@ public sealed class DeployTests
     public async Task A_failed_deployment_ends_with_4_and_its_reason()
     {
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
-        server.Events(Watch, Canned.ChangeEvent(Canned.Progress(DeploymentState.Failed, 0, "exit code 1", "web.1 ended."), 1));
+        server.Events(
+            Watch,
+            Canned.ChangeEvent(Canned.Progress(DeploymentState.Failed, 0, "exit code 1", "web.1 ended."), 1)
+        );
 
         var result = await new CliRun(server).RunAsync("deploy", "shop", "--progress", "none");
 
@@ -100,7 +109,8 @@ public sealed class DeployTests
             error: Deployment of shop failed: web.1 ended.
 
             """,
-            result.Error);
+            result.Error
+        );
         Assert.Equal(4, result.ExitCode);
     }
 
@@ -118,11 +128,16 @@ public sealed class DeployTests
     [InlineData("pending", TaskState.Pending, 5, TaskStatusMessages.NoNodeYet)]
     [InlineData("pending", TaskState.Pending, 6)]
     public async Task Waiting_too_long_ends_with_5_or_with_6_when_a_task_fits_nowhere(
-        string word, TaskState state, int code, string message = "no node fits")
+        string word,
+        TaskState state,
+        int code,
+        string message = "no node fits"
+    )
     {
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
         var task = Canned.Task('a', 1, word, state, TimeSpan.Zero, message) with { Node = null };
-        server.On(Watch, OneEventAndSilence)
+        server
+            .On(Watch, OneEventAndSilence)
             .Json("GET /v1/tasks?stack=shop", Canned.List(task), ApiJsonContext.Default.ListResponseTaskItem);
         var run = new CliRun(server);
 
@@ -146,7 +161,10 @@ public sealed class DeployTests
         await interrupt.CancelAsync();
         var result = await running;
 
-        Assert.Equal((130, "The deployment continues. Follow it with: gantry deployment watch dddddddd\n"), (result.ExitCode, result.Error));
+        Assert.Equal(
+            (130, "The deployment continues. Follow it with: gantry deployment watch dddddddd\n"),
+            (result.ExitCode, result.Error)
+        );
     }
 
     [Fact]
@@ -157,7 +175,10 @@ public sealed class DeployTests
         var result = await new CliRun(server).RunAsync("deploy", "shop");
 
         Assert.Equal((2, ""), (result.ExitCode, result.Out));
-        Assert.Equal("error: This deploy removes old. Cannot ask for confirmation without a terminal.\nhint: Confirm with --yes, or keep the services with --prune=false.\n", result.Error);
+        Assert.Equal(
+            "error: This deploy removes old. Cannot ask for confirmation without a terminal.\nhint: Confirm with --yes, or keep the services with --prune=false.\n",
+            result.Error
+        );
         Assert.DoesNotContain(server.Requests, r => r.Call == Put);
     }
 
@@ -217,15 +238,41 @@ public sealed class DeployTests
             "shop",
             4,
             [
-                new("api", PlannedChangeType.Create, [], [new(1, PlannedChangeType.Create, "node-1", null), new(2, PlannedChangeType.Create, null, null, "node-1 has 0.2 of 1 CPU free")]),
+                new(
+                    "api",
+                    PlannedChangeType.Create,
+                    [],
+                    [
+                        new(1, PlannedChangeType.Create, "node-1", null),
+                        new(2, PlannedChangeType.Create, null, null, "node-1 has 0.2 of 1 CPU free"),
+                    ]
+                ),
                 new("cache", PlannedChangeType.None, [], []),
                 new("db", PlannedChangeType.Update, ["ports: 5432 → 5433"], []),
                 new("old", PlannedChangeType.Remove, [], [new(1, PlannedChangeType.Remove, null, "node-1")]),
-                new("web", PlannedChangeType.Replace, ["image: nginx:1 → nginx:2"], [new(1, PlannedChangeType.Replace, "node-2", "node-1")]),
+                new(
+                    "web",
+                    PlannedChangeType.Replace,
+                    ["image: nginx:1 → nginx:2"],
+                    [new(1, PlannedChangeType.Replace, "node-2", "node-1")]
+                ),
             ],
             [new("shop_default", PlannedChangeType.Create)],
-            [new("shop_data", PlannedChangeType.None, "used as it is: it was there before"), new("shop_other", PlannedChangeType.None)]);
-        server.Json(DryRun, new StackChangeResponse(null, "1.7", plan, ["web has one replica and a volume: it is down while it is replaced"]), ApiJsonContext.Default.StackChangeResponse);
+            [
+                new("shop_data", PlannedChangeType.None, "used as it is: it was there before"),
+                new("shop_other", PlannedChangeType.None),
+            ]
+        );
+        server.Json(
+            DryRun,
+            new StackChangeResponse(
+                null,
+                "1.7",
+                plan,
+                ["web has one replica and a volume: it is down while it is replaced"]
+            ),
+            ApiJsonContext.Default.StackChangeResponse
+        );
 
         var result = await new CliRun(server).RunAsync("plan", "shop", "--detailed-exitcode");
 
@@ -248,7 +295,8 @@ public sealed class DeployTests
             Plan: 2 to create, 1 to replace, 1 to update in place, 1 to remove.
 
             """,
-            result.Out);
+            result.Out
+        );
         Assert.Equal(3, result.ExitCode);
     }
 
@@ -256,13 +304,16 @@ public sealed class DeployTests
     {
         var server = new ScriptedServer();
         await server.WriteComposeAsync();
-        return server.Json(DryRun, Canned.Answer(changes), ApiJsonContext.Default.StackChangeResponse)
+        return server
+            .Json(DryRun, Canned.Answer(changes), ApiJsonContext.Default.StackChangeResponse)
             .Json(Put, Canned.Answer(changes), ApiJsonContext.Default.StackChangeResponse);
     }
 
     private static async Task OneEventAndSilence(ReceivedRequest request, Stream stream, CancellationToken ct)
     {
-        var text = "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n" + Canned.ChangeEvent(Canned.Progress(DeploymentState.Running, 1), 1);
+        var text =
+            "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n"
+            + Canned.ChangeEvent(Canned.Progress(DeploymentState.Running, 1), 1);
         await stream.WriteAsync(System.Text.Encoding.UTF8.GetBytes(text), ct);
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct);
     }

@@ -19,7 +19,9 @@ public sealed class DockerLoginReaderTests : IDisposable
     public async Task Reads_logins_for_the_asked_hosts_alone()
     {
         var (hub, other) = (Encode("ana:pa:ss"), Encode("ben:x"));
-        Configure($$$"""{"auths":{"https://index.docker.io/v1/":{"auth":"{{{hub}}}"},"r.example:5000":{"auth":"{{{other}}}"}},"other":1}""");
+        Configure(
+            $$$"""{"auths":{"https://index.docker.io/v1/":{"auth":"{{{hub}}}"},"r.example:5000":{"auth":"{{{other}}}"}},"other":1}"""
+        );
 
         var logins = await FindAsync("docker.io", "unknown.example");
 
@@ -29,13 +31,19 @@ public sealed class DockerLoginReaderTests : IDisposable
     [Fact]
     public async Task Asks_the_credential_helper_of_the_host()
     {
-        Helper("docker-credential-keys", "read server; echo \"{\\\"ServerURL\\\":\\\"$server\\\",\\\"Username\\\":\\\"ana\\\",\\\"Secret\\\":\\\"from $server\\\"}\"");
+        Helper(
+            "docker-credential-keys",
+            "read server; echo \"{\\\"ServerURL\\\":\\\"$server\\\",\\\"Username\\\":\\\"ana\\\",\\\"Secret\\\":\\\"from $server\\\"}\""
+        );
         Helper("docker-credential-tokens", "cat >/dev/null; echo '{\"Username\":\"<token>\",\"Secret\":\"t\"}'");
         Configure("""{"credHelpers":{"t.example":"tokens"},"credsStore":"keys","auths":{"r.example":{}}}""");
 
         var logins = await FindAsync("r.example", "t.example");
 
-        Assert.Equal([new RegistryLogin("r.example", "ana", "from r.example"), new RegistryLogin("t.example", "", "", "t")], logins);
+        Assert.Equal(
+            [new RegistryLogin("r.example", "ana", "from r.example"), new RegistryLogin("t.example", "", "", "t")],
+            logins
+        );
     }
 
     [Fact]
@@ -74,7 +82,10 @@ public sealed class DockerLoginReaderTests : IDisposable
     private Task<IReadOnlyList<RegistryLogin>> FindAsync(params string[] hosts)
     {
         var run = new CliRun(home: _home.Path) { ["PATH"] = $"{_home.Path}/bin:/usr/bin:/bin" };
-        return new DockerLoginReader(run.CreateEnvironment(Stream.Null, _errors)).ReadLoginsAsync(hosts, TestContext.Current.CancellationToken);
+        return new DockerLoginReader(run.CreateEnvironment(Stream.Null, _errors)).ReadLoginsAsync(
+            hosts,
+            TestContext.Current.CancellationToken
+        );
     }
 
     private string Errors() => Encoding.UTF8.GetString(_errors.ToArray());

@@ -4,5 +4,10 @@ namespace Gantry.Tests.Cli;
 internal sealed class EagerTime(TimeSpan longestShortWait) : TimeProvider
 {
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-        System.CreateTimer(callback, state, dueTime <= longestShortWait ? TimeSpan.Zero : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        System.CreateTimer(
+            callback,
+            state,
+            dueTime <= longestShortWait ? TimeSpan.Zero : Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
 }

@@ -50,15 +50,23 @@ public sealed partial class ExitCodeTableTests
 
     [Fact]
     public void No_code_of_the_document_is_without_a_run() =>
-        Assert.Equal(TableRow().Matches(File.ReadAllText(Document())).Select(m => int.Parse(m.Groups[1].Value)), Runs.Select(r => r.Code));
+        Assert.Equal(
+            TableRow().Matches(File.ReadAllText(Document())).Select(m => int.Parse(m.Groups[1].Value)),
+            Runs.Select(r => r.Code)
+        );
 
     private static async Task ScriptAsync(ScriptedServer server, CancellationTokenSource interrupt)
     {
         await WriteAsync("compose.yaml", "services: {web: {image: busybox}}");
         await WriteAsync("bad.yaml", "services: {web: {imag: busybox}}");
         await WriteAsync("data/state.db", "This is no store.");
-        server.Json("POST /v1/services/web/restart", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse)
-            .Json("PUT /v1/stacks/shop?dryRun=true", Canned.Answer(Canned.Change(PlannedChangeType.Create)), ApiJsonContext.Default.StackChangeResponse)
+        server
+            .Json("POST /v1/services/web/restart", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse)
+            .Json(
+                "PUT /v1/stacks/shop?dryRun=true",
+                Canned.Answer(Canned.Change(PlannedChangeType.Create)),
+                ApiJsonContext.Default.StackChangeResponse
+            )
             .Problem("GET /v1/system", 500, "internal", "It is unwell.")
             .Problem("POST /v1/services/busy/restart", 409, "conflict", "Somebody else changes it.")
             .Problem("POST /v1/services/forbidden/restart", 403, "forbidden", "This token only reads.");
@@ -71,7 +79,16 @@ public sealed partial class ExitCodeTableTests
             await interrupt.CancelAsync();
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct);
         });
-        server.Json("GET /v1/tasks?stack=blocked", Canned.List(Canned.Task('a', 1, "pending", TaskState.Pending, TimeSpan.Zero, "no node fits") with { Node = null }), ApiJsonContext.Default.ListResponseTaskItem);
+        server.Json(
+            "GET /v1/tasks?stack=blocked",
+            Canned.List(
+                Canned.Task('a', 1, "pending", TaskState.Pending, TimeSpan.Zero, "no node fits") with
+                {
+                    Node = null,
+                }
+            ),
+            ApiJsonContext.Default.ListResponseTaskItem
+        );
         Exec(1, new ExecControlMessage(Error: "The engine does not answer."));
         Exec(2, new ExecControlMessage(ExitCode: 126));
         Exec(3, new ExecControlMessage(ExitCode: 127));
@@ -85,16 +102,24 @@ public sealed partial class ExitCodeTableTests
 
         void Deployment(string name, char letter, DeploymentState state)
         {
-            var deployment = Canned.Progress(state, 0) with { Id = DeploymentId.Parse(new string(letter, 16)), Stack = name };
+            var deployment = Canned.Progress(state, 0) with
+            {
+                Id = DeploymentId.Parse(new string(letter, 16)),
+                Stack = name,
+            };
             server.Json($"GET /v1/deployments/{name}", deployment, ApiJsonContext.Default.Deployment);
             if (state != DeploymentState.Running)
                 server.Events($"GET /v1/deployments/{deployment.Id}", Canned.ChangeEvent(deployment, 1));
             else if (letter != 'i')
-                server.On($"GET /v1/deployments/{deployment.Id}", (_, _, ct) => Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct));
+                server.On($"GET /v1/deployments/{deployment.Id}", (_, _, ct) =>
+                    Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct)
+                );
         }
 
-        void Exec(int slot, ExecControlMessage end) => server.On($"GET /v1/tasks/shop_web.{slot}/exec", (request, stream, ct) =>
-            ExecPeer.ServeAsync(request, stream, socket => ExecPeer.SendAsync(socket, end, ct), ct));
+        void Exec(int slot, ExecControlMessage end) =>
+            server.On($"GET /v1/tasks/shop_web.{slot}/exec", (request, stream, ct) =>
+                ExecPeer.ServeAsync(request, stream, socket => ExecPeer.SendAsync(socket, end, ct), ct)
+            );
     }
 
     private static string Document([CallerFilePath] string here = "") =>

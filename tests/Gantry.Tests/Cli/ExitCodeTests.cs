@@ -59,8 +59,12 @@ public sealed partial class ExitCodeTests
         var result = await new CliRun(home: home.Path).RunAsync("ps", "--host", $"unix://{home.Path}/x.sock");
 
         Assert.Equal(
-            (11, $"error: No server is listening at unix://{home.Path}/x.sock.\nhint: Start a server with gantry server, or select another one with --host or --context.\n"),
-            (result.ExitCode, result.Error));
+            (
+                11,
+                $"error: No server is listening at unix://{home.Path}/x.sock.\nhint: Start a server with gantry server, or select another one with --host or --context.\n"
+            ),
+            (result.ExitCode, result.Error)
+        );
     }
 
     [Fact]
@@ -81,8 +85,18 @@ public sealed partial class ExitCodeTests
     public async Task Health_and_doctor_tell_of_the_servers_own_checks()
     {
         await using var server = new ScriptedServer();
-        var system = new ServerStatus("1.0.0", "c", "node-1", "1.7", Canned.Now, "20.10", "sqlite", [new("engine", "It does not answer. Start it."), new("store", null, "12 MB")]);
-        server.Json("GET /v1/system", system, ApiJsonContext.Default.ServerStatus)
+        var system = new ServerStatus(
+            "1.0.0",
+            "c",
+            "node-1",
+            "1.7",
+            Canned.Now,
+            "20.10",
+            "sqlite",
+            [new("engine", "It does not answer. Start it."), new("store", null, "12 MB")]
+        );
+        server
+            .Json("GET /v1/system", system, ApiJsonContext.Default.ServerStatus)
             .Json("GET /v1/nodes", Canned.List(Canned.Node("node-1")), ApiJsonContext.Default.ListResponseNodeItem);
         var run = new CliRun(server);
 
@@ -91,13 +105,18 @@ public sealed partial class ExitCodeTests
 
         Assert.Equal((1, "unhealthy: engine: It does not answer. Start it.\n"), (health.ExitCode, health.Out));
         Assert.Equal(1, doctor.ExitCode);
-        Assert.Equal("CHECK    RESULT   DETAIL                          FIX\nengine   FAIL     It does not answer. Start it.\n", doctor.Out);
+        Assert.Equal(
+            "CHECK    RESULT   DETAIL                          FIX\nengine   FAIL     It does not answer. Start it.\n",
+            doctor.Out
+        );
     }
 
     [Fact]
     public void The_documents_table_has_every_code()
     {
-        var constants = typeof(ExitCode).GetFields(BindingFlags.Public | BindingFlags.Static).Select(f => (int)f.GetRawConstantValue()!);
+        var constants = typeof(ExitCode)
+            .GetFields(BindingFlags.Public | BindingFlags.Static)
+            .Select(f => (int)f.GetRawConstantValue()!);
         var documented = TableRow().Matches(File.ReadAllText(Document())).Select(m => int.Parse(m.Groups[1].Value));
 
         Assert.Equal(constants.Order(), documented.Order());

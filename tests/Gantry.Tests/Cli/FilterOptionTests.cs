@@ -8,13 +8,16 @@ namespace Gantry.Tests.Cli;
 /// <summary>What <c>--filter key=value</c> lets through.</summary>
 public sealed class FilterOptionTests
 {
-    private static readonly EventItem OfTask = new("1.7", new ClusterEvent(Canned.Now, "task.failed", "shop_web.1: exit code 1")
-    {
-        Stack = "shop",
-        Service = "web",
-        TaskId = TaskId.Parse("gggggggggggggggg"),
-        NodeId = Canned.Node("node-1").Id,
-    });
+    private static readonly EventItem OfTask = new(
+        "1.7",
+        new ClusterEvent(Canned.Now, "task.failed", "shop_web.1: exit code 1")
+        {
+            Stack = "shop",
+            Service = "web",
+            TaskId = TaskId.Parse("gggggggggggggggg"),
+            NodeId = Canned.Node("node-1").Id,
+        }
+    );
 
     [Theory]
     [InlineData("ps", "stack=shop", true)]
@@ -36,11 +39,20 @@ public sealed class FilterOptionTests
     [InlineData("node ls", "label=zone", true)]
     [InlineData("node ls", "label=zone=north", true)]
     [InlineData("node ls", "label=zone=nor", false)]
-    public async Task Ids_match_by_their_first_letters_names_by_a_part_and_all_else_as_a_whole(string command, string filter, bool isShown)
+    public async Task Ids_match_by_their_first_letters_names_by_a_part_and_all_else_as_a_whole(
+        string command,
+        string filter,
+        bool isShown
+    )
     {
         await using var server = new ScriptedServer();
         var node = Canned.Node("node-1") with { Labels = new Dictionary<string, string> { ["zone"] = "north" } };
-        server.Json("GET /v1/tasks", Canned.List(Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.Zero)), ApiJsonContext.Default.ListResponseTaskItem)
+        server
+            .Json(
+                "GET /v1/tasks",
+                Canned.List(Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.Zero)),
+                ApiJsonContext.Default.ListResponseTaskItem
+            )
             .Json("GET /v1/services", Canned.List(Canned.Service()), ApiJsonContext.Default.ListResponseServiceItem)
             .Json("GET /v1/nodes", Canned.List(node), ApiJsonContext.Default.ListResponseNodeItem);
 
@@ -60,7 +72,10 @@ public sealed class FilterOptionTests
 
         var result = await new CliRun(server).RunAsync("stack", "ls", "--filter", "label=a");
 
-        Assert.Equal((2, "error: --filter label: unknown key.\nhint: Valid keys: name, state.\n"), (result.ExitCode, result.Error));
+        Assert.Equal(
+            (2, "error: --filter label: unknown key.\nhint: Valid keys: name, state.\n"),
+            (result.ExitCode, result.Error)
+        );
     }
 
     [Theory]
@@ -75,7 +90,11 @@ public sealed class FilterOptionTests
         await using var server = new ScriptedServer()
             .Json("GET /v1/nodes", Canned.List(Canned.Node("node-1")), ApiJsonContext.Default.ListResponseNodeItem)
             .Json("GET /v1/tasks?all=true", Canned.List<TaskItem>(), ApiJsonContext.Default.ListResponseTaskItem);
-        server.Json("GET /v1/events?limit=10000", Canned.List(new EventItem("1.6", new ClusterEvent(Canned.Now, "stack.deployed", "It happened.")), OfTask), ApiJsonContext.Default.ListResponseEventItem);
+        server.Json(
+            "GET /v1/events?limit=10000",
+            Canned.List(new EventItem("1.6", new ClusterEvent(Canned.Now, "stack.deployed", "It happened.")), OfTask),
+            ApiJsonContext.Default.ListResponseEventItem
+        );
 
         var result = await new CliRun(server).RunAsync("events", "--filter", filter, "--format", "{{.Type}}");
 
@@ -92,9 +111,17 @@ public sealed class FilterOptionTests
         server.Events(
             "GET /v1/events?limit=10000",
             "event: list\ndata: {\"items\":[],\"revision\":\"1.1\"}\n\n",
-            $"event: change\nid: 1.8\ndata: {System.Text.Json.JsonSerializer.Serialize(new WatchEvent<EventItem>("put", "1.8", "1.8", OfTask), ApiJsonContext.Default.WatchEventEventItem)}\n\n");
+            $"event: change\nid: 1.8\ndata: {System.Text.Json.JsonSerializer.Serialize(new WatchEvent<EventItem>("put", "1.8", "1.8", OfTask), ApiJsonContext.Default.WatchEventEventItem)}\n\n"
+        );
 
-        var result = await new CliRun(server).RunAsync("events", "--follow", "--filter", "node=node-1", "--format", "{{.Type}}");
+        var result = await new CliRun(server).RunAsync(
+            "events",
+            "--follow",
+            "--filter",
+            "node=node-1",
+            "--format",
+            "{{.Type}}"
+        );
 
         Assert.Equal((0, "task.failed\n", ""), (result.ExitCode, result.Out, result.Error));
     }

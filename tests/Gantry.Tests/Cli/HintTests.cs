@@ -23,9 +23,14 @@ public sealed class HintTests
         await using var server = new ScriptedServer();
         await WriteAsync(server, "compose.yaml", "services: {web: {image: busybox}}");
         await WriteAsync(server, "bad.env", "A='b");
-        await WriteAsync(server, "contexts.yaml", "contexts:\n  - name: nowhere\n    addresses:\n  - name: gone\n    addresses:\n      - \"unix:///nowhere/a.sock\"\n      - \"unix:///nowhere/b.sock\"\n");
+        await WriteAsync(
+            server,
+            "contexts.yaml",
+            "contexts:\n  - name: nowhere\n    addresses:\n  - name: gone\n    addresses:\n      - \"unix:///nowhere/a.sock\"\n      - \"unix:///nowhere/b.sock\"\n"
+        );
         Directory.CreateDirectory(Path.Combine(server.Folder, "folder"));
-        server.Raw(line.EndsWith("--watch", StringComparison.Ordinal) ? "GET /v1/none" : "GET /v1/stacks", "")
+        server
+            .Raw(line.EndsWith("--watch", StringComparison.Ordinal) ? "GET /v1/none" : "GET /v1/stacks", "")
             .Raw("PUT /v1/stacks/shop", "")
             .Raw("PUT /v1/stacks/shop?dryRun=true", "")
             .Raw("DELETE /v1/registries/r.example", "")
@@ -51,7 +56,10 @@ public sealed class HintTests
         var isRead = line == "context ls";
         if (isRead)
             Directory.CreateDirectory(Path.Combine(home.Path, "config.yaml"));
-        var run = new CliRun(home: home.Path) { ["GANTRY_CONFIG"] = isRead ? $"{home.Path}/config.yaml" : "/proc/none/config.yaml" };
+        var run = new CliRun(home: home.Path)
+        {
+            ["GANTRY_CONFIG"] = isRead ? $"{home.Path}/config.yaml" : "/proc/none/config.yaml",
+        };
 
         var result = await run.RunAsync(line.Split(' '));
 
@@ -68,8 +76,13 @@ public sealed class HintTests
         var json = await run.RunAsync("health", "-o", "json");
 
         Assert.Equal(
-            (1, "unhealthy: No server is listening at unix:///nowhere/x.sock.\n", "hint: Start a server with gantry server, or select another one with --host or --context.\n"),
-            (text.ExitCode, text.Out, text.Error));
+            (
+                1,
+                "unhealthy: No server is listening at unix:///nowhere/x.sock.\n",
+                "hint: Start a server with gantry server, or select another one with --host or --context.\n"
+            ),
+            (text.ExitCode, text.Out, text.Error)
+        );
         Assert.Equal((1, ""), (json.ExitCode, json.Error));
         Assert.Contains("\"fix\": \"Start a server with gantry server", json.Out);
     }

@@ -10,7 +10,12 @@ public sealed class ImagePruneCommandTests
     public async Task It_prints_each_image_and_warns_of_nodes_that_did_not_respond(string option, string expected)
     {
         await using var server = new ScriptedServer();
-        server.Json("POST /v1/images/prune?dryRun=true", CreateResponse("web:1"), ApiJsonContext.Default.ImagePruneResponse)
+        server
+            .Json(
+                "POST /v1/images/prune?dryRun=true",
+                CreateResponse("web:1"),
+                ApiJsonContext.Default.ImagePruneResponse
+            )
             .Json("POST /v1/images/prune", CreateResponse("web:2"), ApiJsonContext.Default.ImagePruneResponse);
 
         var result = await new CliRun(server).RunAsync("image", "prune", option);
@@ -19,5 +24,6 @@ public sealed class ImagePruneCommandTests
         Assert.Contains("n2", result.Error, StringComparison.Ordinal);
     }
 
-    private static ImagePruneResponse CreateResponse(string image) => new([new PrunedImage(image, 2048) { Node = "n1" }], ["n2"]);
+    private static ImagePruneResponse CreateResponse(string image) =>
+        new([new PrunedImage(image, 2048) { Node = "n1" }], ["n2"]);
 }

@@ -10,12 +10,20 @@ public sealed class LogsTests
     public async Task Lines_of_a_stack_are_merged_by_time_and_go_where_they_were_written()
     {
         await using var server = new ScriptedServer();
-        server.Json(
+        server
+            .Json(
                 "GET /v1/stacks/shop/services",
                 Canned.List(Canned.Service(), Canned.Service("db") with { Id = ServiceId.Parse("tttttttttttttttt") }),
-                ApiJsonContext.Default.ListResponseServiceItem)
-            .Raw("GET /v1/services/ssssssssssssssss/logs", Lines(Line("shop_web.1", 1, "one"), Line("shop_web.1", 4, "four \u001b[31mred\u001b[0m")))
-            .Raw("GET /v1/services/tttttttttttttttt/logs", Lines(Line("shop_db.1", 2, "two"), Line("shop_db.1", 3, "three", "stderr")));
+                ApiJsonContext.Default.ListResponseServiceItem
+            )
+            .Raw(
+                "GET /v1/services/ssssssssssssssss/logs",
+                Lines(Line("shop_web.1", 1, "one"), Line("shop_web.1", 4, "four \u001b[31mred\u001b[0m"))
+            )
+            .Raw(
+                "GET /v1/services/tttttttttttttttt/logs",
+                Lines(Line("shop_db.1", 2, "two"), Line("shop_db.1", 3, "three", "stderr"))
+            );
 
         var result = await new CliRun(server).RunAsync("logs", "shop");
 
@@ -29,9 +37,19 @@ public sealed class LogsTests
         await using var server = new ScriptedServer();
         server.Raw(
             "GET /v1/tasks/shop_web.1/logs?follow=true&since=2029-12-31T23%3A50%3A00.0000000Z&tail=5",
-            Lines(Line("shop_web.1", 1, "one")));
+            Lines(Line("shop_web.1", 1, "one"))
+        );
 
-        var result = await new CliRun(server).RunAsync("logs", "shop_web.1", "-f", "--since", "10m", "--tail", "5", "-t");
+        var result = await new CliRun(server).RunAsync(
+            "logs",
+            "shop_web.1",
+            "-f",
+            "--since",
+            "10m",
+            "--tail",
+            "5",
+            "-t"
+        );
 
         Assert.Equal("2030-01-01T00:00:01.000000Z one\n", result.Out);
     }
@@ -40,8 +58,12 @@ public sealed class LogsTests
     public async Task A_colour_for_each_task_on_a_terminal()
     {
         await using var server = new ScriptedServer();
-        server.Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
-            .Raw("GET /v1/services/ssssssssssssssss/logs", Lines(Line("shop_web.1", 1, "a"), Line("shop_web.2", 2, "b")));
+        server
+            .Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
+            .Raw(
+                "GET /v1/services/ssssssssssssssss/logs",
+                Lines(Line("shop_web.1", 1, "a"), Line("shop_web.2", 2, "b"))
+            );
 
         var result = await new CliRun(server) { IsTerminal = true }.RunAsync("logs", "web");
 
@@ -52,23 +74,38 @@ public sealed class LogsTests
     public async Task Logs_that_were_collected_say_since_when()
     {
         await using var server = new ScriptedServer();
-        server.Problem("GET /v1/tasks/shop_web.1/logs", 410, "logs_gone", "The container of shop_web.1 was removed at 10:32.");
+        server.Problem(
+            "GET /v1/tasks/shop_web.1/logs",
+            410,
+            "logs_gone",
+            "The container of shop_web.1 was removed at 10:32."
+        );
 
         var result = await new CliRun(server).RunAsync("logs", "shop_web.1");
 
-        Assert.Equal((9, "error: The container of shop_web.1 was removed at 10:32.\n"), (result.ExitCode, result.Error));
+        Assert.Equal(
+            (9, "error: The container of shop_web.1 was removed at 10:32.\n"),
+            (result.ExitCode, result.Error)
+        );
     }
 
     [Fact]
     public async Task Output_that_is_missing_is_named_and_the_rest_is_shown()
     {
         await using var server = new ScriptedServer();
-        server.Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
-            .Raw("GET /v1/services/ssssssssssssssss/logs", Lines(Line("shop_web.1", 1, "one"), Line("shop_web.2", 2, "node-2 is away.", "gantry")));
+        server
+            .Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
+            .Raw(
+                "GET /v1/services/ssssssssssssssss/logs",
+                Lines(Line("shop_web.1", 1, "one"), Line("shop_web.2", 2, "node-2 is away.", "gantry"))
+            );
 
         var result = await new CliRun(server).RunAsync("logs", "web");
 
-        Assert.Equal((12, "shop_web.1 | one\n", "error: Some logs of shop_web.2 are missing: node-2 is away.\n"), (result.ExitCode, result.Out, result.Error));
+        Assert.Equal(
+            (12, "shop_web.1 | one\n", "error: Some logs of shop_web.2 are missing: node-2 is away.\n"),
+            (result.ExitCode, result.Out, result.Error)
+        );
     }
 
     [Theory]
@@ -78,16 +115,21 @@ public sealed class LogsTests
     {
         await using var server = new ScriptedServer();
         var query = follow.Length > 0 ? "?follow=true" : "";
-        server.Json(
+        server
+            .Json(
                 "GET /v1/stacks/shop/services",
                 Canned.List(Canned.Service(), Canned.Service("db") with { Id = ServiceId.Parse("tttttttttttttttt") }),
-                ApiJsonContext.Default.ListResponseServiceItem)
+                ApiJsonContext.Default.ListResponseServiceItem
+            )
             .Raw($"GET /v1/services/ssssssssssssssss/logs{query}", Lines(Line("shop_web.1", 1, "one")))
             .Problem($"GET /v1/services/tttttttttttttttt/logs{query}", 503, "worker_unreachable", "node-2 is away.");
 
         var result = await new CliRun(server).RunAsync($"logs shop{follow}".Split(' '));
 
-        Assert.Equal((12, "shop_web.1 | one\n", "error: Some logs of shop_db are missing: node-2 is away.\n"), (result.ExitCode, result.Out, result.Error));
+        Assert.Equal(
+            (12, "shop_web.1 | one\n", "error: Some logs of shop_db are missing: node-2 is away.\n"),
+            (result.ExitCode, result.Out, result.Error)
+        );
     }
 
     [Fact]
@@ -103,7 +145,8 @@ public sealed class LogsTests
     public async Task Lines_can_be_shown_bare_and_raw()
     {
         await using var server = new ScriptedServer();
-        server.Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
+        server
+            .Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
             .Raw("GET /v1/services/ssssssssssssssss/logs", Lines(Line("shop_web.1", 1, "\u001b[31mred")));
         var run = new CliRun(server);
 
@@ -114,6 +157,7 @@ public sealed class LogsTests
     private static LogLine Line(string task, int second, string text, string stream = "stdout") =>
         new(task, stream, Canned.Now.AddSeconds(second), text);
 
-    private static string Lines(params LogLine[] lines) => "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\n\r\n" +
-        string.Concat(lines.Select(l => JsonSerializer.Serialize(l, ApiJsonContext.Default.LogLine) + "\n"));
+    private static string Lines(params LogLine[] lines) =>
+        "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\n\r\n"
+        + string.Concat(lines.Select(l => JsonSerializer.Serialize(l, ApiJsonContext.Default.LogLine) + "\n"));
 }

@@ -9,16 +9,32 @@ using Gantry.Tests.Testing;
 namespace Gantry.Tests.Cli;
 
 /// <summary>
-/// The place where the exact English is asserted: the help of all commands, common errors of the command line, and problems of
-/// the control API. <c>UPDATE=1</c> rewrites Fixtures/messages.txt. Messages about compose files are in Compose/Golden.
+/// The place where the exact English is asserted: the help of all commands, common errors of the command line, and
+/// problems of the control API. <c>UPDATE=1</c> rewrites Fixtures/messages.txt. Messages about compose files are in
+/// Compose/Golden.
 /// </summary>
 public sealed class MessageTests
 {
     private static readonly string[] Lines =
     [
-        "stak ls", "ps --nope", "stack", "ps -o xml", "ps -q -o json", "ps --filter colour=red", "ps --host http://x", "ps --host unix:///nowhere/x.sock",
-        "ps --context nosuch", "service scale web", "service update web", "deploy -f nosuch.yaml", "logs web --tail some", "events --since soon",
-        "node update n1 --availability off", "server --api-listen 4000", "server --name a;b", "worker --join nowhere --token x",
+        "stak ls",
+        "ps --nope",
+        "stack",
+        "ps -o xml",
+        "ps -q -o json",
+        "ps --filter colour=red",
+        "ps --host http://x",
+        "ps --host unix:///nowhere/x.sock",
+        "ps --context nosuch",
+        "service scale web",
+        "service update web",
+        "deploy -f nosuch.yaml",
+        "logs web --tail some",
+        "events --since soon",
+        "node update n1 --availability off",
+        "server --api-listen 4000",
+        "server --name a;b",
+        "worker --join nowhere --token x",
     ];
 
     private static readonly (string Method, string Path, string? Body)[] Requests =
@@ -43,7 +59,12 @@ public sealed class MessageTests
     {
         List<string> text = ["# Help. An option that several commands share is listed at the first of them.\n"];
         var environment = new CliRun().CreateEnvironment(Stream.Null, Stream.Null);
-        Describe(CommandTree.Create(environment, MachineCommands.AddTo, new CompletionNameProvider()), "gantry", [], text);
+        Describe(
+            CommandTree.Create(environment, MachineCommands.AddTo, new CompletionNameProvider()),
+            "gantry",
+            [],
+            text
+        );
 
         text.Add($"\n$ gantry --help\n{(await new CliRun().RunAsync("--help")).Out}");
 
@@ -58,7 +79,10 @@ public sealed class MessageTests
         foreach (var (service, kind) in Enum.GetValues<DeploymentTrigger>().SelectMany(GetChanges))
         {
             text.Add($"\n{kind} of {(service is null ? "shop" : "shop_web")}\n");
-            foreach (var state in (DeploymentState[])[DeploymentState.Succeeded, DeploymentState.Failed, DeploymentState.Superseded])
+            foreach (
+                var state in (DeploymentState[])
+                    [DeploymentState.Succeeded, DeploymentState.Failed, DeploymentState.Superseded]
+            )
                 text.Add(await GetFinalMessageAsync(service, kind, state));
         }
 
@@ -70,24 +94,37 @@ public sealed class MessageTests
             using var response = await rig.SendAsync(new HttpMethod(method), path, body);
             Assert.False(response.IsSuccessStatusCode, path);
             var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
-            text.Add($"{method} {path}{(body is null ? "" : $" {body}")}\n  {problem.Status} {problem.Code}: {problem.Detail}\n");
+            text.Add(
+                $"{method} {path}{(body is null ? "" : $" {body}")}\n  {problem.Status} {problem.Code}: {problem.Detail}\n"
+            );
         }
 
         GeneratedFile.AssertIsCurrent("tests/Fixtures/messages.txt", string.Concat(text));
     }
 
-    private static IEnumerable<(string? Service, DeploymentTrigger Kind)> GetChanges(DeploymentTrigger kind) => kind switch
-    {
-        DeploymentTrigger.Deploy or DeploymentTrigger.Stop or DeploymentTrigger.Start => [(null, kind)],
-        DeploymentTrigger.Remove or DeploymentTrigger.Rollback => [(null, kind), ("web", kind)],
-        DeploymentTrigger.Scale or DeploymentTrigger.Update or DeploymentTrigger.Restart => [("web", kind)],
-        DeploymentTrigger.Unrecognized => [],
-        _ => throw new InvalidOperationException($"Unexpected type of deployment: {kind}."),
-    };
+    private static IEnumerable<(string? Service, DeploymentTrigger Kind)> GetChanges(DeploymentTrigger kind) =>
+        kind switch
+        {
+            DeploymentTrigger.Deploy or DeploymentTrigger.Stop or DeploymentTrigger.Start => [(null, kind)],
+            DeploymentTrigger.Remove or DeploymentTrigger.Rollback => [(null, kind), ("web", kind)],
+            DeploymentTrigger.Scale or DeploymentTrigger.Update or DeploymentTrigger.Restart => [("web", kind)],
+            DeploymentTrigger.Unrecognized => [],
+            _ => throw new InvalidOperationException($"Unexpected type of deployment: {kind}."),
+        };
 
-    private static async Task<string> GetFinalMessageAsync(string? service, DeploymentTrigger kind, DeploymentState state)
+    private static async Task<string> GetFinalMessageAsync(
+        string? service,
+        DeploymentTrigger kind,
+        DeploymentState state
+    )
     {
-        var end = Canned.Progress(state, 0) with { Kind = kind, Service = service, Services = [], Replicas = kind == DeploymentTrigger.Scale ? 0 : null };
+        var end = Canned.Progress(state, 0) with
+        {
+            Kind = kind,
+            Service = service,
+            Services = [],
+            Replicas = kind == DeploymentTrigger.Scale ? 0 : null,
+        };
         await using var server = new ScriptedServer()
             .Json("GET /v1/deployments/dddddddd", end, ApiJsonContext.Default.Deployment)
             .Events($"GET /v1/deployments/{Canned.Deployment}", Canned.ChangeEvent(end, 1));

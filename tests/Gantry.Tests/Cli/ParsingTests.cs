@@ -18,8 +18,13 @@ public sealed class ParsingTests
     public async Task The_server_is_named_before_or_after_the_verb(string line)
     {
         await using var server = new ScriptedServer();
-        server.Json("GET /v1/tasks", """{"items":[],"revision":"1.1"}""")
-            .Json("GET /v1/tasks?stack=shop&previous=true", Canned.List(Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.Zero)), ApiJsonContext.Default.ListResponseTaskItem);
+        server
+            .Json("GET /v1/tasks", """{"items":[],"revision":"1.1"}""")
+            .Json(
+                "GET /v1/tasks?stack=shop&previous=true",
+                Canned.List(Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.Zero)),
+                ApiJsonContext.Default.ListResponseTaskItem
+            );
         var run = new CliRun(home: server.Folder);
 
         var result = await run.RunAsync(line.Replace("HOST", server.Address).Split(' '));
@@ -29,14 +34,35 @@ public sealed class ParsingTests
     }
 
     [Theory]
-    [InlineData("stak ls", "error: Unknown command or argument 'stak' for 'gantry'.\nhint: Did you mean 'stack'? See gantry --help.\n")]
-    [InlineData("deploy --ys", "error: Unknown option --ys for 'gantry deploy'.\nhint: Did you mean '--yes'? See gantry deploy --help.\n")]
-    [InlineData("stack", "error: 'gantry stack' needs a subcommand: deploy, ls, ps, services, config, history, diff, rollback, rm, stop, start, redeploy.\nhint: See gantry stack --help.\n")]
+    [InlineData(
+        "stak ls",
+        "error: Unknown command or argument 'stak' for 'gantry'.\nhint: Did you mean 'stack'? See gantry --help.\n"
+    )]
+    [InlineData(
+        "deploy --ys",
+        "error: Unknown option --ys for 'gantry deploy'.\nhint: Did you mean '--yes'? See gantry deploy --help.\n"
+    )]
+    [InlineData(
+        "stack",
+        "error: 'gantry stack' needs a subcommand: deploy, ls, ps, services, config, history, diff, rollback, rm, stop, start, redeploy.\nhint: See gantry stack --help.\n"
+    )]
     [InlineData("ps -o xml", "error: -o xml: must be table, wide, json, yaml or name.\n")]
-    [InlineData("service scale web", "error: Invalid argument 'web': expected SERVICE=REPLICAS.\nhint: For example: gantry service scale shop_web=3\n")]
-    [InlineData("service update web", "error: No changes given.\nhint: Use --image, --replicas, --env-add, --env-rm, --force or --with-registry-auth.\n")]
-    [InlineData("ps --filter colour=red", "error: --filter colour: unknown key.\nhint: Valid keys: desired-state, id, name, node, service, stack, state.\n")]
-    [InlineData("ps --host http://x", "error: 'http://x': unsupported scheme. Use unix:// or https://; tokens are never sent unencrypted.\n")]
+    [InlineData(
+        "service scale web",
+        "error: Invalid argument 'web': expected SERVICE=REPLICAS.\nhint: For example: gantry service scale shop_web=3\n"
+    )]
+    [InlineData(
+        "service update web",
+        "error: No changes given.\nhint: Use --image, --replicas, --env-add, --env-rm, --force or --with-registry-auth.\n"
+    )]
+    [InlineData(
+        "ps --filter colour=red",
+        "error: --filter colour: unknown key.\nhint: Valid keys: desired-state, id, name, node, service, stack, state.\n"
+    )]
+    [InlineData(
+        "ps --host http://x",
+        "error: 'http://x': unsupported scheme. Use unix:// or https://; tokens are never sent unencrypted.\n"
+    )]
     [InlineData("ps --host unix:///x --context y", "error: --host and --context cannot be used together.\n")]
     public async Task A_wrong_command_line_ends_with_2_and_says_what_was_meant(string line, string error)
     {
@@ -63,7 +89,18 @@ public sealed class ParsingTests
         await using var server = await ServerOfShopAsync("");
 
         var result = await new CliRun(server).RunAsync(
-            "stack", "deploy", "--prune", "--with-registry-auth", "--resolve-image", "changed", "--detach=false", "-c", "c.yaml", "shop", "--yes");
+            "stack",
+            "deploy",
+            "--prune",
+            "--with-registry-auth",
+            "--resolve-image",
+            "changed",
+            "--detach=false",
+            "-c",
+            "c.yaml",
+            "shop",
+            "--yes"
+        );
 
         Assert.Equal((0, "shop is already up to date.\n", ""), (result.ExitCode, result.Out, result.Error));
     }
@@ -81,7 +118,10 @@ public sealed class ParsingTests
         var result = await new CliRun(server).RunAsync([.. line.Split(' '), "-c", "c.yaml", "shop"]);
 
         Assert.Equal((0, ""), (result.ExitCode, result.Error));
-        Assert.Equal(when, JsonDocument.Parse(server.Requests[0].Body).RootElement.GetProperty("resolveImage").GetString());
+        Assert.Equal(
+            when,
+            JsonDocument.Parse(server.Requests[0].Body).RootElement.GetProperty("resolveImage").GetString()
+        );
     }
 
     [Theory]
@@ -92,9 +132,19 @@ public sealed class ParsingTests
     {
         await using var server = await ServerOfShopAsync("");
 
-        var result = await new CliRun(server).RunAsync([.. command.Split(' '), "--resolve-image", "sometimes", "-c", "c.yaml", "shop"]);
+        var result = await new CliRun(server).RunAsync([
+            .. command.Split(' '),
+            "--resolve-image",
+            "sometimes",
+            "-c",
+            "c.yaml",
+            "shop",
+        ]);
 
-        Assert.Equal((2, "error: --resolve-image sometimes: must be changed, always or never.\n"), (result.ExitCode, result.Error));
+        Assert.Equal(
+            (2, "error: --resolve-image sometimes: must be changed, always or never.\n"),
+            (result.ExitCode, result.Error)
+        );
         Assert.Empty(server.Requests);
     }
 
@@ -105,11 +155,24 @@ public sealed class ParsingTests
         server.Json("POST /v1/services/web/update", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse);
         var run = new CliRun(server) { ["TOKEN"] = "secret" };
 
-        await run.RunAsync("service", "update", "web", "--image", "nginx:2", "--env-add", "A=b=c", "--env-add", "TOKEN", "--env-rm", "OLD");
+        await run.RunAsync(
+            "service",
+            "update",
+            "web",
+            "--image",
+            "nginx:2",
+            "--env-add",
+            "A=b=c",
+            "--env-add",
+            "TOKEN",
+            "--env-rm",
+            "OLD"
+        );
 
         Assert.Equal(
             """{"image":"nginx:2","replicas":null,"envAdd":{"A":"b=c","TOKEN":"secret"},"envRemove":["OLD"],"force":false}""",
-            server.Requests[0].Body);
+            server.Requests[0].Body
+        );
     }
 
     [Fact]
@@ -125,7 +188,11 @@ public sealed class ParsingTests
     private static async Task<ScriptedServer> ServerOfShopAsync(string query)
     {
         var server = new ScriptedServer();
-        await File.WriteAllTextAsync(Path.Combine(server.Folder, "c.yaml"), "services: {web: {image: busybox}}", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            Path.Combine(server.Folder, "c.yaml"),
+            "services: {web: {image: busybox}}",
+            TestContext.Current.CancellationToken
+        );
         return server.Json($"PUT /v1/stacks/shop{query}", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse);
     }
 }

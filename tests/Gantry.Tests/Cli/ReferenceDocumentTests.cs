@@ -13,7 +13,11 @@ public sealed class ReferenceDocumentTests
 {
     private const string Notice = "Generated: run ReferenceDocumentTests with UPDATE=1.";
 
-    private readonly RootCommand _root = CommandTree.Create(new CliRun().CreateEnvironment(Stream.Null, Stream.Null), MachineCommands.AddTo, new CompletionNameProvider());
+    private readonly RootCommand _root = CommandTree.Create(
+        new CliRun().CreateEnvironment(Stream.Null, Stream.Null),
+        MachineCommands.AddTo,
+        new CompletionNameProvider()
+    );
 
     [Fact]
     public void Every_example_is_a_valid_command_line() =>
@@ -39,9 +43,17 @@ public sealed class ReferenceDocumentTests
         var text = new StringBuilder($"# Command reference\n\n<!-- {Notice} -->\n");
         foreach (var command in Flatten(_root))
         {
-            text.Append($"\n## {command.GetFullName()}\n\n{EscapeMarkdown(command.Description)}.\n\n`{FormatUsage(command)}`\n");
+            text.Append(
+                $"\n## {command.GetFullName()}\n\n{EscapeMarkdown(command.Description)}.\n\n`{FormatUsage(command)}`\n"
+            );
             if (ListParameters(command) is { Count: > 0 } parameters)
-                text.Append("\n| Name | Description |\n|---|---|\n").AppendJoin("", parameters.Select(p => $"| `{p.Name.Replace("|", "\\|")}` | {EscapeMarkdown(p.Description)} |\n"));
+                text.Append("\n| Name | Description |\n|---|---|\n")
+                    .AppendJoin(
+                        "",
+                        parameters.Select(p =>
+                            $"| `{p.Name.Replace("|", "\\|")}` | {EscapeMarkdown(p.Description)} |\n"
+                        )
+                    );
             if (CommandExamples.Find(command) is { Count: > 0 } examples)
                 text.Append($"\n```sh\n{string.Join('\n', examples)}\n```\n");
         }
@@ -52,7 +64,9 @@ public sealed class ReferenceDocumentTests
     [Fact]
     public void The_manual_page_is_current()
     {
-        var text = new StringBuilder($".\\\" {Notice}\n.TH GANTRY 1\n.SH NAME\ngantry \\- {_root.Description}\n.SH COMMANDS\n");
+        var text = new StringBuilder(
+            $".\\\" {Notice}\n.TH GANTRY 1\n.SH NAME\ngantry \\- {_root.Description}\n.SH COMMANDS\n"
+        );
         foreach (var command in Flatten(_root))
         {
             text.Append($".SS {EscapeRoff(FormatUsage(command))}\n{EscapeRoff(command.Description)}.\n");
@@ -68,7 +82,8 @@ public sealed class ReferenceDocumentTests
     [Fact]
     public void The_settings_reference_is_current()
     {
-        var text = new StringBuilder($"""
+        var text = new StringBuilder(
+            $"""
             # Settings
 
             <!-- {Notice} -->
@@ -79,21 +94,32 @@ public sealed class ReferenceDocumentTests
 
             For settings of the whole cluster, see [gantry cluster update](commands.md#gantry-cluster-update).
 
-            """);
+            """
+        );
         foreach (var command in _root.Subcommands.Where(command => command.Name is "server" or "worker"))
         {
             text.Append($"\n## {command.GetFullName()}\n\n| Flag | Variable | Description |\n|---|---|---|\n");
             foreach (var option in command.Options.Where(option => option.Name != "--config"))
-                text.Append($"| `{option.Name}` | `{LayeredConfiguration.GetVariableName(option)}` | {EscapeMarkdown(option.Description)} |\n");
+                text.Append(
+                    $"| `{option.Name}` | `{LayeredConfiguration.GetVariableName(option)}` | {EscapeMarkdown(option.Description)} |\n"
+                );
         }
 
         GeneratedFile.AssertIsCurrent("docs/settings.md", text.ToString());
     }
 
-    private static IEnumerable<Command> Flatten(Command command) => command.Subcommands.Where(child => !child.Hidden).SelectMany(Flatten).Prepend(command);
+    private static IEnumerable<Command> Flatten(Command command) =>
+        command.Subcommands.Where(child => !child.Hidden).SelectMany(Flatten).Prepend(command);
 
     private static string FormatUsage(Command command) =>
-        string.Join(' ', [command.GetFullName(), command.Action is null ? "COMMAND" : "[options]", .. command.Arguments.Select(FormatArgument)]);
+        string.Join(
+            ' ',
+            [
+                command.GetFullName(),
+                command.Action is null ? "COMMAND" : "[options]",
+                .. command.Arguments.Select(FormatArgument),
+            ]
+        );
 
     private static string FormatArgument(Argument argument)
     {
@@ -102,12 +128,20 @@ public sealed class ReferenceDocumentTests
     }
 
     private static List<(string Name, string? Description)> ListParameters(Command command) =>
-    [
-        .. command.Arguments.Select(argument => (argument.Name, argument.Description)),
-        .. command.Options.Where(option => !option.Hidden).Select(option => ($"{string.Join(", ", option.Aliases.Prepend(option.Name))} {option.HelpName}".TrimEnd(), option.Description)),
-    ];
+        [
+            .. command.Arguments.Select(argument => (argument.Name, argument.Description)),
+            .. command
+                .Options.Where(option => !option.Hidden)
+                .Select(option =>
+                    (
+                        $"{string.Join(", ", option.Aliases.Prepend(option.Name))} {option.HelpName}".TrimEnd(),
+                        option.Description
+                    )
+                ),
+        ];
 
-    private static string? EscapeMarkdown(string? text) => text?.Replace("|", "\\|").Replace("<", "&lt;").Replace("*", "\\*");
+    private static string? EscapeMarkdown(string? text) =>
+        text?.Replace("|", "\\|").Replace("<", "&lt;").Replace("*", "\\*");
 
     private static string EscapeRoff(string? text) => $"\\&{text?.Replace("\\", "\\e").Replace("-", "\\-")}";
 }

@@ -9,13 +9,21 @@ public sealed class RoleTests
         Role.Deployer,
         "Change stacks",
         [new UserRoleHolder("dora", "shop", null), new UserRoleHolder("ana", null, "oncall")],
-        [new PermittedApiRoute("GET /v1/stacks", "Stacks.", Role.Viewer), new PermittedApiRoute("PUT /v1/stacks/{name}", "Deploys a stack.", Role.Deployer)]);
+        [
+            new PermittedApiRoute("GET /v1/stacks", "Stacks.", Role.Viewer),
+            new PermittedApiRoute("PUT /v1/stacks/{name}", "Deploys a stack.", Role.Deployer),
+        ]
+    );
 
     [Fact]
     public async Task Roles_are_listed_with_their_users()
     {
         await using var server = new ScriptedServer();
-        server.Json("GET /v1/roles", new ListResponse<UserRoleItem>([Deployer], "1.7"), ApiJsonContext.Default.ListResponseUserRoleItem);
+        server.Json(
+            "GET /v1/roles",
+            new ListResponse<UserRoleItem>([Deployer], "1.7"),
+            ApiJsonContext.Default.ListResponseUserRoleItem
+        );
 
         Assert.Equal(
             """
@@ -23,7 +31,8 @@ public sealed class RoleTests
             deployer   Change stacks   dora in shop, ana through oncall
 
             """,
-            (await new CliRun(server).RunAsync("role", "ls")).Out);
+            (await new CliRun(server).RunAsync("role", "ls")).Out
+        );
     }
 
     [Fact]
@@ -42,6 +51,7 @@ public sealed class RoleTests
             PUT /v1/stacks/{name}   deployer   Deploys a stack.
 
             """,
-            (await new CliRun(server).RunAsync("role", "inspect", "deployer")).Out);
+            (await new CliRun(server).RunAsync("role", "inspect", "deployer")).Out
+        );
     }
 }

@@ -12,7 +12,10 @@ internal sealed class ScriptedServer : IAsyncDisposable
 {
     private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
     private readonly CancellationTokenSource _stopping = new();
-    private readonly ConcurrentDictionary<string, Queue<Func<ReceivedRequest, Stream, CancellationToken, Task>>> _answers = new();
+    private readonly ConcurrentDictionary<
+        string,
+        Queue<Func<ReceivedRequest, Stream, CancellationToken, Task>>
+    > _answers = new();
     private readonly ConcurrentQueue<ReceivedRequest> _requests = new();
     private readonly Task _accepting;
 
@@ -49,12 +52,21 @@ internal sealed class ScriptedServer : IAsyncDisposable
         On(call, (_, stream, ct) => stream.WriteAsync(Encoding.UTF8.GetBytes(answer), ct).AsTask());
 
     public ScriptedServer Json(string call, string json, int status = 200, string contentType = "application/json") =>
-        Raw(call, $"HTTP/1.1 {status} X\r\nContent-Type: {contentType}\r\nContent-Length: {Encoding.UTF8.GetByteCount(json)}\r\n\r\n{json}");
+        Raw(
+            call,
+            $"HTTP/1.1 {status} X\r\nContent-Type: {contentType}\r\nContent-Length: {Encoding.UTF8.GetByteCount(json)}\r\n\r\n{json}"
+        );
 
-    public ScriptedServer Json<T>(string call, T value, JsonTypeInfo<T> type) => Json(call, JsonSerializer.Serialize(value, type));
+    public ScriptedServer Json<T>(string call, T value, JsonTypeInfo<T> type) =>
+        Json(call, JsonSerializer.Serialize(value, type));
 
     public ScriptedServer Problem(string call, int status, string code, string detail) =>
-        Json(call, $$"""{"title":"t","status":{{status}},"detail":"{{detail}}","code":"{{code}}"}""", status, "application/problem+json");
+        Json(
+            call,
+            $$"""{"title":"t","status":{{status}},"detail":"{{detail}}","code":"{{code}}"}""",
+            status,
+            "application/problem+json"
+        );
 
     /// <summary>Server-sent events, and then the end of the stream.</summary>
     public ScriptedServer Events(string call, params string[] events) =>
@@ -103,8 +115,10 @@ internal sealed class ScriptedServer : IAsyncDisposable
     {
         if (!_answers.TryGetValue(call, out var queue))
         {
-            var body = $$"""{"title":"t","status":404,"detail":"Nothing is scripted for {{call}}.","code":"not_found"}""";
-            var answer = $"HTTP/1.1 404 X\r\nContent-Type: application/problem+json\r\nContent-Length: {body.Length}\r\n\r\n{body}";
+            var body =
+                $$"""{"title":"t","status":404,"detail":"Nothing is scripted for {{call}}.","code":"not_found"}""";
+            var answer =
+                $"HTTP/1.1 404 X\r\nContent-Type: application/problem+json\r\nContent-Length: {body.Length}\r\n\r\n{body}";
             return (_, stream, ct) => stream.WriteAsync(Encoding.UTF8.GetBytes(answer), ct).AsTask();
         }
 
@@ -124,6 +138,10 @@ internal sealed class ScriptedServer : IAsyncDisposable
         var body = new char[int.Parse(headers.GetValueOrDefault("Content-Length") ?? "0")];
         if (body.Length > 0)
             await input.ReadBlockAsync(body, _stopping.Token);
-        return new ReceivedRequest($"{first[0]} {first[1]}", headers, Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(body)));
+        return new ReceivedRequest(
+            $"{first[0]} {first[1]}",
+            headers,
+            Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(body))
+        );
     }
 }

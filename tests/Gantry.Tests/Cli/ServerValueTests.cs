@@ -28,7 +28,13 @@ public sealed class ServerValueTests
     {
         using var home = new TempFolder();
 
-        var result = await new CliRun(home: home.Path).RunAsync("server", "--data-dir", home.Path, "--socket", $"/run/{new string('s', 103)}");
+        var result = await new CliRun(home: home.Path).RunAsync(
+            "server",
+            "--data-dir",
+            home.Path,
+            "--socket",
+            $"/run/{new string('s', 103)}"
+        );
 
         Assert.Equal(2, result.ExitCode);
         Assert.Contains("108 bytes long; the limit for socket paths is 107", result.Error, StringComparison.Ordinal);

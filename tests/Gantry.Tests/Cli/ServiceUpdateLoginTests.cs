@@ -20,13 +20,19 @@ public sealed class ServiceUpdateLoginTests
 
         Assert.Equal((0, ""), (result.ExitCode, result.Error));
         var login = Assert.Single(LoginsIn(server).EnumerateArray());
-        Assert.Equal((host, "ana", "secret"), (GetString(login, "host"), GetString(login, "username"), GetString(login, "password")));
+        Assert.Equal(
+            (host, "ana", "secret"),
+            (GetString(login, "host"), GetString(login, "username"), GetString(login, "password"))
+        );
     }
 
     [Theory]
     [InlineData("--force", "")]
     [InlineData("--image r.example/web:2", "")]
-    [InlineData("--image r.example/web:2 --with-registry-auth", "warning: Docker has no login for r.example on this machine, so no login was sent. Log in with docker login r.example, or for the whole cluster with gantry registry login r.example.\n")]
+    [InlineData(
+        "--image r.example/web:2 --with-registry-auth",
+        "warning: Docker has no login for r.example on this machine, so no login was sent. Log in with docker login r.example, or for the whole cluster with gantry registry login r.example.\n"
+    )]
     public async Task Without_one_nothing_is_sent_and_who_asked_for_it_is_told(string options, string error)
     {
         await using var server = await ServerAsync("other.example");
@@ -45,13 +51,16 @@ public sealed class ServiceUpdateLoginTests
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         var auths = string.Join(',', registries.Select(r => $"\"{r}\":{{\"auth\":\"{auth}\"}}"));
         await File.WriteAllTextAsync(path, $"{{\"auths\":{{{auths}}}}}", TestContext.Current.CancellationToken);
-        return server.Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
+        return server
+            .Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
             .Json("POST /v1/services/web/update", Canned.Answer(), ApiJsonContext.Default.StackChangeResponse);
     }
 
     private static JsonElement LoginsIn(ScriptedServer server)
     {
-        var body = JsonDocument.Parse(Assert.Single(server.Requests, r => r.Call == "POST /v1/services/web/update").Body).RootElement;
+        var body = JsonDocument
+            .Parse(Assert.Single(server.Requests, r => r.Call == "POST /v1/services/web/update").Body)
+            .RootElement;
         return body.TryGetProperty("registryLogins", out var logins) ? logins : default;
     }
 

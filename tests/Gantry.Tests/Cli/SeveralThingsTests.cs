@@ -33,16 +33,26 @@ public sealed class SeveralThingsTests
         var result = await new CliRun(server).RunAsync(line.Split(' '));
 
         Assert.Equal((12, $"error: {Missing}\n"), (result.ExitCode, result.Error));
-        Assert.Equal([string.Format(null, call, "a"), string.Format(null, call, "b"), string.Format(null, call, "c")], server.Requests.Select(r => r.Call));
+        Assert.Equal(
+            [string.Format(null, call, "a"), string.Format(null, call, "b"), string.Format(null, call, "c")],
+            server.Requests.Select(r => r.Call)
+        );
     }
 
     [Theory]
     [InlineData("not_found", 404, "not_found", 404, 9)]
     [InlineData("not_found", 404, "conflict", 409, 1)]
-    public async Task When_all_fail_the_code_is_the_one_they_share(string first, int firstStatus, string second, int secondStatus, int code)
+    public async Task When_all_fail_the_code_is_the_one_they_share(
+        string first,
+        int firstStatus,
+        string second,
+        int secondStatus,
+        int code
+    )
     {
         await using var server = new ScriptedServer();
-        server.Problem("POST /v1/services/web/restart", firstStatus, first, "It cannot be.")
+        server
+            .Problem("POST /v1/services/web/restart", firstStatus, first, "It cannot be.")
             .Problem("POST /v1/services/db/restart", secondStatus, second, "It cannot be.");
 
         var result = await new CliRun(server).RunAsync("service", "restart", "web", "db");
@@ -53,7 +63,13 @@ public sealed class SeveralThingsTests
     [Fact]
     public async Task A_server_that_is_gone_is_not_asked_again()
     {
-        var result = await new CliRun { ["GANTRY_HOST"] = "unix:///nowhere/x.sock" }.RunAsync("stack", "start", "aa", "bb", "cc");
+        var result = await new CliRun { ["GANTRY_HOST"] = "unix:///nowhere/x.sock" }.RunAsync(
+            "stack",
+            "start",
+            "aa",
+            "bb",
+            "cc"
+        );
 
         Assert.Equal(11, result.ExitCode);
         Assert.EndsWith("\nSkipped: bb, cc.\n", result.Error);

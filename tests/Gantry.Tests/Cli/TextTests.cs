@@ -19,7 +19,8 @@ public sealed class TextTests
     [InlineData("end\u001b[", "end")]
     [InlineData("end\u001b", "end")]
     [InlineData("a\u009b31mb", "ab")]
-    public void Nothing_that_steers_a_terminal_is_left(string text, string expected) => Assert.Equal(expected, TerminalTextSanitizer.Sanitize(text));
+    public void Nothing_that_steers_a_terminal_is_left(string text, string expected) =>
+        Assert.Equal(expected, TerminalTextSanitizer.Sanitize(text));
 
     [Theory]
     [InlineData(0.5, "Less than a second")]
@@ -39,7 +40,8 @@ public sealed class TextTests
     [InlineData(0, "0B")]
     [InlineData(512L << 20, "512MiB")]
     [InlineData(2_087_354_106, "1.94GiB")]
-    public void Sizes_have_three_digits(long bytes, string expected) => Assert.Equal(expected, ByteSizeFormatter.Format(bytes));
+    public void Sizes_have_three_digits(long bytes, string expected) =>
+        Assert.Equal(expected, ByteSizeFormatter.Format(bytes));
 
     [Theory]
     [InlineData("90s", 90)]

@@ -17,8 +17,13 @@ public sealed class TopTests
         var result = await new CliRun(server).RunAsync("top", "-q");
 
         Assert.Equal(
-            (12, "shop_web.1\n", "error: Cannot show the resource usage of the tasks on m3: Node m3 is unreachable.\nerror: Cannot show the resource usage of the tasks on m4: Node m4 has no worker.\n"),
-            (result.ExitCode, result.Out, result.Error));
+            (
+                12,
+                "shop_web.1\n",
+                "error: Cannot show the resource usage of the tasks on m3: Node m3 is unreachable.\nerror: Cannot show the resource usage of the tasks on m4: Node m4 has no worker.\n"
+            ),
+            (result.ExitCode, result.Out, result.Error)
+        );
     }
 
     [Fact]
@@ -28,7 +33,10 @@ public sealed class TopTests
 
         var result = await new CliRun(server).RunAsync("top", "-o", "json");
 
-        Assert.Equal((12, "error: Cannot show the resource usage of the tasks on m3: Node m3 is unreachable.\n"), (result.ExitCode, result.Error));
+        Assert.Equal(
+            (12, "error: Cannot show the resource usage of the tasks on m3: Node m3 is unreachable.\n"),
+            (result.ExitCode, result.Error)
+        );
         var list = JsonSerializer.Deserialize(result.Out, ApiJsonContext.Default.ListResponseTaskResourceUsage)!;
         Assert.Equal([Known], list.Items);
         Assert.Equal([Away], list.Missing!);
@@ -53,6 +61,10 @@ public sealed class TopTests
         Assert.DoesNotContain("missing", result.Out, StringComparison.Ordinal);
     }
 
-    private static ScriptedServer CreateServer(TaskResourceUsage[] usages, params NodeQueryFailure[] missing) => new ScriptedServer().Json(
-        "GET /v1/usage/tasks", new ListResponse<TaskResourceUsage>(usages, "1.7") { Missing = missing.Length > 0 ? missing : null }, ApiJsonContext.Default.ListResponseTaskResourceUsage);
+    private static ScriptedServer CreateServer(TaskResourceUsage[] usages, params NodeQueryFailure[] missing) =>
+        new ScriptedServer().Json(
+            "GET /v1/usage/tasks",
+            new ListResponse<TaskResourceUsage>(usages, "1.7") { Missing = missing.Length > 0 ? missing : null },
+            ApiJsonContext.Default.ListResponseTaskResourceUsage
+        );
 }

@@ -10,7 +10,13 @@ namespace Gantry.Tests.Cli;
 public sealed class WatchOptionTests
 {
     private static readonly TaskItem First = Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.FromSeconds(8));
-    private static readonly TaskItem Second = Canned.Task('b', 2, "pending", TaskState.Pending, TimeSpan.FromSeconds(3));
+    private static readonly TaskItem Second = Canned.Task(
+        'b',
+        2,
+        "pending",
+        TaskState.Pending,
+        TimeSpan.FromSeconds(3)
+    );
 
     [Fact]
     public async Task Tasks_get_a_row_for_each_change_and_a_line_for_each_that_is_gone()
@@ -27,7 +33,8 @@ public sealed class WatchOptionTests
             shop_web.1 was removed.
 
             """,
-            string.Join('\n', result.Out.Split('\n').Select(l => l.TrimEnd())));
+            string.Join('\n', result.Out.Split('\n').Select(l => l.TrimEnd()))
+        );
     }
 
     [Theory]
@@ -43,7 +50,10 @@ public sealed class WatchOptionTests
 
         Assert.Equal((0, ""), (result.ExitCode, result.Error));
         var changes = result.Out.TrimEnd('\n').Split('\n').Select(l => JsonDocument.Parse(l).RootElement);
-        Assert.Equal(expected, changes.Select(c => $"{c.GetProperty("type").GetString()} {c.GetProperty("id").GetString()}"));
+        Assert.Equal(
+            expected,
+            changes.Select(c => $"{c.GetProperty("type").GetString()} {c.GetProperty("id").GetString()}")
+        );
     }
 
     [Fact]
@@ -51,11 +61,24 @@ public sealed class WatchOptionTests
     {
         await using var server = new ScriptedServer();
         var drained = Canned.Node("node-1") with { Availability = Gantry.Model.Nodes.NodeAvailability.Drain };
-        ScriptWatch(server, "GET /v1/nodes", [Canned.Node("node-1")], [(drained.Id.ToString(), drained)], ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem);
+        ScriptWatch(
+            server,
+            "GET /v1/nodes",
+            [Canned.Node("node-1")],
+            [(drained.Id.ToString(), drained)],
+            ApiJsonContext.Default.ListResponseNodeItem,
+            ApiJsonContext.Default.WatchEventNodeItem
+        );
         server.Json("GET /v1/nodes/node-1", Canned.Node("node-1"), ApiJsonContext.Default.NodeItem);
 
-        Assert.Equal("Active\nDrain\n", (await new CliRun(server).RunAsync("node", "ls", "-w", "--format", "{{.Availability}}")).Out);
-        Assert.Equal("Active\nDrain\n", (await new CliRun(server).RunAsync("node", "inspect", "node-1", "-w", "--format", "{{.Availability}}")).Out);
+        Assert.Equal(
+            "Active\nDrain\n",
+            (await new CliRun(server).RunAsync("node", "ls", "-w", "--format", "{{.Availability}}")).Out
+        );
+        Assert.Equal(
+            "Active\nDrain\n",
+            (await new CliRun(server).RunAsync("node", "inspect", "node-1", "-w", "--format", "{{.Availability}}")).Out
+        );
     }
 
     [Fact]
@@ -64,10 +87,20 @@ public sealed class WatchOptionTests
         await using var server = new ScriptedServer();
         var through = Canned.Progress(DeploymentState.Succeeded, 3);
         ScriptWatch(
-            server, "GET /v1/deployments?stack=shop", [Canned.Progress(DeploymentState.Running, 1)], [(through.Id.ToString(), through)],
-            ApiJsonContext.Default.ListResponseDeployment, ApiJsonContext.Default.WatchEventDeployment);
+            server,
+            "GET /v1/deployments?stack=shop",
+            [Canned.Progress(DeploymentState.Running, 1)],
+            [(through.Id.ToString(), through)],
+            ApiJsonContext.Default.ListResponseDeployment,
+            ApiJsonContext.Default.WatchEventDeployment
+        );
 
-        var result = await new CliRun(server) { IsTerminal = true, ["NO_COLOR"] = "1" }.RunAsync("deployment", "ls", "shop", "--watch");
+        var result = await new CliRun(server) { IsTerminal = true, ["NO_COLOR"] = "1" }.RunAsync(
+            "deployment",
+            "ls",
+            "shop",
+            "--watch"
+        );
 
         var drawn = result.Out.Split("\e[H\e[2J\e[3J");
         Assert.Equal(3, drawn.Length);
@@ -81,13 +114,24 @@ public sealed class WatchOptionTests
     {
         await using var server = new ScriptedServer();
         var other = Canned.Service("db") with { Id = Gantry.Model.Ids.ServiceId.Parse("tttttttttttttttt") };
-        ScriptWatch(server, "GET /v1/services", [Canned.Service(), other], [("tttttttttttttttt", other)], ApiJsonContext.Default.ListResponseServiceItem, ApiJsonContext.Default.WatchEventServiceItem);
-        server.Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
+        ScriptWatch(
+            server,
+            "GET /v1/services",
+            [Canned.Service(), other],
+            [("tttttttttttttttt", other)],
+            ApiJsonContext.Default.ListResponseServiceItem,
+            ApiJsonContext.Default.WatchEventServiceItem
+        );
+        server
+            .Json("GET /v1/services/web", Canned.Service(), ApiJsonContext.Default.ServiceItem)
             .Problem("GET /v1/services/nosuch", 404, "not_found", "There is no service 'nosuch'.");
 
         var result = await new CliRun(server).RunAsync("service", "inspect", "web", "nosuch", "--watch", "-o", "name");
 
-        Assert.Equal((12, "shop_web\n", "error: There is no service 'nosuch'.\n"), (result.ExitCode, result.Out, result.Error));
+        Assert.Equal(
+            (12, "shop_web\n", "error: There is no service 'nosuch'.\n"),
+            (result.ExitCode, result.Out, result.Error)
+        );
     }
 
     private static ScriptedServer CreateTaskServer(params string[] calls)
@@ -96,15 +140,26 @@ public sealed class WatchOptionTests
         foreach (var call in calls)
         {
             ScriptWatch(
-                server, call, [First], [(Second.Id.ToString(), Second), (First.Id.ToString(), null)],
-                ApiJsonContext.Default.ListResponseTaskItem, ApiJsonContext.Default.WatchEventTaskItem);
+                server,
+                call,
+                [First],
+                [(Second.Id.ToString(), Second), (First.Id.ToString(), null)],
+                ApiJsonContext.Default.ListResponseTaskItem,
+                ApiJsonContext.Default.WatchEventTaskItem
+            );
         }
 
         return server;
     }
 
     private static void ScriptWatch<T>(
-        ScriptedServer server, string call, T[] first, (string Id, T? Item)[] changes, JsonTypeInfo<ListResponse<T>> list, JsonTypeInfo<WatchEvent<T>> change)
+        ScriptedServer server,
+        string call,
+        T[] first,
+        (string Id, T? Item)[] changes,
+        JsonTypeInfo<ListResponse<T>> list,
+        JsonTypeInfo<WatchEvent<T>> change
+    )
         where T : class
     {
         var number = 7;
@@ -112,7 +167,10 @@ public sealed class WatchOptionTests
             call,
             [
                 $"event: list\ndata: {JsonSerializer.Serialize(Canned.List(first), list)}\n\n",
-                .. changes.Select(c => $"event: change\nid: 1.{++number}\ndata: {JsonSerializer.Serialize(new WatchEvent<T>(c.Item is null ? "removed" : "put", c.Id, $"1.{number}", c.Item), change)}\n\n"),
-            ]);
+                .. changes.Select(c =>
+                    $"event: change\nid: 1.{++number}\ndata: {JsonSerializer.Serialize(new WatchEvent<T>(c.Item is null ? "removed" : "put", c.Id, $"1.{number}", c.Item), change)}\n\n"
+                ),
+            ]
+        );
     }
 }

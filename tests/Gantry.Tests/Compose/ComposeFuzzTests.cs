@@ -4,20 +4,83 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>Texts that were damaged at random: a stack or a list of problems, never an exception, never much work.</summary>
+/// <summary>
+/// Texts that were damaged at random: a stack or a list of problems, never an exception, never much work.
+/// </summary>
 public sealed class ComposeFuzzTests
 {
     // Work is counted in allocated bytes, which are the same on every machine.
     private const long MaxAllocatedBytes = 100 << 20;
 
     // ./dev test-fuzz sets it to 200,000.
-    private static readonly int Count = int.Parse(Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000", CultureInfo.InvariantCulture);
+    private static readonly int Count = int.Parse(
+        Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000",
+        CultureInfo.InvariantCulture
+    );
 
     private static readonly string[] Pieces =
     [
-        "\n", ":", " ", "  ", "- ", "\t", "{", "}", "[", "]", "&a ", "*a", "<<: *a", "!reset ", "!override ", "!x ", "|\n", ">-\n", "\"", "'", "#", "$", "${",
-        "${A:-", "$$", "~", "null", "true", "-1", "0", "99999999999999999999", "1e400", "0x", ".", "..", "/", "\\", "\0", "\uFEFF", "\u2028", "😀", "\r", "%YAML 1.1\n", "---\n", "...\n", "? ",
-        "services", "image", "ports", "volumes", "networks", "deploy", "depends_on", "healthcheck", "test", "8000-9000:80", "a:b:c:d", "::", "1m30s", "x-gantry", "external: true",
+        "\n",
+        ":",
+        " ",
+        "  ",
+        "- ",
+        "\t",
+        "{",
+        "}",
+        "[",
+        "]",
+        "&a ",
+        "*a",
+        "<<: *a",
+        "!reset ",
+        "!override ",
+        "!x ",
+        "|\n",
+        ">-\n",
+        "\"",
+        "'",
+        "#",
+        "$",
+        "${",
+        "${A:-",
+        "$$",
+        "~",
+        "null",
+        "true",
+        "-1",
+        "0",
+        "99999999999999999999",
+        "1e400",
+        "0x",
+        ".",
+        "..",
+        "/",
+        "\\",
+        "\0",
+        "\uFEFF",
+        "\u2028",
+        "😀",
+        "\r",
+        "%YAML 1.1\n",
+        "---\n",
+        "...\n",
+        "? ",
+        "services",
+        "image",
+        "ports",
+        "volumes",
+        "networks",
+        "deploy",
+        "depends_on",
+        "healthcheck",
+        "test",
+        "8000-9000:80",
+        "a:b:c:d",
+        "::",
+        "1m30s",
+        "x-gantry",
+        "external: true",
     ];
 
     [Fact]
@@ -72,8 +135,28 @@ public sealed class ComposeFuzzTests
         string[] names = ["base.yaml", "base/base.yaml", "docker-compose-base.yml", "web.env", ".env", "compose.yaml"];
         return bundle with
         {
-            ComposeFiles = [new BundleFile("compose.yaml", random.Next(2) == 0 ? text : $"include: [base.yaml, {{path: base/base.yaml, env_file: web.env}}]\n{text}")],
-            Files = [.. names.Select(n => new BundleFile(n, Damage(n.EndsWith(".env", StringComparison.Ordinal) ? "A=1\nB=${A:-x}\n" : seeds[random.Next(seeds.Count)], seeds, random)))],
+            ComposeFiles =
+            [
+                new BundleFile(
+                    "compose.yaml",
+                    random.Next(2) == 0
+                        ? text
+                        : $"include: [base.yaml, {{path: base/base.yaml, env_file: web.env}}]\n{text}"
+                ),
+            ],
+            Files =
+            [
+                .. names.Select(n => new BundleFile(
+                    n,
+                    Damage(
+                        n.EndsWith(".env", StringComparison.Ordinal)
+                            ? "A=1\nB=${A:-x}\n"
+                            : seeds[random.Next(seeds.Count)],
+                        seeds,
+                        random
+                    )
+                )),
+            ],
         };
     }
 
@@ -81,7 +164,9 @@ public sealed class ComposeFuzzTests
     {
         var own = ComposeKeyTests.Texts().ToList();
         var corpus = Corpus.Find();
-        return corpus is null ? own : [.. own, .. corpus.Files().Select(f => f.Bundle.ComposeFiles[0].Content).Where(t => t.Length < 6_000)];
+        return corpus is null
+            ? own
+            : [.. own, .. corpus.Files().Select(f => f.Bundle.ComposeFiles[0].Content).Where(t => t.Length < 6_000)];
     }
 
     private static string Damage(string text, List<string> seeds, Random random)

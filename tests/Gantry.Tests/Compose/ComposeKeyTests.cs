@@ -5,7 +5,9 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>Nothing is dropped in silence: every key that is accepted reaches the model, or is listed here with the reason.</summary>
+/// <summary>
+/// Nothing is dropped in silence: every key that is accepted reaches the model, or is listed here with the reason.
+/// </summary>
 public sealed class ComposeKeyTests
 {
     private const string Not = "NOT ";
@@ -26,8 +28,11 @@ public sealed class ComposeKeyTests
     [Fact]
     public void Every_accepted_key_has_a_row() =>
         Assert.Equal(
-            SupportedComposeKeys.Tables.SelectMany(t => t.Keys.Select(k => $"{t.Place}.{k}")).Order(StringComparer.Ordinal),
-            ComposeKeyRows.All.Select(r => r.Key).Concat(WithoutTrace).Order(StringComparer.Ordinal));
+            SupportedComposeKeys
+                .Tables.SelectMany(t => t.Keys.Select(k => $"{t.Place}.{k}"))
+                .Order(StringComparer.Ordinal),
+            ComposeKeyRows.All.Select(r => r.Key).Concat(WithoutTrace).Order(StringComparer.Ordinal)
+        );
 
     [Theory]
     [MemberData(nameof(Table))]
@@ -52,23 +57,41 @@ public sealed class ComposeKeyTests
 
         foreach (var format in new[] { ComposeOutputFormat.Yaml, ComposeOutputFormat.Json })
         {
-            var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, format))).AssertAccepted();
+            var again = ComposeReader
+                .Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, format)))
+                .AssertAccepted();
             Assert.Equal(JsonWithoutDefaults.Write(stack), JsonWithoutDefaults.Write(again));
         }
     }
 
     public static IEnumerable<string> Texts() => ComposeKeyRows.All.Select(r => BuildCompose(r.Written));
 
-    private static ComposeReadResult Read(string rawText) => ComposeReader.Read("s", ComposeText.Bundle(BuildCompose(rawText)) with
-    {
-        Files = [new BundleFile("web.env", "FROM_FILE=1\n"), new BundleFile("raw.env", "RAW=\"$X\"\n"), new BundleFile("base/base.yaml", "services: {b: {image: b, user: from-base}}"), new BundleFile("base/env.yaml", "services: {b: {image: b, user: '${FROM_FILE-}', volumes: ['./data:/d']}}")],
-    });
+    private static ComposeReadResult Read(string rawText) =>
+        ComposeReader.Read(
+            "s",
+            ComposeText.Bundle(BuildCompose(rawText)) with
+            {
+                Files =
+                [
+                    new BundleFile("web.env", "FROM_FILE=1\n"),
+                    new BundleFile("raw.env", "RAW=\"$X\"\n"),
+                    new BundleFile("base/base.yaml", "services: {b: {image: b, user: from-base}}"),
+                    new BundleFile(
+                        "base/env.yaml",
+                        "services: {b: {image: b, user: '${FROM_FILE-}', volumes: ['./data:/d']}}"
+                    ),
+                ],
+            }
+        );
 
     private static string BuildCompose(string rawText)
     {
         var lines = rawText.Split('\n');
         var service = lines.Where(l => !l.StartsWith("FILE ", StringComparison.Ordinal)).Select(l => "    " + l);
-        var file = lines.Where(l => l.StartsWith("FILE ", StringComparison.Ordinal)).Select(l => l["FILE ".Length..]).ToList();
+        var file = lines
+            .Where(l => l.StartsWith("FILE ", StringComparison.Ordinal))
+            .Select(l => l["FILE ".Length..])
+            .ToList();
         var hasServices = file.Exists(l => l.StartsWith("services: ", StringComparison.Ordinal));
         return $"services:\n  db: {{image: d}}\n  web:\n    image: w\n{string.Join('\n', service)}\n{(hasServices ? "---\n" : "")}{string.Join('\n', file)}\n";
     }

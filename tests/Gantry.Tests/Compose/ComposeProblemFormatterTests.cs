@@ -3,12 +3,20 @@ using Gantry.Compose;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>Each file of Golden holds a compose text, a line of dashes, and what a person is told. UPDATE=1 rewrites them.</summary>
+/// <summary>
+/// Each file of Golden holds a compose text, a line of dashes, and what a person is told. UPDATE=1 rewrites them.
+/// </summary>
 public sealed class ComposeProblemFormatterTests
 {
     private const string Separator = "----\n";
 
-    public static TheoryData<string> Files => [.. Directory.EnumerateFiles(Folder(), "*.txt").Select(f => Path.GetFileName(f)!).Order(StringComparer.Ordinal)];
+    public static TheoryData<string> Files =>
+        [
+            .. Directory
+                .EnumerateFiles(Folder(), "*.txt")
+                .Select(f => Path.GetFileName(f)!)
+                .Order(StringComparer.Ordinal),
+        ];
 
     [Theory]
     [MemberData(nameof(Files))]
@@ -27,5 +35,6 @@ public sealed class ComposeProblemFormatterTests
         Assert.Equal(input + Separator + reported, File.ReadAllText(path));
     }
 
-    private static string Folder([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "Golden");
+    private static string Folder([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "Golden");
 }

@@ -9,22 +9,26 @@ public sealed class ComposeReaderTests
     [Fact]
     public void Reads_a_small_file_into_the_model()
     {
-        var stack = ComposeText.Read("""
-            services:
-              web:
-                image: busybox:1.36
-                command: httpd -f -p "80"
-                environment:
-                  A: 1
-                  B: two
-                ports:
-                  - "127.0.0.1:8080:80"
-                deploy:
-                  replicas: 3
-                healthcheck:
-                  test: wget -q -O - http://localhost/
-                  interval: 1s
-            """).AssertAccepted();
+        var stack = ComposeText
+            .Read(
+                """
+                services:
+                  web:
+                    image: busybox:1.36
+                    command: httpd -f -p "80"
+                    environment:
+                      A: 1
+                      B: two
+                    ports:
+                      - "127.0.0.1:8080:80"
+                    deploy:
+                      replicas: 3
+                    healthcheck:
+                      test: wget -q -O - http://localhost/
+                      interval: 1s
+                """
+            )
+            .AssertAccepted();
 
         var web = Assert.Single(stack.Services);
         Assert.Equal("s", stack.Name);
@@ -41,19 +45,28 @@ public sealed class ComposeReaderTests
     [Fact]
     public void Tells_all_problems_at_once_with_their_places()
     {
-        var problems = ComposeText.Read("""
-            services:
-              web:
-                image: busybox:1.36
-                enviroment:
-                  A: b
-                cpu_count: 2
-                stop_grace_period: 5
-            """).Problems();
+        var problems = ComposeText
+            .Read(
+                """
+                services:
+                  web:
+                    image: busybox:1.36
+                    enviroment:
+                      A: b
+                    cpu_count: 2
+                    stop_grace_period: 5
+                """
+            )
+            .Problems();
 
         Assert.Equal(
-            ["4:5 unknown_key Did you mean `environment`?", "6:5 unsupported_key Only supported for Windows containers: use `cpus`.", "7:24 bad_duration Add a unit, for example 5s."],
-            problems.Select(p => $"{p.Line}:{p.Column} {p.Code} {p.Hint}"));
+            [
+                "4:5 unknown_key Did you mean `environment`?",
+                "6:5 unsupported_key Only supported for Windows containers: use `cpus`.",
+                "7:24 bad_duration Add a unit, for example 5s.",
+            ],
+            problems.Select(p => $"{p.Line}:{p.Column} {p.Code} {p.Hint}")
+        );
     }
 
     [Theory]
@@ -61,10 +74,20 @@ public sealed class ComposeReaderTests
     [InlineData(null, "file", "/home/me/Folder", "file")]
     [InlineData(null, "${N}", "/home/me/Folder", "value")]
     [InlineData(null, null, "/home/me/_My Folder.2/", "myfolder2")]
-    public void Takes_the_name_from_the_command_then_the_file_then_the_folder(string? given, string? written, string folder, string expected)
+    public void Takes_the_name_from_the_command_then_the_file_then_the_folder(
+        string? given,
+        string? written,
+        string folder,
+        string expected
+    )
     {
-        var text = (written is null ? "" : $"name: {written}\n") + "services: {web: {image: a, environment: {P: $COMPOSE_PROJECT_NAME}}}";
-        var bundle = ComposeText.Bundle(text, new Dictionary<string, string> { ["N"] = "value" }) with { ProjectDirectory = folder };
+        var text =
+            (written is null ? "" : $"name: {written}\n")
+            + "services: {web: {image: a, environment: {P: $COMPOSE_PROJECT_NAME}}}";
+        var bundle = ComposeText.Bundle(text, new Dictionary<string, string> { ["N"] = "value" }) with
+        {
+            ProjectDirectory = folder,
+        };
 
         var stack = ComposeReader.Read(given, bundle).AssertAccepted();
 
@@ -87,5 +110,7 @@ public sealed class ComposeReaderTests
     [InlineData("services: {web: {image: a, x-gantry: {stragety: epvm}}}\n", "unknown_key")]
     [InlineData("x-gantry: {}\nservices: {web: {image: a}}\n", "unknown_key")]
     public void Refuses_by_name(string text, string code) =>
-        Assert.Contains(Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read(text)).Problems, p => p.Code == code && p.Severity is ProblemSeverity.Error);
+        Assert.Contains(Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read(text)).Problems, p =>
+            p.Code == code && p.Severity is ProblemSeverity.Error
+        );
 }

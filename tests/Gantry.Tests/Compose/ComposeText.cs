@@ -8,7 +8,10 @@ namespace Gantry.Tests.Compose;
 internal static class ComposeText
 {
     public static Bundle Bundle(string text, IReadOnlyDictionary<string, string>? variables = null) =>
-        new([new BundleFile("compose.yaml", text)], [], variables ?? new Dictionary<string, string>(), []) { ProjectDirectory = "/project" };
+        new([new BundleFile("compose.yaml", text)], [], variables ?? new Dictionary<string, string>(), [])
+        {
+            ProjectDirectory = "/project",
+        };
 
     public static ComposeReadResult Read(params string[] texts)
     {
@@ -16,23 +19,32 @@ internal static class ComposeText
         return ComposeReader.Read("s", Bundle("") with { ComposeFiles = [.. files] });
     }
 
-    public static StackSpec AssertAccepted(this ComposeReadResult result) => result switch
-    {
-        ComposeReadResult.ValidStack accepted => accepted.Stack,
-        ComposeReadResult.ValidationFailure failure => throw new Xunit.Sdk.XunitException(string.Join("\n", failure.Problems)),
-        _ => throw new InvalidOperationException(),
-    };
+    public static StackSpec AssertAccepted(this ComposeReadResult result) =>
+        result switch
+        {
+            ComposeReadResult.ValidStack accepted => accepted.Stack,
+            ComposeReadResult.ValidationFailure failure => throw new Xunit.Sdk.XunitException(
+                string.Join("\n", failure.Problems)
+            ),
+            _ => throw new InvalidOperationException(),
+        };
 
-    public static IReadOnlyList<ComposeProblem> Problems(this ComposeReadResult result) => result switch
-    {
-        ComposeReadResult.ValidStack accepted => accepted.Warnings,
-        ComposeReadResult.ValidationFailure failure => failure.Problems,
-        _ => throw new InvalidOperationException(),
-    };
+    public static IReadOnlyList<ComposeProblem> Problems(this ComposeReadResult result) =>
+        result switch
+        {
+            ComposeReadResult.ValidStack accepted => accepted.Warnings,
+            ComposeReadResult.ValidationFailure failure => failure.Problems,
+            _ => throw new InvalidOperationException(),
+        };
 
-    public static ServiceSpec Service(this ComposeReadResult result, string name = "web") => result.AssertAccepted().Services.Single(s => s.Name == name);
+    public static ServiceSpec Service(this ComposeReadResult result, string name = "web") =>
+        result.AssertAccepted().Services.Single(s => s.Name == name);
 
     /// <summary>The reading of a file with one service, <c>web</c>, and these lines in it.</summary>
     public static ComposeReadResult Web(string lines) =>
-        Read("services:\n  web:\n    image: busybox:1.36\n" + string.Join('\n', lines.ReplaceLineEndings("\n").Split('\n').Select(l => "    " + l)) + "\n");
+        Read(
+            "services:\n  web:\n    image: busybox:1.36\n"
+                + string.Join('\n', lines.ReplaceLineEndings("\n").Split('\n').Select(l => "    " + l))
+                + "\n"
+        );
 }

@@ -115,7 +115,9 @@ public sealed class ConsistencyTests
     [InlineData("hostname: ${A", "interpolation_syntax")]
     public void Refuses_what_cannot_be_meant(string lines, string code)
     {
-        var failure = Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read("services:\n  web:\n    image: a\n    " + lines + "\n"));
+        var failure = Assert.IsType<ComposeReadResult.ValidationFailure>(
+            ComposeText.Read("services:\n  web:\n    image: a\n    " + lines + "\n")
+        );
 
         Assert.Contains(failure.Problems, p => p.Code == code && p.Severity is ProblemSeverity.Error);
     }
@@ -123,25 +125,49 @@ public sealed class ConsistencyTests
     [Theory]
     [InlineData(
         "volumes: [{type: bind, source: /a, target: /b, bind: {create_host_path: false, selinux: z}}]",
-        "compose.yaml:4:93: error: services.web.volumes[0].bind.selinux cannot be used with `create_host_path: false`")]
-    [InlineData("volumes: [{type: volume, target: /b, bind: {selinux: Z}}]", "compose.yaml:4:58: error: services.web.volumes[0].bind.selinux has no effect: Docker does not set SELinux labels on anonymous volumes")]
-    [InlineData("volumes: ['v:/b:rslave']", "compose.yaml:4:15: error: services.web.volumes[0].bind.propagation has no effect on a mount of type volume")]
-    [InlineData("volumes: [{type: volume, source: v, target: /b, bind: {create_host_path: true}}]", "compose.yaml:4:78: error: services.web.volumes[0].bind.create_host_path has no effect")]
+        "compose.yaml:4:93: error: services.web.volumes[0].bind.selinux cannot be used with `create_host_path: false`"
+    )]
+    [InlineData(
+        "volumes: [{type: volume, target: /b, bind: {selinux: Z}}]",
+        "compose.yaml:4:58: error: services.web.volumes[0].bind.selinux has no effect: Docker does not set SELinux labels on anonymous volumes"
+    )]
+    [InlineData(
+        "volumes: ['v:/b:rslave']",
+        "compose.yaml:4:15: error: services.web.volumes[0].bind.propagation has no effect on a mount of type volume"
+    )]
+    [InlineData(
+        "volumes: [{type: volume, source: v, target: /b, bind: {create_host_path: true}}]",
+        "compose.yaml:4:78: error: services.web.volumes[0].bind.create_host_path has no effect"
+    )]
     public void A_mount_option_that_the_engine_cannot_have_there_is_refused_at_its_place(string lines, string problem)
     {
-        var failure = Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read("services:\n  web:\n    image: a\n    " + lines + "\nvolumes: {v: }\n"));
+        var failure = Assert.IsType<ComposeReadResult.ValidationFailure>(
+            ComposeText.Read("services:\n  web:\n    image: a\n    " + lines + "\nvolumes: {v: }\n")
+        );
 
-        Assert.StartsWith(problem, $"{Assert.Single(failure.Problems, p => p.Severity is ProblemSeverity.Error)}", StringComparison.Ordinal);
+        Assert.StartsWith(
+            problem,
+            $"{Assert.Single(failure.Problems, p => p.Severity is ProblemSeverity.Error)}",
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void A_named_volume_keeps_its_label_and_a_tmpfs_what_mount_alone_understands()
     {
-        var web = ComposeText.Read("services: {web: {image: a, volumes: ['v:/b:ro,Z'], tmpfs: ['/c:size=0,mode=0000,noexec']}}\nvolumes: {v: }\n").Service();
+        var web = ComposeText
+            .Read(
+                "services: {web: {image: a, volumes: ['v:/b:ro,Z'], tmpfs: ['/c:size=0,mode=0000,noexec']}}\nvolumes: {v: }\n"
+            )
+            .Service();
 
         Assert.Equal(
-            [new Mount(MountType.Volume, "s_v", "/b", ReadOnly: true) { SeLinux = "Z" }, new Mount(MountType.Tmpfs, null, "/c") { TmpfsOptions = "size=0,mode=0000,noexec" }],
-            web.Container.Mounts);
+            [
+                new Mount(MountType.Volume, "s_v", "/b", ReadOnly: true) { SeLinux = "Z" },
+                new Mount(MountType.Tmpfs, null, "/c") { TmpfsOptions = "size=0,mode=0000,noexec" },
+            ],
+            web.Container.Mounts
+        );
     }
 
     [Theory]
@@ -155,7 +181,10 @@ public sealed class ConsistencyTests
     [InlineData("networks: {a: {ipam: {config: [{subnet: 10.0.0.0/24, gateway: 10.0.1.1}]}}}", "bad_address")]
     [InlineData("networks: {a: {ipam: {config: [{subnet: 10.0.0.0/24, gateway: 'fd00::1'}]}}}", "bad_address")]
     [InlineData("networks: {a: {ipam: {config: [{subnet: 10.0.0.0/24, ip_range: 10.0.1.0/25}]}}}", "bad_address")]
-    [InlineData("networks: {a: {ipam: {config: [{subnet: 10.0.0.0/24, aux_addresses: {host1: 10.0.1.5}}]}}}", "bad_address")]
+    [InlineData(
+        "networks: {a: {ipam: {config: [{subnet: 10.0.0.0/24, aux_addresses: {host1: 10.0.1.5}}]}}}",
+        "bad_address"
+    )]
     [InlineData("networks: {a: {ipam: {config: [{subnet: 10.0.0.0/24, ip_range: 10.0.0.0}]}}}", "bad_subnet")]
     [InlineData("networks: {a: {enable_ipv4: false}}", "unsupported_value")]
     [InlineData("networks: {a: {name: 'a b'}}", "bad_name")]
@@ -173,7 +202,10 @@ public sealed class ConsistencyTests
     {
         var result = ComposeText.Read("services: {web: {image: a}}\n" + line + "\n");
 
-        Assert.Equal(code.Length > 0, result.Problems().Any(p => p.Code == code && p.Severity is ProblemSeverity.Error));
+        Assert.Equal(
+            code.Length > 0,
+            result.Problems().Any(p => p.Code == code && p.Severity is ProblemSeverity.Error)
+        );
     }
 
     [Theory]
@@ -184,7 +216,10 @@ public sealed class ConsistencyTests
     [InlineData("on-failure", RestartCondition.OnFailure, null)]
     [InlineData("on-failure:4", RestartCondition.OnFailure, 4)]
     public void Maps_restart(string written, RestartCondition condition, int? attempts) =>
-        Assert.Equal(new RestartPolicy(condition, MaxAttempts: attempts), ComposeText.Web("restart: " + written).Service().Restart);
+        Assert.Equal(
+            new RestartPolicy(condition, MaxAttempts: attempts),
+            ComposeText.Web("restart: " + written).Service().Restart
+        );
 
     [Fact]
     public void Without_restart_a_service_is_always_restarted_and_its_logs_are_bounded()
@@ -192,12 +227,18 @@ public sealed class ConsistencyTests
         var web = ComposeText.Web("").Service();
 
         Assert.Equal(RestartPolicy.Default, web.Restart);
-        Assert.Equal("json-file max-file=3 max-size=10m", $"{web.Container.Logging!.Driver} {string.Join(' ', web.Container.Logging.Options.Select(o => $"{o.Key}={o.Value}"))}");
+        Assert.Equal(
+            "json-file max-file=3 max-size=10m",
+            $"{web.Container.Logging!.Driver} {string.Join(' ', web.Container.Logging.Options.Select(o => $"{o.Key}={o.Value}"))}"
+        );
     }
 
     [Fact]
     public void The_restart_policy_of_deploy_wins() =>
-        Assert.Equal(RestartCondition.None, ComposeText.Web("restart: always\ndeploy: {restart_policy: {condition: none}}").Service().Restart.Condition);
+        Assert.Equal(
+            RestartCondition.None,
+            ComposeText.Web("restart: always\ndeploy: {restart_policy: {condition: none}}").Service().Restart.Condition
+        );
 
     [Theory]
     [InlineData("", "base", null)]
@@ -230,16 +271,27 @@ public sealed class ConsistencyTests
     [InlineData("::1:6000:6001", 6001, 6000, "tcp", "::1")]
     [InlineData("0.0.0.0:1:2/sctp", 2, 1, "sctp", "0.0.0.0")]
     [InlineData("22:22", 22, 22, "tcp", null)]
-    public void Reads_short_ports_and_never_widens_them(string written, int target, int published, string protocol, string? hostIp)
+    public void Reads_short_ports_and_never_widens_them(
+        string written,
+        int target,
+        int published,
+        string protocol,
+        string? hostIp
+    )
     {
-        Assert.Equal([new PublishedPort(target, published, protocol, HostIp: hostIp)], ComposeText.Web($"ports: ['{written}']").Service().Ports);
+        Assert.Equal(
+            [new PublishedPort(target, published, protocol, HostIp: hostIp)],
+            ComposeText.Web($"ports: ['{written}']").Service().Ports
+        );
         Assert.Equal([new PublishedPort(22, 22)], ComposeText.Web("ports: [22:22]").Service().Ports);
     }
 
     [Fact]
     public void Environment_wins_over_files_and_later_files_over_earlier()
     {
-        var bundle = ComposeText.Bundle("services: {web: {image: a, env_file: [a.env, ./sub/../b.env], environment: {C: mine, D: , E: }}}") with
+        var bundle = ComposeText.Bundle(
+            "services: {web: {image: a, env_file: [a.env, ./sub/../b.env], environment: {C: mine, D: , E: }}}"
+        ) with
         {
             Files = [new("./a.env", "A=1\nB=1\nC=1\nE=1\n"), new("b.env", "B=${A}2\nX=$V\n")],
             Variables = new Dictionary<string, string> { ["D"] = "client", ["V"] = "v" },
@@ -253,7 +305,10 @@ public sealed class ConsistencyTests
     [Fact]
     public void A_bad_env_file_is_told_with_its_own_line()
     {
-        var bundle = ComposeText.Bundle("services: {web: {image: a, env_file: a.env}}") with { Files = [new("a.env", "A=1\nB C=2\n")] };
+        var bundle = ComposeText.Bundle("services: {web: {image: a, env_file: a.env}}") with
+        {
+            Files = [new("a.env", "A=1\nB C=2\n")],
+        };
 
         var problem = Assert.Single(ComposeReader.Read("s", bundle).Problems());
 
@@ -263,12 +318,22 @@ public sealed class ConsistencyTests
     [Fact]
     public void Names_what_a_client_must_gather()
     {
-        const string text = "services: {web: {image: '${I:-a}', env_file: ['$ENV.env', {path: b.env, required: false}], environment: [PASS, SET=1], volumes: ['~/x:/y']}}";
+        const string text =
+            "services: {web: {image: '${I:-a}', env_file: ['$ENV.env', {path: b.env, required: false}], environment: [PASS, SET=1], volumes: ['~/x:/y']}}";
 
-        var references = ComposeFileReferences.Collect([new("f", text)], new Dictionary<string, string> { ["ENV"] = "prod" });
+        var references = ComposeFileReferences.Collect(
+            [new("f", text)],
+            new Dictionary<string, string> { ["ENV"] = "prod" }
+        );
 
         Assert.Equal(["ENV", "HOME", "I", "PASS"], references.Variables);
-        Assert.Equal([new ReferencedFile("prod.env", true, ReferencedFileKind.EnvFile), new ReferencedFile("b.env", false, ReferencedFileKind.EnvFile)], references.Files);
+        Assert.Equal(
+            [
+                new ReferencedFile("prod.env", true, ReferencedFileKind.EnvFile),
+                new ReferencedFile("b.env", false, ReferencedFileKind.EnvFile),
+            ],
+            references.Files
+        );
     }
 
     [Theory]
@@ -277,5 +342,11 @@ public sealed class ConsistencyTests
     [InlineData("isolation: ''")]
     [InlineData("build: {context: ., isolation: default}")]
     public void Isolation_may_be_asked_for_as_it_is_anyway(string keys) =>
-        Assert.Empty(Assert.IsType<ComposeReadResult.ValidStack>(ComposeReader.Read("s", ComposeText.Bundle($"services: {{web: {{image: a, {keys}}}}}"))).Warnings);
+        Assert.Empty(
+            Assert
+                .IsType<ComposeReadResult.ValidStack>(
+                    ComposeReader.Read("s", ComposeText.Bundle($"services: {{web: {{image: a, {keys}}}}}"))
+                )
+                .Warnings
+        );
 }

@@ -84,7 +84,9 @@ public sealed class ContainerKeyTests
     [InlineData("dns: [127.0.0.11, '::1']", "no_effect")]
     [InlineData("dns: [0.0.0.0, '::']", "no_effect")]
     public void Warns_of_what_has_no_effect(string lines, string code) =>
-        Assert.Contains(Assert.IsType<ComposeReadResult.ValidStack>(ComposeText.Web(lines)).Warnings, p => p.Code == code);
+        Assert.Contains(Assert.IsType<ComposeReadResult.ValidStack>(ComposeText.Web(lines)).Warnings, p =>
+            p.Code == code
+        );
 
     // source: moby api/types/container/hostconfig.go; the daemon only asks whether these modes are `host`.
     [Theory]
@@ -105,9 +107,17 @@ public sealed class ContainerKeyTests
     [Fact]
     public void A_boolean_in_the_environment_is_written_small_and_a_name_alone_takes_the_place_of_a_value()
     {
-        var web = ComposeText.Read("services: {web: {image: a, environment: {A: True, B: FALSE, C: 'True', D: 1}}}", "services: {web: {environment: [D]}}").Service();
+        var web = ComposeText
+            .Read(
+                "services: {web: {image: a, environment: {A: True, B: FALSE, C: 'True', D: 1}}}",
+                "services: {web: {environment: [D]}}"
+            )
+            .Service();
 
-        Assert.Equal([("A", "true"), ("B", "false"), ("C", "True")], web.Container.Environment.Select(e => (e.Key, e.Value)));
+        Assert.Equal(
+            [("A", "true"), ("B", "false"), ("C", "True")],
+            web.Container.Environment.Select(e => (e.Key, e.Value))
+        );
     }
 
     [Theory]
@@ -118,7 +128,17 @@ public sealed class ContainerKeyTests
     [InlineData("511", 0b111_111_111)]
     [InlineData("'${MODE:-755}'", 0b111_101_101)]
     public void Permission_bits_are_octal_unless_they_are_a_number_in_tens(string written, int bits) =>
-        Assert.Equal(bits, Assert.Single(ComposeText.Web($"volumes: [{{type: tmpfs, target: /b, tmpfs: {{mode: {written}}}}}]").Service().Container.Mounts).Mode);
+        Assert.Equal(
+            bits,
+            Assert
+                .Single(
+                    ComposeText
+                        .Web($"volumes: [{{type: tmpfs, target: /b, tmpfs: {{mode: {written}}}}}]")
+                        .Service()
+                        .Container.Mounts
+                )
+                .Mode
+        );
 
     [Theory]
     [InlineData("build", PullPolicy.Build, null)]
@@ -130,10 +150,16 @@ public sealed class ContainerKeyTests
     {
         var stack = ComposeText.Web($"pull_policy: {written}\nbuild: .").AssertAccepted();
 
-        var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml)));
-        Assert.All([stack, again.AssertAccepted()], s => Assert.Equal(
-            (policy, hours is { } h ? TimeSpan.FromHours(h) : (TimeSpan?)null),
-            (s.Services[0].Container.PullPolicy, s.Services[0].Container.PullAfter)));
+        var again = ComposeReader.Read(
+            null,
+            ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml))
+        );
+        Assert.All([stack, again.AssertAccepted()], s =>
+            Assert.Equal(
+                (policy, hours is { } h ? TimeSpan.FromHours(h) : (TimeSpan?)null),
+                (s.Services[0].Container.PullPolicy, s.Services[0].Container.PullAfter)
+            )
+        );
     }
 
     [Theory]
@@ -141,7 +167,9 @@ public sealed class ContainerKeyTests
     [InlineData("none")]
     public void A_service_on_no_network_of_the_cluster_publishes_nothing(string mode)
     {
-        var stack = ComposeText.Web($"network_mode: {mode}\nports: ['80:80', {{target: 81, published: 81, mode: host}}]").AssertAccepted();
+        var stack = ComposeText
+            .Web($"network_mode: {mode}\nports: ['80:80', {{target: 81, published: 81, mode: host}}]")
+            .AssertAccepted();
 
         var web = Assert.Single(stack.Services);
         Assert.Equal(mode, web.Container.Namespaces?.Network);
@@ -158,30 +186,52 @@ public sealed class ContainerKeyTests
     {
         var stack = ComposeText.Web(written).AssertAccepted();
 
-        var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml))).AssertAccepted();
-        Assert.All([stack, again], s => Assert.Equal(
-            [new PublishedPort(80, 0, "udp", HostIp: "127.0.0.1") { ChosenFrom = new PublishedPortRange(8000, 9000) }], s.Services[0].Ports));
+        var again = ComposeReader
+            .Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml)))
+            .AssertAccepted();
+        Assert.All([stack, again], s =>
+            Assert.Equal(
+                [
+                    new PublishedPort(80, 0, "udp", HostIp: "127.0.0.1")
+                    {
+                        ChosenFrom = new PublishedPortRange(8000, 9000),
+                    },
+                ],
+                s.Services[0].Ports
+            )
+        );
     }
 
     [Fact]
     public void A_service_on_the_engines_bridge_keeps_its_ports() =>
-        Assert.Equal([new PublishedPort(80, 8080)], ComposeText.Web("network_mode: bridge\nports: ['8080:80']").Service().Ports);
+        Assert.Equal(
+            [new PublishedPort(80, 8080)],
+            ComposeText.Web("network_mode: bridge\nports: ['8080:80']").Service().Ports
+        );
 
     [Fact]
     public void An_empty_network_mode_says_nothing() =>
-        Assert.Equal("s_default", Assert.Single(ComposeText.Web("network_mode: ''").Service().Container.Networks).Network);
+        Assert.Equal(
+            "s_default",
+            Assert.Single(ComposeText.Web("network_mode: ''").Service().Container.Networks).Network
+        );
 
     [Fact]
     public void A_link_waits_and_follows_unless_the_file_says_how_itself()
     {
-        var stack = ComposeText.Read("""
+        var stack = ComposeText.Read(
+            """
             services:
               web: {image: a, links: [db, 'cache:fast'], depends_on: {cache: {condition: service_healthy}}}
               db: {image: a}
               cache: {image: a}
-            """);
+            """
+        );
 
-        Assert.Equal([new Dependency("cache", DependencyCondition.Healthy), new Dependency("db") { Restart = true }], stack.Service().DependsOn);
+        Assert.Equal(
+            [new Dependency("cache", DependencyCondition.Healthy), new Dependency("db") { Restart = true }],
+            stack.Service().DependsOn
+        );
         Assert.Equal([new ServiceLink("db", "db"), new ServiceLink("cache", "fast")], stack.Service().Links);
     }
 
@@ -192,7 +242,9 @@ public sealed class ContainerKeyTests
     [InlineData("links: ['db:store'], networks: [n]", "", "no_effect")]
     public void An_alias_of_a_link_means_one_service_on_one_network(string web, string other, string? code)
     {
-        var result = ComposeText.Read($"services:\n  web: {{image: a, {web}}}\n  other: {{image: a, {other}}}\n  db: {{image: a}}\n  cache: {{image: a}}\nnetworks: {{n: }}\n");
+        var result = ComposeText.Read(
+            $"services:\n  web: {{image: a, {web}}}\n  other: {{image: a, {other}}}\n  db: {{image: a}}\n  cache: {{image: a}}\nnetworks: {{n: }}\n"
+        );
 
         Assert.Equal(code is null ? [] : [code], result.Problems().Select(p => p.Code).Where(c => c is not "unused"));
     }
@@ -200,46 +252,71 @@ public sealed class ContainerKeyTests
     [Fact]
     public void Takes_what_other_services_mount_but_for_what_it_mounts_itself()
     {
-        var stack = ComposeText.Read("""
+        var stack = ComposeText.Read(
+            """
             services:
               web: {image: a, volumes: ['/own:/shared'], volumes_from: [middle, 'last:ro']}
               middle: {image: a, volumes: ['data:/data', '/m:/shared'], volumes_from: ['base:ro']}
               base: {image: a, volumes: ['/etc/base:/base'], tmpfs: /tmp/base}
               last: {image: a, volumes: ['/l:/data']}
             volumes: {data: }
-            """);
+            """
+        );
 
         Assert.Equal(
             ["/shared from /own", "/data from /l ro", "/base from /etc/base ro", "/tmp/base from  ro"],
-            stack.Service().Container.Mounts.Select(m => $"{m.Target} from {m.Source}{(m.ReadOnly ? " ro" : "")}"));
+            stack.Service().Container.Mounts.Select(m => $"{m.Target} from {m.Source}{(m.ReadOnly ? " ro" : "")}")
+        );
         Assert.Equal(["last", "middle"], stack.Service().DependsOn.Select(d => d.Service));
     }
 
     [Fact]
     public void A_volume_without_a_name_makes_the_service_a_sidecar()
     {
-        var web = ComposeText.Read("services: {web: {image: a, volumes_from: ['db:ro']}, db: {image: a, volumes: [/var/lib/db]}}").Service();
+        var web = ComposeText
+            .Read("services: {web: {image: a, volumes_from: ['db:ro']}, db: {image: a, volumes: [/var/lib/db]}}")
+            .Service();
 
-        Assert.Equal(("db", "db:ro", 0), (web.Container.SidecarOf, web.Container.VolumesFrom, web.Container.Mounts.Count));
+        Assert.Equal(
+            ("db", "db:ro", 0),
+            (web.Container.SidecarOf, web.Container.VolumesFrom, web.Container.Mounts.Count)
+        );
     }
 
     [Fact]
     public void A_sidecar_has_as_many_replicas_as_the_service_that_it_runs_beside()
     {
-        var stack = ComposeText.Read("services: {web: {image: a, ipc: 'service:db'}, db: {image: a, deploy: {replicas: 3}}}").AssertAccepted();
+        var stack = ComposeText
+            .Read("services: {web: {image: a, ipc: 'service:db'}, db: {image: a, deploy: {replicas: 3}}}")
+            .AssertAccepted();
 
-        Assert.Equal([("db", 3, "shareable"), ("web", 3, "service:db")], stack.Services.Select(s => (s.Name, s.Replicas, s.Container.Namespaces!.Ipc)));
+        Assert.Equal(
+            [("db", 3, "shareable"), ("web", 3, "service:db")],
+            stack.Services.Select(s => (s.Name, s.Replicas, s.Container.Namespaces!.Ipc))
+        );
     }
 
     [Theory]
-    [InlineData("web: {image: a, network_mode: 'service:db', deploy: {replicas: 2}}", "the same mode and number of replicas")]
-    [InlineData("web: {image: a, network_mode: 'service:db', pid: 'service:other'}", "but it can only share with one service")]
+    [InlineData(
+        "web: {image: a, network_mode: 'service:db', deploy: {replicas: 2}}",
+        "the same mode and number of replicas"
+    )]
+    [InlineData(
+        "web: {image: a, network_mode: 'service:db', pid: 'service:other'}",
+        "but it can only share with one service"
+    )]
     [InlineData("web: {image: a, network_mode: 'service:other'}", "which itself uses the namespaces of 'db'")]
     public void A_sidecar_runs_beside_one_task(string web, string problem)
     {
-        var result = ComposeText.Read($"services: {{{web}, db: {{image: a}}, other: {{image: a, network_mode: 'service:db'}}}}");
+        var result = ComposeText.Read(
+            $"services: {{{web}, db: {{image: a}}, other: {{image: a, network_mode: 'service:db'}}}}"
+        );
 
-        Assert.Contains(problem, Assert.Single(result.Problems(), p => p.Severity is ProblemSeverity.Error).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            problem,
+            Assert.Single(result.Problems(), p => p.Severity is ProblemSeverity.Error).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -257,7 +334,11 @@ public sealed class ContainerKeyTests
     [Fact]
     public void The_network_with_the_highest_priority_comes_first()
     {
-        var web = ComposeText.Read("services: {web: {image: a, networks: {a: , b: {priority: -1}, c: {priority: 9}}}}\nnetworks: {a: , b: , c: }").Service();
+        var web = ComposeText
+            .Read(
+                "services: {web: {image: a, networks: {a: , b: {priority: -1}, c: {priority: 9}}}}\nnetworks: {a: , b: , c: }"
+            )
+            .Service();
 
         Assert.Equal(["s_c", "s_a", "s_b"], web.Container.Networks.Select(n => n.Network));
     }

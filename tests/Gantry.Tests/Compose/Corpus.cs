@@ -21,7 +21,10 @@ internal sealed class Corpus(string root)
             var path = entry.GetProperty("path").GetString()!;
             var oracles = OracleNames
                 .Where(o => entry.TryGetProperty(o, out var oracle) && oracle.GetProperty("ok").GetBoolean())
-                .ToDictionary(o => o, o => Path.Combine(root, entry.GetProperty(o).GetProperty("expected").GetString()!));
+                .ToDictionary(
+                    o => o,
+                    o => Path.Combine(root, entry.GetProperty(o).GetProperty("expected").GetString()!)
+                );
             var required = entry.GetProperty("required_vars").EnumerateArray().Select(v => v.GetString()!);
             yield return new CorpusFile(path, Bundle(path, required, readsDotenv), oracles);
         }
@@ -42,17 +45,23 @@ internal sealed class Corpus(string root)
         var dotenv = Path.Combine(folder, ".env");
         if (readsDotenv && File.Exists(dotenv))
         {
-            foreach (var (name, value) in DotenvParser.Parse(".env", File.ReadAllText(dotenv), variables.GetValueOrDefault).Values)
+            foreach (
+                var (name, value) in DotenvParser
+                    .Parse(".env", File.ReadAllText(dotenv), variables.GetValueOrDefault)
+                    .Values
+            )
                 variables.TryAdd(name, value);
         }
 
         BundleFile[] compose = [new BundleFile(Path.GetFileName(path), File.ReadAllText(Path.Combine(root, path)))];
-        var files = ComposeFileReferences.Collect(compose, variables).Files
-            .Where(f => !Path.IsPathRooted(f.Path) && File.Exists(Path.Combine(folder, f.Path)))
+        var files = ComposeFileReferences
+            .Collect(compose, variables)
+            .Files.Where(f => !Path.IsPathRooted(f.Path) && File.Exists(Path.Combine(folder, f.Path)))
             .Select(f => new BundleFile(f.Path, File.ReadAllText(Path.Combine(folder, f.Path))));
         return new Bundle(compose, [.. files], variables, ["*"]) { ProjectDirectory = GetProject(path) };
     }
 
     // `files/OWNER/REPOSITORY/FOLDER/FILE`: the repository is /BASE in the expected outputs.
-    private static string GetProject(string path) => string.Join('/', path.Split('/').Skip(3).SkipLast(1).Prepend("/BASE"));
+    private static string GetProject(string path) =>
+        string.Join('/', path.Split('/').Skip(3).SkipLast(1).Prepend("/BASE"));
 }

@@ -61,7 +61,11 @@ public sealed class DotenvParserTests
     [Fact]
     public void Takes_a_raw_file_as_it_stands()
     {
-        var result = DotenvParser.ParseRaw("f", "\uFEFF# c\nA=\"$B\" # c \n\n  B='x'=\\n\r\n  # c\nHOST\nUNSET\nE=\n", name => name == "HOST" ? "h" : null);
+        var result = DotenvParser.ParseRaw(
+            "f",
+            "\uFEFF# c\nA=\"$B\" # c \n\n  B='x'=\\n\r\n  # c\nHOST\nUNSET\nE=\n",
+            name => name == "HOST" ? "h" : null
+        );
 
         Assert.Equal(["A=\"$B\" # c ", "B='x'=\\n", "HOST=h", "E="], result.Values.Select(v => $"{v.Key}={v.Value}"));
         Assert.Empty(result.Problems);

@@ -3,13 +3,22 @@ using Gantry.Compose;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>Files for what nobody in the corpus writes: the file, a line of dashes, and what <c>stack config</c> says of it, or why it is refused.</summary>
+/// <summary>
+/// Files for what nobody in the corpus writes: the file, a line of dashes, and what <c>stack config</c> says of it, or
+/// why it is refused.
+/// </summary>
 public sealed class HandMadeFileTests
 {
     // Not of three dashes: that begins another YAML document.
     private const string Separator = "\n----------\n";
 
-    public static TheoryData<string> Files => [.. Directory.EnumerateFiles(Folder(), "*.txt").Select(f => Path.GetFileName(f)!).Order(StringComparer.Ordinal)];
+    public static TheoryData<string> Files =>
+        [
+            .. Directory
+                .EnumerateFiles(Folder(), "*.txt")
+                .Select(f => Path.GetFileName(f)!)
+                .Order(StringComparer.Ordinal),
+        ];
 
     [Theory]
     [MemberData(nameof(Files))]
@@ -20,7 +29,8 @@ public sealed class HandMadeFileTests
         var bundle = ComposeText.Bundle(input);
 
         var reported = ComposeReader.Read(null, bundle) is ComposeReadResult.ValidStack accepted
-            ? ComposeProblemFormatter.Write(accepted.Warnings, bundle) + ComposeFileWriter.Write(accepted.Stack, ComposeOutputFormat.Yaml)
+            ? ComposeProblemFormatter.Write(accepted.Warnings, bundle)
+                + ComposeFileWriter.Write(accepted.Stack, ComposeOutputFormat.Yaml)
             : ComposeProblemFormatter.Write(ComposeReader.Read(null, bundle).Problems(), bundle);
 
         if (Environment.GetEnvironmentVariable("UPDATE") == "1")
@@ -28,5 +38,6 @@ public sealed class HandMadeFileTests
         Assert.Equal(input + Separator + reported, File.ReadAllText(path));
     }
 
-    private static string Folder([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "HandMade");
+    private static string Folder([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "HandMade");
 }

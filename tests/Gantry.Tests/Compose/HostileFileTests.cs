@@ -26,7 +26,10 @@ public sealed class HostileFileTests
         {
             Files =
             [
-                new("c.yaml", "services: {web: {image: 'a:${I-none}', env_file: [e.env, {path: r.env, format: raw}], label_file: l.txt, extends: {file: b.yaml, service: b}}}"),
+                new(
+                    "c.yaml",
+                    "services: {web: {image: 'a:${I-none}', env_file: [e.env, {path: r.env, format: raw}], label_file: l.txt, extends: {file: b.yaml, service: b}}}"
+                ),
                 new("b.yaml", "services: {b: {hostname: 'h${PATH}', environment: {PATH: }}}"),
                 new("i.env", "I=i${PATH}\nPATH\n"),
                 new("e.env", "E=[${PATH}]\nPATH\n"),
@@ -65,9 +68,17 @@ public sealed class HostileFileTests
 
         foreach (var text in texts)
         {
-            var result = ComposeReader.Read("s", ComposeText.Bundle(text) with { Files = [new("c.yaml", "services: {c: {image: c}}")] });
+            var result = ComposeReader.Read(
+                "s",
+                ComposeText.Bundle(text) with
+                {
+                    Files = [new("c.yaml", "services: {c: {image: c}}")],
+                }
+            );
 
-            Assert.Contains(Assert.IsType<ComposeReadResult.ValidationFailure>(result).Problems, p => p.Code is "file_missing" or "remote_file");
+            Assert.Contains(Assert.IsType<ComposeReadResult.ValidationFailure>(result).Problems, p =>
+                p.Code is "file_missing" or "remote_file"
+            );
         }
     }
 
@@ -93,10 +104,17 @@ public sealed class HostileFileTests
 
         foreach (var text in texts)
         {
-            var bundle = ComposeText.Bundle(text, new Dictionary<string, string> { ["HOME"] = "/home/me" }) with { Files = [new("f.yaml", $"services: {{web: {{image: a, volumes: ['{source}:/d']}}}}")] };
+            var bundle = ComposeText.Bundle(text, new Dictionary<string, string> { ["HOME"] = "/home/me" }) with
+            {
+                Files = [new("f.yaml", $"services: {{web: {{image: a, volumes: ['{source}:/d']}}}}")],
+            };
             var stack = ComposeReader.Read("s", bundle).AssertAccepted();
 
-            Assert.Equal(path, stack.Volumes.SingleOrDefault()?.Options["device"] ?? stack.Services.Single(s => s.Name == "web").Container.Mounts.Single().Source);
+            Assert.Equal(
+                path,
+                stack.Volumes.SingleOrDefault()?.Options["device"]
+                    ?? stack.Services.Single(s => s.Name == "web").Container.Mounts.Single().Source
+            );
         }
     }
 
@@ -105,10 +123,19 @@ public sealed class HostileFileTests
     {
         var bundle = ComposeText.Bundle("include: [sub/c.yaml]") with
         {
-            Files = [new("sub/c.yaml", "services: {web: {image: a, volumes: ['v:/d', 'n:/n']}}\nvolumes: {v: {driver_opts: {type: none, o: bind, device: ./data}}, n: {driver_opts: {type: nfs, o: 'addr=x', device: ':/data'}}}")],
+            Files =
+            [
+                new(
+                    "sub/c.yaml",
+                    "services: {web: {image: a, volumes: ['v:/d', 'n:/n']}}\nvolumes: {v: {driver_opts: {type: none, o: bind, device: ./data}}, n: {driver_opts: {type: nfs, o: 'addr=x', device: ':/data'}}}"
+                ),
+            ],
         };
 
-        Assert.Equal([":/data", "/project/sub/data"], ComposeReader.Read("s", bundle).AssertAccepted().Volumes.Select(v => v.Options["device"]));
+        Assert.Equal(
+            [":/data", "/project/sub/data"],
+            ComposeReader.Read("s", bundle).AssertAccepted().Volumes.Select(v => v.Options["device"])
+        );
     }
 
     [Theory]
@@ -130,9 +157,14 @@ public sealed class HostileFileTests
 
         foreach (var text in texts)
         {
-            var bundle = ComposeText.Bundle(text) with { Files = [new("f", $"services: {{web: {{image: a, {line}}}}}")] };
+            var bundle = ComposeText.Bundle(text) with
+            {
+                Files = [new("f", $"services: {{web: {{image: a, {line}}}}}")],
+            };
             var stack = ComposeReader.Read("s", bundle).AssertAccepted();
-            var again = ComposeReader.Read("s", ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml))).AssertAccepted();
+            var again = ComposeReader
+                .Read("s", ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml)))
+                .AssertAccepted();
 
             foreach (var service in stack.Services.Concat(again.Services).Where(s => s.Name == "web"))
                 Assert.All(service.Ports.Concat(service.Container.HostPorts), p => Assert.Equal(address, p.HostIp));

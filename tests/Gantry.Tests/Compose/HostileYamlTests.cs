@@ -2,7 +2,10 @@ using Gantry.Compose;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>S21, S22 and S23: texts made to cost time or memory, or to reach what is not theirs. <c>./dev bench compose</c> measures the cost.</summary>
+/// <summary>
+/// S21, S22 and S23: texts made to cost time or memory, or to reach what is not theirs. <c>./dev bench compose</c>
+/// measures the cost.
+/// </summary>
 public sealed class HostileYamlTests
 {
     public static TheoryData<string, string> Bombs => [.. ComposeBombs.Texts];
@@ -48,7 +51,9 @@ public sealed class HostileYamlTests
     [Fact]
     public void Refuses_half_a_character_as_it_is_and_as_an_escape()
     {
-        var raw = Assert.Single(ComposeText.Read("services:\n  web: {image: a, user: \"x" + (char)0xD83D + "\"}").Problems());
+        var raw = Assert.Single(
+            ComposeText.Read("services:\n  web: {image: a, user: \"x" + (char)0xD83D + "\"}").Problems()
+        );
         var escaped = Assert.Single(ComposeText.Read("services:\n  web: {image: a, user: \"x\\uD83D\"}").Problems());
 
         Assert.Equal(("yaml_syntax", 2, 27), (raw.Code, raw.Line, raw.Column));
@@ -73,7 +78,10 @@ public sealed class HostileYamlTests
     [InlineData("!!map {a: !!null \"\", b: !!str \"\"}")]
     [InlineData("!!seq [a, b=]")]
     public void Core_tags_say_what_a_collection_is(string value) =>
-        Assert.Equal([KeyValuePair.Create("b", "")], ComposeText.Web($"environment: {value}").Service().Container.Environment);
+        Assert.Equal(
+            [KeyValuePair.Create("b", "")],
+            ComposeText.Web($"environment: {value}").Service().Container.Environment
+        );
 
     [Theory]
     [InlineData("<<")]
@@ -81,7 +89,9 @@ public sealed class HostileYamlTests
     [InlineData("!!merge \"<<\"")]
     public void Mappings_are_merged_with_and_without_the_tag_of_the_merge_key(string key)
     {
-        var stack = ComposeText.Read($"x-a: &a {{A: merged}}\nservices:\n  web:\n    image: a\n    environment:\n      {key}: *a\n      B: own\n");
+        var stack = ComposeText.Read(
+            $"x-a: &a {{A: merged}}\nservices:\n  web:\n    image: a\n    environment:\n      {key}: *a\n      B: own\n"
+        );
 
         Assert.Equal("merged", stack.Service().Container.Environment["A"]);
         Assert.Equal("own", stack.Service().Container.Environment["B"]);

@@ -6,32 +6,73 @@ namespace Gantry.Tests.Compose;
 public sealed class IngressKeyTests
 {
     [Theory]
-    [InlineData("expose: ['8080']\nx-gantry: {ingress: App.Example.com.}", """[{"port":8080,"hosts":["app.example.com"]}]""")]
-    [InlineData("ports: ['80:3000']\nx-gantry: {ingress: [a.test, {host: b.test, path: /api}]}", """[{"port":3000,"hosts":["a.test"]},{"port":3000,"hosts":["b.test"],"paths":["/api"]}]""")]
-    [InlineData("x-gantry: {ingress: {hosts: ['*.a.test', b.test], paths: [/x, /y], port: 81}}", """[{"port":81,"hosts":["*.a.test","b.test"],"paths":["/x","/y"]}]""")]
+    [InlineData(
+        "expose: ['8080']\nx-gantry: {ingress: App.Example.com.}",
+        """[{"port":8080,"hosts":["app.example.com"]}]"""
+    )]
+    [InlineData(
+        "ports: ['80:3000']\nx-gantry: {ingress: [a.test, {host: b.test, path: /api}]}",
+        """[{"port":3000,"hosts":["a.test"]},{"port":3000,"hosts":["b.test"],"paths":["/api"]}]"""
+    )]
+    [InlineData(
+        "x-gantry: {ingress: {hosts: ['*.a.test', b.test], paths: [/x, /y], port: 81}}",
+        """[{"port":81,"hosts":["*.a.test","b.test"],"paths":["/x","/y"]}]"""
+    )]
     public void A_route_is_a_host_or_has_keys(string lines, string expected) =>
         Assert.Equal(expected, JsonWithoutDefaults.Write(ComposeText.Web(lines).Service().Ingress));
 
     [Theory]
-    [InlineData("ingress.host: a.test\n  ingress.port: '80'\n  ingress.tls: internal\n  ingress.lb: hash", """[{"port":80,"hosts":["a.test"],"tls":"internal","policy":"hash"}]""")]
-    [InlineData("traefik.http.routers.w.rule: Host(`a.test`)\n  traefik.http.services.w.loadbalancer.server.port: '80'", """[{"port":80,"hosts":["a.test"]}]""")]
-    [InlineData("traefik.http.routers.w.rule: Host(`a.test`)\n  traefik.http.services.w.loadbalancer.server.port: '80'\n  traefik.http.services.w.loadbalancer.server.scheme: h2c", """[{"port":80,"hosts":["a.test"],"isH2c":true}]""")]
-    [InlineData("traefik.http.routers.w.rule: (Host(`a.test`) || Host(`b.test`)) && PathPrefix(`/x`)\n  traefik.http.routers.w.tls.certresolver: le\n  traefik.http.services.any.loadbalancer.server.port: '80'", """[{"port":80,"hosts":["a.test","b.test"],"paths":["/x"],"tls":"auto"}]""")]
-    [InlineData("traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.routers.a.entrypoints: web\n  traefik.http.routers.a.middlewares: secure@docker\n  traefik.http.middlewares.secure.redirectscheme.scheme: https\n  traefik.http.routers.b.rule: Host(`a.test`)\n  traefik.http.routers.b.entrypoints: websecure\n  traefik.http.services.w.loadbalancer.server.port: '80'", """[{"port":80,"hosts":["a.test"],"tls":"auto"}]""")]
-    [InlineData("traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.routers.a.middlewares: users\n  traefik.http.middlewares.users.basicauth.users: ann:x", """[{"port":80,"hosts":["a.test"],"deny":["0.0.0.0/0","::/0"]}]""")]
-    [InlineData("traefik.http.routers.a.rule: Host(`a.test`) && Headers(`x`, `y`)", """[{"port":80,"hosts":["a.test"],"deny":["0.0.0.0/0","::/0"]}]""")]
+    [InlineData(
+        "ingress.host: a.test\n  ingress.port: '80'\n  ingress.tls: internal\n  ingress.lb: hash",
+        """[{"port":80,"hosts":["a.test"],"tls":"internal","policy":"hash"}]"""
+    )]
+    [InlineData(
+        "traefik.http.routers.w.rule: Host(`a.test`)\n  traefik.http.services.w.loadbalancer.server.port: '80'",
+        """[{"port":80,"hosts":["a.test"]}]"""
+    )]
+    [InlineData(
+        "traefik.http.routers.w.rule: Host(`a.test`)\n  traefik.http.services.w.loadbalancer.server.port: '80'\n  traefik.http.services.w.loadbalancer.server.scheme: h2c",
+        """[{"port":80,"hosts":["a.test"],"isH2c":true}]"""
+    )]
+    [InlineData(
+        "traefik.http.routers.w.rule: (Host(`a.test`) || Host(`b.test`)) && PathPrefix(`/x`)\n  traefik.http.routers.w.tls.certresolver: le\n  traefik.http.services.any.loadbalancer.server.port: '80'",
+        """[{"port":80,"hosts":["a.test","b.test"],"paths":["/x"],"tls":"auto"}]"""
+    )]
+    [InlineData(
+        "traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.routers.a.entrypoints: web\n  traefik.http.routers.a.middlewares: secure@docker\n  traefik.http.middlewares.secure.redirectscheme.scheme: https\n  traefik.http.routers.b.rule: Host(`a.test`)\n  traefik.http.routers.b.entrypoints: websecure\n  traefik.http.services.w.loadbalancer.server.port: '80'",
+        """[{"port":80,"hosts":["a.test"],"tls":"auto"}]"""
+    )]
+    [InlineData(
+        "traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.routers.a.middlewares: users\n  traefik.http.middlewares.users.basicauth.users: ann:x",
+        """[{"port":80,"hosts":["a.test"],"deny":["0.0.0.0/0","::/0"]}]"""
+    )]
+    [InlineData(
+        "traefik.http.routers.a.rule: Host(`a.test`) && Headers(`x`, `y`)",
+        """[{"port":80,"hosts":["a.test"],"deny":["0.0.0.0/0","::/0"]}]"""
+    )]
     [InlineData("traefik.enable: 'false'\n  traefik.http.routers.a.rule: Host(`a.test`)", "[]")]
     public void Labels_of_gantry_and_traefik_are_routes_too(string labels, string expected) =>
         Assert.Equal(expected, JsonWithoutDefaults.Write(ComposeText.Web($"labels:\n  {labels}").Service().Ingress));
 
     [Theory]
-    [InlineData("traefik.http.middlewares.x.ipwhitelist.sourcerange: 10.0.0.0/8", "'traefik.http.middlewares.x.ipwhitelist.sourcerange'")]
+    [InlineData(
+        "traefik.http.middlewares.x.ipwhitelist.sourcerange: 10.0.0.0/8",
+        "'traefik.http.middlewares.x.ipwhitelist.sourcerange'"
+    )]
     [InlineData("traefik.http.routers.a.rule: HostRegexp(`.*`)", "HostRegexp")]
     [InlineData("traefik.http.routers.a.rule: Host(`a.test`)", "the container port is not set")]
-    [InlineData("traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.routers.a.middlewares: guard\n  traefik.http.services.a.loadbalancer.server.port: '80'", "'guard'")]
-    [InlineData("traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.services.a.loadbalancer.server.port: '443'\n  traefik.http.services.a.loadbalancer.server.scheme: https", "'https'")]
+    [InlineData(
+        "traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.routers.a.middlewares: guard\n  traefik.http.services.a.loadbalancer.server.port: '80'",
+        "'guard'"
+    )]
+    [InlineData(
+        "traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.services.a.loadbalancer.server.port: '443'\n  traefik.http.services.a.loadbalancer.server.scheme: https",
+        "'https'"
+    )]
     public void What_gantry_does_not_understand_of_traefik_is_named(string labels, string named) =>
-        Assert.Contains(ComposeText.Web($"labels:\n  {labels}").Problems(), p => p.Code == "traefik_label" && p.Message.Contains(named, StringComparison.Ordinal));
+        Assert.Contains(ComposeText.Web($"labels:\n  {labels}").Problems(), p =>
+            p.Code == "traefik_label" && p.Message.Contains(named, StringComparison.Ordinal)
+        );
 
     [Theory]
     [InlineData("x-gantry: {ingress: {host: '*.a.test', port: 80, tls: auto}}", "bad_tls")]

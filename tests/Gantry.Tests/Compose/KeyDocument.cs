@@ -35,33 +35,50 @@ internal sealed class KeyDocument(IReadOnlyDictionary<string, string> texts)
     public override string ToString()
     {
         var text = new StringBuilder(Opening);
-        var keys = SupportedComposeKeys.Tables.SelectMany(t => t.Keys.Select(k => $"{t.Place}.{k}")).Distinct().Order(StringComparer.Ordinal).ToLookup(GetSection);
+        var keys = SupportedComposeKeys
+            .Tables.SelectMany(t => t.Keys.Select(k => $"{t.Place}.{k}"))
+            .Distinct()
+            .Order(StringComparer.Ordinal)
+            .ToLookup(GetSection);
         foreach (var section in Sections)
         {
             text.Append($"\n## {section.Title}\n\n| key | meaning | example | checked |\n|---|---|---|---|\n");
             foreach (var key in keys[section.Title])
-                text.Append($"| `{Short(key, section.Shortened)}` | {Cell(texts[key])} | {Example(key)} | {DescribeCoverage(key)} |\n");
+                text.Append(
+                    $"| `{Short(key, section.Shortened)}` | {Cell(texts[key])} | {Example(key)} | {DescribeCoverage(key)} |\n"
+                );
         }
 
-        text.Append("\n## Not supported\n\nThese keys are part of the specification, but are rejected.\n\n| key | instead |\n|---|---|\n");
+        text.Append(
+            "\n## Not supported\n\nThese keys are part of the specification, but are rejected.\n\n| key | instead |\n|---|---|\n"
+        );
         foreach (var table in SupportedComposeKeys.Tables)
         {
             foreach (var key in table.Refused)
-                text.Append($"| `{Short($"{table.Place}.{key}", ".")}` | {Cell(UnsupportedKeys.FindHint(table.Place, key) ?? "")} |\n");
+                text.Append(
+                    $"| `{Short($"{table.Place}.{key}", ".")}` | {Cell(UnsupportedKeys.FindHint(table.Place, key) ?? "")} |\n"
+                );
         }
 
         return text.ToString();
     }
 
     private static string GetSection(string key) =>
-        Sections.SelectMany(s => s.Begins.Select(b => (s.Title, Begins: b))).Where(s => key.StartsWith(s.Begins, StringComparison.Ordinal)).MaxBy(s => s.Begins.Length).Title;
+        Sections
+            .SelectMany(s => s.Begins.Select(b => (s.Title, Begins: b)))
+            .Where(s => key.StartsWith(s.Begins, StringComparison.Ordinal))
+            .MaxBy(s => s.Begins.Length)
+            .Title;
 
-    private static string Short(string key, string beginning) => key.StartsWith(beginning, StringComparison.Ordinal) ? key[beginning.Length..] : key;
+    private static string Short(string key, string beginning) =>
+        key.StartsWith(beginning, StringComparison.Ordinal) ? key[beginning.Length..] : key;
 
     private static string Example(string key)
     {
         var rawText = ComposeKeyRows.All.FirstOrDefault(r => r.Key == key).Written;
-        return rawText is null ? "" : string.Join(" · ", rawText.Split('\n').Select(l => Short(l, "FILE ")).Select(l => $"`{Cell(l)}`"));
+        return rawText is null
+            ? ""
+            : string.Join(" · ", rawText.Split('\n').Select(l => Short(l, "FILE ")).Select(l => $"`{Cell(l)}`"));
     }
 
     private static string DescribeCoverage(string key)

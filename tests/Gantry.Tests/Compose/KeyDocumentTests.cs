@@ -7,18 +7,28 @@ namespace Gantry.Tests.Compose;
 public sealed class KeyDocumentTests
 {
     // KEY: TEXT
-    private static readonly Dictionary<string, string> Texts =
-        File.ReadLines(GetSiblingPath("KeyTexts.txt")).Select(l => l.Split(": ", 2)).ToDictionary(l => l[0], l => l[1], StringComparer.Ordinal);
+    private static readonly Dictionary<string, string> Texts = File.ReadLines(GetSiblingPath("KeyTexts.txt"))
+        .Select(l => l.Split(": ", 2))
+        .ToDictionary(l => l[0], l => l[1], StringComparer.Ordinal);
 
     [Fact]
     public void Every_key_has_a_text_and_no_other_has() =>
         Assert.Equal(
-            SupportedComposeKeys.Tables.SelectMany(t => t.Keys.Select(k => $"{t.Place}.{k}")).Distinct().Order(StringComparer.Ordinal),
-            Texts.Keys.Order(StringComparer.Ordinal));
+            SupportedComposeKeys
+                .Tables.SelectMany(t => t.Keys.Select(k => $"{t.Place}.{k}"))
+                .Distinct()
+                .Order(StringComparer.Ordinal),
+            Texts.Keys.Order(StringComparer.Ordinal)
+        );
 
     [Fact]
     public void Every_refused_key_says_what_to_do_instead() =>
-        Assert.Equal([], SupportedComposeKeys.Tables.SelectMany(t => t.Refused.Where(k => UnsupportedKeys.FindHint(t.Place, k) is null).Select(k => $"{t.Place}.{k}")));
+        Assert.Equal(
+            [],
+            SupportedComposeKeys.Tables.SelectMany(t =>
+                t.Refused.Where(k => UnsupportedKeys.FindHint(t.Place, k) is null).Select(k => $"{t.Place}.{k}")
+            )
+        );
 
     [Fact]
     public void The_document_is_what_the_tests_know()
@@ -31,5 +41,6 @@ public sealed class KeyDocumentTests
         Assert.Equal(document, File.ReadAllText(path));
     }
 
-    private static string GetSiblingPath(string name, [CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, name);
+    private static string GetSiblingPath(string name, [CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, name);
 }

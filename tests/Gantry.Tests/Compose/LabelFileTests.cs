@@ -23,14 +23,20 @@ public sealed class LabelFileTests
         Assert.Equal(code, Assert.Single(Assert.IsType<ComposeReadResult.ValidationFailure>(Read(line)).Problems).Code);
 
     private static ComposeReadResult Read(string lines) =>
-        ComposeReader.Read("s", ComposeText.Bundle($"services:\n  web:\n    image: i\n    {lines}\n", new Dictionary<string, string> { ["FROM_ENVIRONMENT"] = "x" }) with
-        {
-            Files =
-            [
-                new("a.txt", "a=1\nb=${a}-${FROM_ENVIRONMENT}\n"),
-                new("b.txt", "a=2\nc=file\nd=\n"),
-                new("bad.txt", "a b=1"),
-                new("reserved.txt", "dev.gantry.task=1"),
-            ],
-        });
+        ComposeReader.Read(
+            "s",
+            ComposeText.Bundle(
+                $"services:\n  web:\n    image: i\n    {lines}\n",
+                new Dictionary<string, string> { ["FROM_ENVIRONMENT"] = "x" }
+            ) with
+            {
+                Files =
+                [
+                    new("a.txt", "a=1\nb=${a}-${FROM_ENVIRONMENT}\n"),
+                    new("b.txt", "a=2\nc=file\nd=\n"),
+                    new("bad.txt", "a b=1"),
+                    new("reserved.txt", "dev.gantry.task=1"),
+                ],
+            }
+        );
 }

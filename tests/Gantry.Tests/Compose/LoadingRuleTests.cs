@@ -14,7 +14,9 @@ public sealed class LoadingRuleTests
     [InlineData("services: {web: {image: a, volumes: [{type: tmpfs, target: /t, tmpfs: {size: 0.5}}]}}", "bad_size")]
     [InlineData("services: {web: {image: a}}\nvolumes: {v: {name: one, external: {name: other}}}", "external_conflict")]
     public void Refused(string text, string code) =>
-        Assert.Contains(Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read(text)).Problems, p => p.Code == code);
+        Assert.Contains(Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read(text)).Problems, p =>
+            p.Code == code
+        );
 
     [Fact]
     public void A_number_in_quotes_is_a_key() =>
@@ -23,15 +25,20 @@ public sealed class LoadingRuleTests
     [Fact]
     public void Reset_and_override_in_another_file_work_on_what_the_service_there_extends()
     {
-        var bundle = ComposeText.Bundle("services: {web: {extends: {file: b.yaml, service: middle}, volumes: ['/z:/z']}}") with
+        var bundle = ComposeText.Bundle(
+            "services: {web: {extends: {file: b.yaml, service: middle}, volumes: ['/z:/z']}}"
+        ) with
         {
             Files =
             [
-                new("b.yaml", """
+                new(
+                    "b.yaml",
+                    """
                     services:
                       base: {image: i, command: sleep, volumes: ['/x:/x']}
                       middle: {extends: base, command: !reset , volumes: !override ['/y:/y']}
-                    """),
+                    """
+                ),
             ],
         };
 
@@ -44,13 +51,32 @@ public sealed class LoadingRuleTests
     [Fact]
     public void What_stands_beside_external_is_a_warning_but_for_volumes()
     {
-        var result = ComposeText.Read("services: {web: {image: a, networks: [n]}}\nnetworks: {n: {external: true, driver: overlay, attachable: true}}");
+        var result = ComposeText.Read(
+            "services: {web: {image: a, networks: [n]}}\nnetworks: {n: {external: true, driver: overlay, attachable: true}}"
+        );
 
-        Assert.Equal(["'driver'", "'attachable'"], result.Problems().Where(p => p.Code == "external_conflict").Select(p => p.Message.Split(' ')[4]));
+        Assert.Equal(
+            ["'driver'", "'attachable'"],
+            result.Problems().Where(p => p.Code == "external_conflict").Select(p => p.Message.Split(' ')[4])
+        );
         Assert.True(Assert.Single(result.AssertAccepted().Networks).External);
-        Assert.Contains(ComposeText.Read("services: {web: {image: a, secrets: [k]}}\nsecrets: {k: {external: true, labels: {a: b}}}").AssertAccepted().Secrets, s => s.External);
-        Assert.Contains(ComposeText.Read("services: {web: {image: a, configs: [k]}}\nconfigs: {k: {external: true, file: x}}").AssertAccepted().Configs, c => c.External);
-        Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read("services: {web: {image: a}}\nvolumes: {v: {external: true, driver: local}}"));
+        Assert.Contains(
+            ComposeText
+                .Read("services: {web: {image: a, secrets: [k]}}\nsecrets: {k: {external: true, labels: {a: b}}}")
+                .AssertAccepted()
+                .Secrets,
+            s => s.External
+        );
+        Assert.Contains(
+            ComposeText
+                .Read("services: {web: {image: a, configs: [k]}}\nconfigs: {k: {external: true, file: x}}")
+                .AssertAccepted()
+                .Configs,
+            c => c.External
+        );
+        Assert.IsType<ComposeReadResult.ValidationFailure>(
+            ComposeText.Read("services: {web: {image: a}}\nvolumes: {v: {external: true, driver: local}}")
+        );
     }
 
     [Fact]
@@ -58,7 +84,10 @@ public sealed class LoadingRuleTests
     {
         const string Web = "services: {web: {image: a, networks: [n]}}\n";
         var plain = ComposeText.Read(Web + "networks: {n: {driver: overlay, attachable: true}}");
-        var tuned = ComposeText.Read(Web + "networks: {n: {driver_opts: {encrypted: '', com.docker.network.driver.overlay.vxlanid_list: 4098, com.docker.network.driver.mtu: 1200}, driver: overlay}}");
+        var tuned = ComposeText.Read(
+            Web
+                + "networks: {n: {driver_opts: {encrypted: '', com.docker.network.driver.overlay.vxlanid_list: 4098, com.docker.network.driver.mtu: 1200}, driver: overlay}}"
+        );
 
         Assert.True(Assert.Single(plain.AssertAccepted().Networks).SpansNodes);
         Assert.Empty(plain.Problems());
@@ -72,7 +101,11 @@ public sealed class LoadingRuleTests
     [InlineData("{type: nfs, o: 'addr=10.0.0.1', device: ':/data'}", ":/data")]
     public void The_device_of_a_local_bind_volume_is_a_path_from_the_project_folder(string options, string device)
     {
-        var stack = ComposeText.Read($"services: {{web: {{image: a, volumes: ['v:/v']}}}}\nvolumes: {{v: {{driver: local, driver_opts: {options}}}}}").AssertAccepted();
+        var stack = ComposeText
+            .Read(
+                $"services: {{web: {{image: a, volumes: ['v:/v']}}}}\nvolumes: {{v: {{driver: local, driver_opts: {options}}}}}"
+            )
+            .AssertAccepted();
 
         Assert.Equal(device, Assert.Single(stack.Volumes).Options["device"]);
     }
@@ -83,9 +116,17 @@ public sealed class LoadingRuleTests
     [InlineData("HOST=base", "URL=$HOST", "", "", "base")]
     [InlineData("HOST=base", "HOST=override\nURL=$HOST", "HOST: service", "", "service")]
     [InlineData("HOST=base", "HOST=override\nURL=$HOST", "HOST: service", "client", "client")]
-    public void Variables_of_an_env_file_are_looked_up_from_the_client_inwards(string first, string second, string environment, string client, string url)
+    public void Variables_of_an_env_file_are_looked_up_from_the_client_inwards(
+        string first,
+        string second,
+        string environment,
+        string client,
+        string url
+    )
     {
-        var bundle = ComposeText.Bundle($"services: {{web: {{image: a, env_file: [a.env, b.env], environment: {{{environment}}}}}}}") with
+        var bundle = ComposeText.Bundle(
+            $"services: {{web: {{image: a, env_file: [a.env, b.env], environment: {{{environment}}}}}}}"
+        ) with
         {
             Files = [new("a.env", first), new("b.env", second)],
             Variables = client.Length > 0 ? new Dictionary<string, string> { ["HOST"] = client } : [],
@@ -96,7 +137,10 @@ public sealed class LoadingRuleTests
 
     [Fact]
     public void Hosts_may_have_several_addresses_and_brackets_around_any_of_them() =>
-        Assert.Equal(["db:10.0.0.5", "db:10.0.0.6", "six:::1"], ComposeText.Web("extra_hosts: ['db=10.0.0.5,[10.0.0.6]', 'six=[::1]']").Service().Container.ExtraHosts);
+        Assert.Equal(
+            ["db:10.0.0.5", "db:10.0.0.6", "six:::1"],
+            ComposeText.Web("extra_hosts: ['db=10.0.0.5,[10.0.0.6]', 'six=[::1]']").Service().Container.ExtraHosts
+        );
 
     // As compose-go reads several: each knows what those before it gave, until it says otherwise itself.
     [Fact]
@@ -104,7 +148,9 @@ public sealed class LoadingRuleTests
     {
         var earlier = new Dictionary<string, string> { ["HOST"] = "localhost", ["PORT"] = "80" };
 
-        var values = DotenvParser.Parse("b.env", "HOST=example.com\nURL=http://${HOST}:${PORT}", static _ => null, earlier).Values;
+        var values = DotenvParser
+            .Parse("b.env", "HOST=example.com\nURL=http://${HOST}:${PORT}", static _ => null, earlier)
+            .Values;
 
         Assert.Equal("http://example.com:80", values["URL"]);
     }
@@ -115,6 +161,9 @@ public sealed class LoadingRuleTests
         var (yamlCache, files) = (new ParsedYamlCache(), ComposeText.Bundle("services: [").ComposeFiles);
 
         Assert.Empty(ComposeFileReferences.Collect(files, new Dictionary<string, string>(), yamlCache).Files);
-        Assert.Contains(ComposeReader.Read("s", ComposeText.Bundle("") with { ComposeFiles = files }, yamlCache).Problems(), p => p.Code == "yaml_syntax");
+        Assert.Contains(
+            ComposeReader.Read("s", ComposeText.Bundle("") with { ComposeFiles = files }, yamlCache).Problems(),
+            p => p.Code == "yaml_syntax"
+        );
     }
 }

@@ -24,7 +24,13 @@ public sealed class MergeTests
             var merged = Format(Merge(yaml[0], yaml[1]));
             var expected = Format(Merge(yaml[2]));
             if (merged != expected)
-                invalid.Append(test.GetProperty("test").GetString()).Append(":\n--- is\n").Append(merged).Append("\n--- should be\n").Append(expected).Append('\n');
+                invalid
+                    .Append(test.GetProperty("test").GetString())
+                    .Append(":\n--- is\n")
+                    .Append(merged)
+                    .Append("\n--- should be\n")
+                    .Append(expected)
+                    .Append('\n');
         }
 
         Assert.Equal(60, count);
@@ -41,13 +47,37 @@ public sealed class MergeTests
     [InlineData("volumes: ['a:/x', 'b:/y']", "volumes: ['./c:/x/']", "volumes: ['./c:/x/', 'b:/y']")]
     [InlineData("command: [a, b]", "command: c d", "command: [c, d]")]
     [InlineData("command: [a, b]", "command: ", "command: [a, b]")]
-    [InlineData("healthcheck: {test: a, retries: 3}", "healthcheck: {test: [CMD, b]}", "healthcheck: {test: [CMD, b], retries: 3}")]
-    [InlineData("logging: {driver: a, options: {x: 1}}", "logging: {driver: b, options: {y: 2}}", "logging: {driver: b, options: {y: 2}}")]
-    [InlineData("logging: {options: {x: 1}}", "logging: {driver: b, options: {y: 2}}", "logging: {options: {x: 1, y: 2}, driver: b}")]
-    [InlineData("ulimits: {nofile: {soft: 1, hard: 2}, nproc: 3}", "ulimits: {nofile: 5}", "ulimits: {nofile: 5, nproc: 3}")]
-    [InlineData("depends_on: [a]", "depends_on: {b: {condition: service_healthy}}", "depends_on: {a: {condition: service_started, required: true}, b: {condition: service_healthy}}")]
+    [InlineData(
+        "healthcheck: {test: a, retries: 3}",
+        "healthcheck: {test: [CMD, b]}",
+        "healthcheck: {test: [CMD, b], retries: 3}"
+    )]
+    [InlineData(
+        "logging: {driver: a, options: {x: 1}}",
+        "logging: {driver: b, options: {y: 2}}",
+        "logging: {driver: b, options: {y: 2}}"
+    )]
+    [InlineData(
+        "logging: {options: {x: 1}}",
+        "logging: {driver: b, options: {y: 2}}",
+        "logging: {options: {x: 1, y: 2}, driver: b}"
+    )]
+    [InlineData(
+        "ulimits: {nofile: {soft: 1, hard: 2}, nproc: 3}",
+        "ulimits: {nofile: 5}",
+        "ulimits: {nofile: 5, nproc: 3}"
+    )]
+    [InlineData(
+        "depends_on: [a]",
+        "depends_on: {b: {condition: service_healthy}}",
+        "depends_on: {a: {condition: service_started, required: true}, b: {condition: service_healthy}}"
+    )]
     [InlineData("networks: [a]", "networks: {b: {aliases: [x]}}", "networks: {a: , b: {aliases: [x]}}")]
-    [InlineData("extra_hosts: [a=1.1.1.1, a=1.1.1.2]", "extra_hosts: [a=1.1.1.1, b=1.1.1.3]", "extra_hosts: [a=1.1.1.1, a=1.1.1.2, b=1.1.1.3]")]
+    [InlineData(
+        "extra_hosts: [a=1.1.1.1, a=1.1.1.2]",
+        "extra_hosts: [a=1.1.1.1, b=1.1.1.3]",
+        "extra_hosts: [a=1.1.1.1, a=1.1.1.2, b=1.1.1.3]"
+    )]
     [InlineData("environment: {A: 1}", "environment: !reset null", "")]
     [InlineData("environment: {A: 1, B: 2}", "environment: {A: !reset null}", "environment: {B: 2}")]
     [InlineData("environment: {A: 1}", "environment: !override {B: 2}", "environment: {B: 2}")]
@@ -67,7 +97,9 @@ public sealed class MergeTests
     [Fact]
     public void Documents_of_one_file_merge_in_order()
     {
-        var web = ComposeText.Read("services: {web: {image: a, user: x}}\n---\nservices: {web: {image: b}}\n").Service();
+        var web = ComposeText
+            .Read("services: {web: {image: a, user: x}}\n---\nservices: {web: {image: b}}\n")
+            .Service();
 
         Assert.Equal(("b", "x"), (web.Container.Image, web.Container.User));
     }
@@ -75,13 +107,17 @@ public sealed class MergeTests
     [Fact]
     public void Refuses_to_merge_what_does_not_fit_together()
     {
-        var problem = Assert.Single(ComposeText.Read("services: {web: {image: a, ports: [80]}}", "services: {web: {ports: {a: b}}}").Problems(), p => p.Code == "merge_conflict");
+        var problem = Assert.Single(
+            ComposeText.Read("services: {web: {image: a, ports: [80]}}", "services: {web: {ports: {a: b}}}").Problems(),
+            p => p.Code == "merge_conflict"
+        );
 
         Assert.Equal(("override1.yaml", 1), (problem.File, problem.Line));
         Assert.StartsWith("Cannot override services.web.ports", problem.Message, StringComparison.Ordinal);
     }
 
-    private static string Service(string lines) => lines.Length == 0 ? "services: {web: {image: i}}" : "services:\n  web:\n    image: i\n    " + lines;
+    private static string Service(string lines) =>
+        lines.Length == 0 ? "services: {web: {image: i}}" : "services:\n  web:\n    image: i\n    " + lines;
 
     private static YamlNode.Mapping Merge(params string[] texts)
     {
@@ -99,17 +135,21 @@ public sealed class MergeTests
     }
 
     // Which address of a host comes first says nothing; compose-go groups them by host.
-    private static string Format(YamlMappingEntry entry) => entry is { Key: "extra_hosts", Value: YamlNode.Sequence list }
-        ? $"{entry.Key}: {Format(list with { Items = [.. list.Items.OrderBy(i => (i as YamlNode.Scalar)?.Text, StringComparer.Ordinal)] })}"
-        : $"{entry.Key}: {Format(entry.Value)}";
+    private static string Format(YamlMappingEntry entry) =>
+        entry is { Key: "extra_hosts", Value: YamlNode.Sequence list }
+            ? $"{entry.Key}: {Format(list with { Items = [.. list.Items.OrderBy(i => (i as YamlNode.Scalar)?.Text, StringComparer.Ordinal)] })}"
+            : $"{entry.Key}: {Format(entry.Value)}";
 
     // Members sorted: their order says nothing. Null and the empty list of a mapping's member stay apart.
-    private static string Format(YamlNode node) => node switch
-    {
-        YamlNode.Mapping map => "{" + string.Join(", ", map.Entries.OrderBy(e => e.Key, StringComparer.Ordinal).Select(Format)) + "}",
-        YamlNode.Sequence list => "[" + string.Join(", ", list.Items.Select(Format)) + "]",
-        YamlNode.Scalar { Kind: ScalarKind.Null } => "null",
-        YamlNode.Scalar scalar => JsonSerializer.Serialize(scalar.Text),
-        _ => "",
-    };
+    private static string Format(YamlNode node) =>
+        node switch
+        {
+            YamlNode.Mapping map => "{"
+                + string.Join(", ", map.Entries.OrderBy(e => e.Key, StringComparer.Ordinal).Select(Format))
+                + "}",
+            YamlNode.Sequence list => "[" + string.Join(", ", list.Items.Select(Format)) + "]",
+            YamlNode.Scalar { Kind: ScalarKind.Null } => "null",
+            YamlNode.Scalar scalar => JsonSerializer.Serialize(scalar.Text),
+            _ => "",
+        };
 }

@@ -19,18 +19,35 @@ public sealed class SeccompProfileTests
         var stack = Read(option, Profile).AssertAccepted();
 
         Assert.Equal(
-            ["""seccomp={"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["mkdir"],"action":"SCMP_ACT_ERRNO"}]}"""],
-            Assert.Single(stack.Services).Container.SecurityOpt);
-        var again = ComposeReader.Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml))).AssertAccepted();
+            [
+                """seccomp={"defaultAction":"SCMP_ACT_ALLOW","syscalls":[{"names":["mkdir"],"action":"SCMP_ACT_ERRNO"}]}""",
+            ],
+            Assert.Single(stack.Services).Container.SecurityOpt
+        );
+        var again = ComposeReader
+            .Read(null, ComposeText.Bundle(ComposeFileWriter.Write(stack, ComposeOutputFormat.Yaml)))
+            .AssertAccepted();
         Assert.Equal(stack.Services[0].Container.SecurityOpt, again.Services[0].Container.SecurityOpt);
     }
 
     [Theory]
     [InlineData("{\n  \"defaultAction\": SCMP\n}", "profile.json:2:20: error: A seccomp profile must be valid JSON.")]
-    [InlineData("[1]", "compose.yaml:4:20: error: The seccomp profile 'profile.json' is not a JSON object. A seccomp profile must contain `defaultAction` and `syscalls`.")]
+    [InlineData(
+        "[1]",
+        "compose.yaml:4:20: error: The seccomp profile 'profile.json' is not a JSON object. A seccomp profile must contain `defaultAction` and `syscalls`."
+    )]
     public void What_is_no_profile_is_told_with_its_place(string content, string problem) =>
-        Assert.Equal(problem, $"{Assert.Single(Assert.IsType<ComposeReadResult.ValidationFailure>(Read("seccomp=profile.json", content)).Problems)}");
+        Assert.Equal(
+            problem,
+            $"{Assert.Single(Assert.IsType<ComposeReadResult.ValidationFailure>(Read("seccomp=profile.json", content)).Problems)}"
+        );
 
-    private static ComposeReadResult Read(string option, string profile) => ComposeReader.Read(
-        "s", ComposeText.Bundle($"services:\n  web:\n    image: a\n    security_opt: ['{option}']\n") with { Files = [new("profile.json", profile)] });
+    private static ComposeReadResult Read(string option, string profile) =>
+        ComposeReader.Read(
+            "s",
+            ComposeText.Bundle($"services:\n  web:\n    image: a\n    security_opt: ['{option}']\n") with
+            {
+                Files = [new("profile.json", profile)],
+            }
+        );
 }

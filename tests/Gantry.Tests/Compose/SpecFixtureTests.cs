@@ -18,11 +18,18 @@ public sealed class SpecFixtureTests
     public async Task An_upgrade_restarts_nothing_that_an_earlier_release_runs(string version)
     {
         var text = await File.ReadAllTextAsync(Fixture(version, "compose.yaml"), Ct);
-        var bundle = new Bundle([new BundleFile("compose.yaml", text)], [], new Dictionary<string, string>(), []) { ProjectDirectory = "/project" };
+        var bundle = new Bundle([new BundleFile("compose.yaml", text)], [], new Dictionary<string, string>(), [])
+        {
+            ProjectDirectory = "/project",
+        };
 
         var stack = ComposeReader.Read(null, bundle).AssertAccepted();
 
-        var hashes = string.Concat(stack.Services.Select(s => $"{s.Name} container {CanonicalJson.ComputeHash(s.Container)} service {CanonicalJson.ComputeHash(s)}\n"));
+        var hashes = string.Concat(
+            stack.Services.Select(s =>
+                $"{s.Name} container {CanonicalJson.ComputeHash(s.Container)} service {CanonicalJson.ComputeHash(s)}\n"
+            )
+        );
         // A new version's hashes are written once, by UPDATE=1, and never again.
         if (Environment.GetEnvironmentVariable("UPDATE") == "1" && !File.Exists(Fixture(version, "hashes.txt")))
             await File.WriteAllTextAsync(Fixture(version, "hashes.txt"), hashes, Ct);
@@ -30,5 +37,7 @@ public sealed class SpecFixtureTests
     }
 
     private static string Fixture(string version, string file, [CallerFilePath] string here = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here) ?? "", "..", "..", "Fixtures", "specs", version, file));
+        Path.GetFullPath(
+            Path.Combine(Path.GetDirectoryName(here) ?? "", "..", "..", "Fixtures", "specs", version, file)
+        );
 }

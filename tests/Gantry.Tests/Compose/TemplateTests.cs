@@ -4,7 +4,12 @@ namespace Gantry.Tests.Compose;
 
 public sealed class TemplateTests
 {
-    private static readonly Dictionary<string, string> Variables = new() { ["SET"] = "value", ["EMPTY"] = "", ["Other_1"] = "other" };
+    private static readonly Dictionary<string, string> Variables = new()
+    {
+        ["SET"] = "value",
+        ["EMPTY"] = "",
+        ["Other_1"] = "other",
+    };
 
     [Theory]
     [InlineData("plain", "plain")]

@@ -5,7 +5,9 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>Which route a request gets from the Traefik labels of a stack. Labels are written without <c>traefik.http.</c>.</summary>
+/// <summary>
+/// Which route a request gets from the Traefik labels of a stack. Labels are written without <c>traefik.http.</c>.
+/// </summary>
 public sealed class TraefikLabelTests
 {
     private const string Open = "routers.all.rule=Host(`a.test`)";
@@ -17,16 +19,28 @@ public sealed class TraefikLabelTests
     [InlineData(Admin, "routers.adm.entrypoints=vpn")]
     [InlineData(Admin, "routers.adm.entrypoints=internal-https")]
     [InlineData(Admin, "routers.adm.middlewares=loop", "middlewares.loop.chain.middlewares=loop,loop")]
-    [InlineData(Admin, "routers.adm.middlewares=m", "middlewares.m.forwardauth.address=http://auth", "middlewares.m.forwardauth.forwardbody=true")]
+    [InlineData(
+        Admin,
+        "routers.adm.middlewares=m",
+        "middlewares.m.forwardauth.address=http://auth",
+        "middlewares.m.forwardauth.forwardbody=true"
+    )]
     [InlineData("routers.adm.rule=PathPrefix(`/admin`)", "routers.adm.middlewares=auth@file")]
-    [InlineData("routers.adm.rule=Host(`a.test`) && PathPrefix(`/admin`) && Method(`POST`)", "routers.adm.middlewares=auth")]
+    [InlineData(
+        "routers.adm.rule=Host(`a.test`) && PathPrefix(`/admin`) && Method(`POST`)",
+        "routers.adm.middlewares=auth"
+    )]
     public void A_router_that_cannot_be_honoured_closes_its_paths_and_no_others(params string[] labels)
     {
         var result = Read([Open], labels);
 
-        Assert.All((string[])["/admin", "/admin/x", "/admin.php"], path => Assert.Contains("0.0.0.0/0", Find(result, path).Deny));
+        Assert.All((string[])["/admin", "/admin/x", "/admin.php"], path =>
+            Assert.Contains("0.0.0.0/0", Find(result, path).Deny)
+        );
         Assert.False(Find(result, "/shop").RestrictsAccess());
-        Assert.Contains(result.Problems(), problem => problem.Message.Contains("'adm' is closed", StringComparison.Ordinal));
+        Assert.Contains(result.Problems(), problem =>
+            problem.Message.Contains("'adm' is closed", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -40,7 +54,11 @@ public sealed class TraefikLabelTests
     [InlineData("Routers.all.TLS.certResolver=le")]
     [InlineData("routers.all.tls.options=modern")]
     [InlineData("routers.all.tls.domains[0].main=a.test")]
-    [InlineData("routers.all.tls=true", "routers.plain.rule=Host(`a.test`)", "routers.plain.middlewares=https-redirect@file")]
+    [InlineData(
+        "routers.all.tls=true",
+        "routers.plain.rule=Host(`a.test`)",
+        "routers.plain.middlewares=https-redirect@file"
+    )]
     public void Every_way_to_ask_for_TLS_counts_in_any_case(params string[] labels)
     {
         var route = Find(Read([Open, .. labels], []), "/");
@@ -55,7 +73,11 @@ public sealed class TraefikLabelTests
     [InlineData("routers.b.rule=Host(`b.test`)", "services.b.loadbalancer.server.port=")]
     [InlineData("routers.b.rule=Host(``")]
     public void Labels_make_neither_an_error_nor_two_routes_for_one_path(params string[] labels) =>
-        Assert.Distinct(GetStack(Read([Open], labels)).Services.SelectMany(service => service.Ingress).SelectMany(route => route.Claims));
+        Assert.Distinct(
+            GetStack(Read([Open], labels))
+                .Services.SelectMany(service => service.Ingress)
+                .SelectMany(route => route.Claims)
+        );
 
     [Fact]
     public void Middlewares_may_be_defined_on_another_service()
@@ -63,15 +85,25 @@ public sealed class TraefikLabelTests
         var result = Read(
             [Open, "routers.all.middlewares=both@docker,zip"],
             [
-                "middlewares.both.chain.middlewares=sso,safe", "middlewares.zip.compress=true",
-                "middlewares.sso.forwardAuth.address=http://other:9091/verify", "middlewares.sso.forwardAuth.authResponseHeaders=Remote-User",
-                "middlewares.safe.headers.stsSeconds=60", "middlewares.safe.headers.customRequestHeaders.X-Site=shop",
-            ]);
+                "middlewares.both.chain.middlewares=sso,safe",
+                "middlewares.zip.compress=true",
+                "middlewares.sso.forwardAuth.address=http://other:9091/verify",
+                "middlewares.sso.forwardAuth.authResponseHeaders=Remote-User",
+                "middlewares.safe.headers.stsSeconds=60",
+                "middlewares.safe.headers.customRequestHeaders.X-Site=shop",
+            ]
+        );
 
         var route = Find(result, "/");
 
-        Assert.Equal(("other", "Remote-User", true), (route.ForwardAuth?.GetServiceName(), route.ForwardAuth?.CopyHeaders.Single(), route.Compresses));
-        Assert.Equal(("max-age=60", "shop"), (route.ResponseHeaders["Strict-Transport-Security"], route.RequestHeaders["X-Site"]));
+        Assert.Equal(
+            ("other", "Remote-User", true),
+            (route.ForwardAuth?.GetServiceName(), route.ForwardAuth?.CopyHeaders.Single(), route.Compresses)
+        );
+        Assert.Equal(
+            ("max-age=60", "shop"),
+            (route.ResponseHeaders["Strict-Transport-Security"], route.RequestHeaders["X-Site"])
+        );
         Assert.Empty(result.Problems());
     }
 
@@ -88,18 +120,25 @@ public sealed class TraefikLabelTests
     private static ComposeReadResult Read(string[] web, string[] other, string otherImage = "app")
     {
         var text = $"services: {{web: {Format("app", web)}, other: {Format(otherImage, other)}}}";
-        return ComposeReader.Read("shop", new Bundle([new BundleFile("compose.yaml", text)], [], new Dictionary<string, string>(), []));
+        return ComposeReader.Read(
+            "shop",
+            new Bundle([new BundleFile("compose.yaml", text)], [], new Dictionary<string, string>(), [])
+        );
 
         static string Format(string image, string[] labels) =>
             $"{{image: '{image}', expose: [8080], labels: [{string.Join(", ", labels.Select(label => $"'traefik.http.{label}'"))}]}}";
     }
 
-    private static StackSpec GetStack(ComposeReadResult result) => Assert.IsType<ComposeReadResult.ValidStack>(result).Stack;
+    private static StackSpec GetStack(ComposeReadResult result) =>
+        Assert.IsType<ComposeReadResult.ValidStack>(result).Stack;
 
     private static IngressRoute Find(ComposeReadResult result, string path)
     {
         using var tables = new IngressRouteTableBuilder(TimeSpan.Zero, TimeProvider.System);
-        var config = new IngressConfig([.. GetStack(result).Services.Select(service => new IngressBackendService("shop", service.Name, service.Ingress, []))]);
+        var config = new IngressConfig([
+            .. GetStack(result)
+                .Services.Select(service => new IngressBackendService("shop", service.Name, service.Ingress, [])),
+        ]);
         return tables.Build(config).Find("a.test", path)!.Rule;
     }
 }

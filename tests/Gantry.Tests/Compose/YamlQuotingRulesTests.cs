@@ -73,7 +73,8 @@ public sealed class YamlQuotingRulesTests
     [InlineData("a\tb")]
     [InlineData("a\nb")]
     [InlineData("é")]
-    public void What_a_reader_may_take_for_something_else_is_quoted(string text) => Assert.StartsWith("key: \"", Written(text), StringComparison.Ordinal);
+    public void What_a_reader_may_take_for_something_else_is_quoted(string text) =>
+        Assert.StartsWith("key: \"", Written(text), StringComparison.Ordinal);
 
     private static string Written(string text) => YamlEmitter.Write(new JsonObject { ["key"] = text });
 }

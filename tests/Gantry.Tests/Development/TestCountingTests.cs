@@ -3,11 +3,14 @@ using System.Runtime.CompilerServices;
 
 namespace Gantry.Tests.Development;
 
-/// <summary><c>./dev test</c> with a stand-in for dotnet: what the last line says and the exit code, for every way in which tests go wrong.</summary>
+/// <summary>
+/// <c>./dev test</c> with a stand-in for dotnet: what the last line says and the exit code, for every way in which
+/// tests go wrong.
+/// </summary>
 public sealed class TestCountingTests : IDisposable
 {
-    // Takes the place of the SDK: for each test project there is a file with the exit code and, below it, the report that
-    // the run leaves behind; without a report the run has crashed.
+    // Takes the place of the SDK: for each test project there is a file with the exit code and, below it, the report
+    // that the run leaves behind; without a report the run has crashed.
     private const string Dotnet = """
         #!/usr/bin/env bash
         case "$1" in
@@ -69,7 +72,11 @@ public sealed class TestCountingTests : IDisposable
     [Fact]
     public async Task Several_assemblies_in_one_report_are_added_up()
     {
-        await File.WriteAllTextAsync(GetPath("plan/Gantry.Tests"), $"0\n{Assembly(3, 0, 0, 0)}{Assembly(4, 0, 0, 0)}", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            GetPath("plan/Gantry.Tests"),
+            $"0\n{Assembly(3, 0, 0, 0)}{Assembly(4, 0, 0, 0)}",
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(("12 passed, 0 failed, 0 skipped", 0), await RunAsync());
     }
@@ -93,7 +100,11 @@ public sealed class TestCountingTests : IDisposable
     [Fact]
     public async Task A_tier_that_crashes_has_failed()
     {
-        await File.WriteAllTextAsync(GetPath("plan/Gantry.ClusterTests"), "134\n", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            GetPath("plan/Gantry.ClusterTests"),
+            "134\n",
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(("8 passed, 1 failed, 0 skipped", 1), await RunAsync());
     }
@@ -102,7 +113,11 @@ public sealed class TestCountingTests : IDisposable
     public async Task The_report_of_a_run_before_is_not_counted_for_a_tier_that_crashes()
     {
         await RunAsync();
-        await File.WriteAllTextAsync(GetPath("plan/Gantry.ClusterTests"), "134\n", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            GetPath("plan/Gantry.ClusterTests"),
+            "134\n",
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(("8 passed, 1 failed, 0 skipped", 1), await RunAsync());
     }
@@ -129,12 +144,21 @@ public sealed class TestCountingTests : IDisposable
     [Fact]
     public async Task The_ten_slowest_tests_stand_before_the_last_line()
     {
-        var tests = Enumerable.Range(1, 12).Select(n => $"""<test id="1" name="T(x: &quot;{n}&quot;)" result="Pass" time="{n}.25" time-rtf="0" /> """);
-        await File.WriteAllTextAsync(GetPath("plan/Gantry.DockerTests"), $"0\n{Assembly(12, 0, 0, 0)}{string.Concat(tests)}", TestContext.Current.CancellationToken);
+        var tests = Enumerable
+            .Range(1, 12)
+            .Select(n => $"""<test id="1" name="T(x: &quot;{n}&quot;)" result="Pass" time="{n}.25" time-rtf="0" /> """);
+        await File.WriteAllTextAsync(
+            GetPath("plan/Gantry.DockerTests"),
+            $"0\n{Assembly(12, 0, 0, 0)}{string.Concat(tests)}",
+            TestContext.Current.CancellationToken
+        );
 
         await RunAsync();
 
-        Assert.Equal(Enumerable.Range(3, 10).Reverse().Select(n => $"{n}.2 s  T(x: \"{n}\")"), _lines[^11..^1].Select(l => l.Trim()));
+        Assert.Equal(
+            Enumerable.Range(3, 10).Reverse().Select(n => $"{n}.2 s  T(x: \"{n}\")"),
+            _lines[^11..^1].Select(l => l.Trim())
+        );
     }
 
     [Theory]
@@ -150,13 +174,18 @@ public sealed class TestCountingTests : IDisposable
     [Fact]
     public async Task Explicit_tests_that_were_not_run_count_as_skipped()
     {
-        await File.WriteAllTextAsync(GetPath("plan/Gantry.DockerTests"), $"0\n{Assembly(3, 0, 0, 0, notRun: 2)}", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            GetPath("plan/Gantry.DockerTests"),
+            $"0\n{Assembly(3, 0, 0, 0, notRun: 2)}",
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(("10 passed, 0 failed, 2 skipped", 0), await RunAsync());
     }
 
     private static string Assembly(int passed, int failed, int errors, int skipped, int notRun = 0) =>
-        $"""<assembly name="x" total="{passed + failed + skipped}" passed="{passed}" failed="{failed}" skipped="{skipped}" not-run="{notRun}" errors="{errors}">""" + "\n</assembly>\n";
+        $"""<assembly name="x" total="{passed + failed + skipped}" passed="{passed}" failed="{failed}" skipped="{skipped}" not-run="{notRun}" errors="{errors}">"""
+        + "\n</assembly>\n";
 
     private static string Counting([CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "../../../build/tests.sh"));
@@ -164,7 +193,10 @@ public sealed class TestCountingTests : IDisposable
     private string GetPath(string path) => Path.Combine(_folder.FullName, path);
 
     private void Plan(string project, int exitCode, int passed, int failed = 0, int errors = 0, int skipped = 0) =>
-        File.WriteAllText(GetPath($"plan/{project}"), $"{exitCode}\n<assemblies>\n{Assembly(passed, failed, errors, skipped)}</assemblies>\n");
+        File.WriteAllText(
+            GetPath($"plan/{project}"),
+            $"{exitCode}\n<assemblies>\n{Assembly(passed, failed, errors, skipped)}</assemblies>\n"
+        );
 
     private void Script(string path, string text)
     {

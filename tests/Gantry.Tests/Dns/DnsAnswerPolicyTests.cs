@@ -87,11 +87,18 @@ public sealed class DnsAnswerPolicyTests
     [InlineData("back", "Refused")]
     [InlineData("back front", "forward")]
     [InlineData("", "drop")]
-    public void No_question_leaves_the_node_for_a_container_that_has_only_internal_networks(string networks, string expected)
+    public void No_question_leaves_the_node_for_a_container_that_has_only_internal_networks(
+        string networks,
+        string expected
+    )
     {
         var table = new NameTable(
-            [new DnsNetwork("back", IPNetwork.Parse("10.1.0.0/24"), []) { IsInternal = true }, new DnsNetwork("front", IPNetwork.Parse("10.2.0.0/24"), [])],
-            networks.Length == 0 ? [] : [new DnsClientContainer([InShop], networks.Split(' '))]);
+            [
+                new DnsNetwork("back", IPNetwork.Parse("10.1.0.0/24"), []) { IsInternal = true },
+                new DnsNetwork("front", IPNetwork.Parse("10.2.0.0/24"), []),
+            ],
+            networks.Length == 0 ? [] : [new DnsClientContainer([InShop], networks.Split(' '))]
+        );
 
         Assert.Equal(expected, Decide(DnsPackets.Question("example.com"), InShop, table));
     }

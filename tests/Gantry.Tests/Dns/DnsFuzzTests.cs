@@ -6,11 +6,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Dns;
 
-/// <summary>Packets that were damaged at random: a correct reply or none, never an exception, and the server goes on.</summary>
+/// <summary>
+/// Packets that were damaged at random: a correct reply or none, never an exception, and the server goes on.
+/// </summary>
 public sealed class DnsFuzzTests
 {
     // ./dev test-fuzz sets it to 200,000, for the compose files too.
-    private static readonly int Count = 5 * int.Parse(Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000", CultureInfo.InvariantCulture);
+    private static readonly int Count =
+        5 * int.Parse(Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000", CultureInfo.InvariantCulture);
 
     private static readonly byte[][] Seeds =
     [
@@ -19,7 +22,43 @@ public sealed class DnsFuzzTests
         DnsPackets.Question("_http._tcp.web", RecordType.Srv, edns: 1232),
         DnsPackets.Question("4.3.2.10.in-addr.arpa", RecordType.Ptr, edns: 512),
         DnsPackets.Question("example.com", edns: 1232),
-        [0, 1, 1, 0, 0, 1, 0, 1, 0, 0, 0, 1, 1, 97, 0, 0, 1, 0, 1, 0xC0, 0x0C, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 1, 2, 3, 4],
+        [
+            0,
+            1,
+            1,
+            0,
+            0,
+            1,
+            0,
+            1,
+            0,
+            0,
+            0,
+            1,
+            1,
+            97,
+            0,
+            0,
+            1,
+            0,
+            1,
+            0xC0,
+            0x0C,
+            0,
+            1,
+            0,
+            1,
+            0,
+            0,
+            0,
+            0,
+            0,
+            4,
+            1,
+            2,
+            3,
+            4,
+        ],
     ];
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -40,7 +79,20 @@ public sealed class DnsFuzzTests
             if (decision is DnsDecision.Forward)
                 DnsReplyWriter.WriteUpstreamQuery(reply, packet, query, id: 1, payloadBytes: 1232);
             else if (decision is not DnsDecision.Drop)
-                CheckReply(reply.AsSpan(0, DnsReplyWriter.Write(reply, packet, query, decision, DnsReplyWriter.GetSizeLimit(query, overTcp: false), (uint)i)), query);
+                CheckReply(
+                    reply.AsSpan(
+                        0,
+                        DnsReplyWriter.Write(
+                            reply,
+                            packet,
+                            query,
+                            decision,
+                            DnsReplyWriter.GetSizeLimit(query, overTcp: false),
+                            (uint)i
+                        )
+                    ),
+                    query
+                );
             queries += result == QueryParseResult.Query ? 1 : 0;
         }
 
@@ -76,9 +128,16 @@ public sealed class DnsFuzzTests
         const int atOnce = 50;
 
         var random = new Random(20303);
-        await using var upstream = new FakeUpstream((question, _) => [Damage(DnsPackets.Answer(question, IPAddress.Loopback), 2, random)]);
+        await using var upstream = new FakeUpstream(
+            (question, _) => [Damage(DnsPackets.Answer(question, IPAddress.Loopback), 2, random)]
+        );
         using var server = new DnsServer(
-            new DnsSettings(new IPEndPoint(IPAddress.Loopback, 0), "/dev/null"), () => [upstream.EndPoint], TimeProvider.System, new Random(4), NullLogger<DnsServer>.Instance);
+            new DnsSettings(new IPEndPoint(IPAddress.Loopback, 0), "/dev/null"),
+            () => [upstream.EndPoint],
+            TimeProvider.System,
+            new Random(4),
+            NullLogger<DnsServer>.Instance
+        );
         server.Names = NameTableTests.Shop();
         await server.StartAsync(Ct);
         while (server.Bound.Count == 0)

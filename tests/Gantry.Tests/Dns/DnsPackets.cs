@@ -8,9 +8,28 @@ namespace Gantry.Tests.Dns;
 /// <summary>Writes questions and reads replies, as a client would.</summary>
 internal static class DnsPackets
 {
-    public static byte[] Question(string name, ushort type = RecordType.A, ushort id = 7, int? edns = null, byte version = 0)
+    public static byte[] Question(
+        string name,
+        ushort type = RecordType.A,
+        ushort id = 7,
+        int? edns = null,
+        byte version = 0
+    )
     {
-        var bytes = new List<byte>([(byte)(id >> 8), (byte)id, 1, 0, 0, 1, 0, 0, 0, 0, 0, (byte)(edns is null ? 0 : 1)]);
+        var bytes = new List<byte>([
+            (byte)(id >> 8),
+            (byte)id,
+            1,
+            0,
+            0,
+            1,
+            0,
+            0,
+            0,
+            0,
+            0,
+            (byte)(edns is null ? 0 : 1),
+        ]);
         AddName(bytes, name);
         bytes.AddRange([(byte)(type >> 8), (byte)type, 0, 1]);
         if (edns is { } size)
@@ -55,10 +74,15 @@ internal static class DnsPackets
             (packet[2] & 2) != 0,
             [.. answers.Select(a => a.Text)],
             authorities,
-            [.. additional.Where(a => a.Type != RecordType.Opt).Select(a => $"{a.Owner} {a.Text}")]);
+            [.. additional.Where(a => a.Type != RecordType.Opt).Select(a => $"{a.Owner} {a.Text}")]
+        );
     }
 
-    private static List<(string Owner, ushort Type, string Text)> ReadRecords(ReadOnlySpan<byte> packet, ref int index, int count)
+    private static List<(string Owner, ushort Type, string Text)> ReadRecords(
+        ReadOnlySpan<byte> packet,
+        ref int index,
+        int count
+    )
     {
         var records = new List<(string, ushort, string)>();
         for (; count > 0; count--)

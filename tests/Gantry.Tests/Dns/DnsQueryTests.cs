@@ -28,18 +28,86 @@ public sealed class DnsQueryTests
         Assert.Equal(@"web\0461", DnsPackets.Read(packet).Name);
     }
 
-    public static TheoryData<string, byte[]> BadPackets => new()
-    {
-        { "compression pointer to itself", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0xC0, 0x0C, 0, 1, 0, 1] },
-        { "label longer than the packet", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 60, 1, 2] },
-        { "label of reserved kind", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0x40, 0, 0, 1, 0, 1] },
-        { "no type", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 1, 97, 0] },
-        { "no question", [0, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0] },
-        { "two questions", [0, 1, 1, 0, 0, 2, 0, 0, 0, 0, 0, 0, 1, 97, 0, 0, 1, 0, 1, 1, 97, 0, 0, 1, 0, 1] },
-        { "65535 records that are not there", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 255, 255, 1, 97, 0, 0, 1, 0, 1] },
-        { "name of 300 bytes", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, .. Enumerable.Repeat<byte[]>([1, 97], 150).SelectMany(b => b), 0, 0, 1, 0, 1] },
-        { "two OPT records", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 2, 1, 97, 0, 0, 1, 0, 1, 0, 0, 41, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 41, 4, 0, 0, 0, 0, 0, 0, 0] },
-    };
+    public static TheoryData<string, byte[]> BadPackets =>
+        new()
+        {
+            { "compression pointer to itself", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0xC0, 0x0C, 0, 1, 0, 1] },
+            { "label longer than the packet", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 60, 1, 2] },
+            { "label of reserved kind", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0x40, 0, 0, 1, 0, 1] },
+            { "no type", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 1, 97, 0] },
+            { "no question", [0, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0] },
+            { "two questions", [0, 1, 1, 0, 0, 2, 0, 0, 0, 0, 0, 0, 1, 97, 0, 0, 1, 0, 1, 1, 97, 0, 0, 1, 0, 1] },
+            { "65535 records that are not there", [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 255, 255, 1, 97, 0, 0, 1, 0, 1] },
+            {
+                "name of 300 bytes",
+                [
+                    0,
+                    1,
+                    1,
+                    0,
+                    0,
+                    1,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    .. Enumerable.Repeat<byte[]>([1, 97], 150).SelectMany(b => b),
+                    0,
+                    0,
+                    1,
+                    0,
+                    1,
+                ]
+            },
+            {
+                "two OPT records",
+                [
+                    0,
+                    1,
+                    1,
+                    0,
+                    0,
+                    1,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    2,
+                    1,
+                    97,
+                    0,
+                    0,
+                    1,
+                    0,
+                    1,
+                    0,
+                    0,
+                    41,
+                    4,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    41,
+                    4,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                    0,
+                ]
+            },
+        };
 
     [Theory]
     [MemberData(nameof(BadPackets))]
@@ -54,9 +122,15 @@ public sealed class DnsQueryTests
 
     [Fact]
     public void A_reply_is_no_query() =>
-        Assert.Equal(QueryParseResult.NotAQuery, DnsQuery.Read([0, 1, 0x81, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1], out _));
+        Assert.Equal(
+            QueryParseResult.NotAQuery,
+            DnsQuery.Read([0, 1, 0x81, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1], out _)
+        );
 
     [Fact]
     public void An_update_is_another_operation() =>
-        Assert.Equal(QueryParseResult.OtherOperation, DnsQuery.Read([0, 1, 0x28, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1], out _));
+        Assert.Equal(
+            QueryParseResult.OtherOperation,
+            DnsQuery.Read([0, 1, 0x28, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1], out _)
+        );
 }

@@ -31,7 +31,10 @@ public sealed class DnsReplyWriterTests
         var buffer = new byte[4096];
         var rejection = new DnsDecision.EmptyReply(ResponseCode.Refused);
 
-        Assert.Equal(question.Length, DnsReplyWriter.Write(buffer, question, DnsPackets.Read(question), rejection, 4096, first: 0));
+        Assert.Equal(
+            question.Length,
+            DnsReplyWriter.Write(buffer, question, DnsPackets.Read(question), rejection, 4096, first: 0)
+        );
     }
 
     [Theory]
@@ -54,7 +57,14 @@ public sealed class DnsReplyWriterTests
         var buffer = new byte[DnsReplyWriter.MaxUdpPayload];
         DnsQuery.Read(update, out var query);
 
-        var length = DnsReplyWriter.Write(buffer, update, query, new DnsDecision.EmptyReply(ResponseCode.NotImplemented), 512, first: 0);
+        var length = DnsReplyWriter.Write(
+            buffer,
+            update,
+            query,
+            new DnsDecision.EmptyReply(ResponseCode.NotImplemented),
+            512,
+            first: 0
+        );
 
         Assert.Equal([0, 1, 0xA8, 0x84, 0, 0, 0, 0, 0, 0, 0, 0], buffer[..length]);
     }
@@ -74,15 +84,22 @@ public sealed class DnsReplyWriterTests
     }
 
     [Fact]
-    public void Over_TCP_everything_fits() =>
-        Assert.Equal(500, Write(Addresses(500), overTcp: true).Answers.Count);
+    public void Over_TCP_everything_fits() => Assert.Equal(500, Write(Addresses(500), overTcp: true).Answers.Count);
 
     [Fact]
     public void A_service_comes_with_the_addresses_of_its_hosts()
     {
         var reply = Write(Services(2, 80, 90), first: 2, edns: 1232);
 
-        Assert.Equal(["80 2.web.shop.gantry.internal", "90 2.web.shop.gantry.internal", "80 1.web.shop.gantry.internal", "90 1.web.shop.gantry.internal"], reply.Answers);
+        Assert.Equal(
+            [
+                "80 2.web.shop.gantry.internal",
+                "90 2.web.shop.gantry.internal",
+                "80 1.web.shop.gantry.internal",
+                "90 1.web.shop.gantry.internal",
+            ],
+            reply.Answers
+        );
         Assert.Equal(["2.web.shop.gantry.internal 10.0.0.2", "1.web.shop.gantry.internal 10.0.0.1"], reply.Additional);
     }
 
@@ -94,7 +111,10 @@ public sealed class DnsReplyWriterTests
         var overTcp = Write(Services(1000, 80), overTcp: true);
 
         Assert.Equal((10, 0, true), (cut.Answers.Count, cut.Additional.Count, cut.IsTruncated));
-        Assert.Equal((9, 4, false), (withoutHosts.Answers.Count, withoutHosts.Additional.Count, withoutHosts.IsTruncated));
+        Assert.Equal(
+            (9, 4, false),
+            (withoutHosts.Answers.Count, withoutHosts.Additional.Count, withoutHosts.IsTruncated)
+        );
         Assert.Equal((1000, false), (overTcp.Answers.Count, overTcp.IsTruncated));
         Assert.InRange(overTcp.Additional.Count, 300, 400);
     }
@@ -105,24 +125,40 @@ public sealed class DnsReplyWriterTests
         var question = DnsPackets.Question("example.com", id: 99);
         var query = DnsPackets.Read(question);
         var buffer = new byte[4096];
-        var upstream = DnsPackets.Answer(DnsPackets.Question("example.com", id: 4), IPAddress.Parse("192.0.2.1"), times: 60);
+        var upstream = DnsPackets.Answer(
+            DnsPackets.Question("example.com", id: 4),
+            IPAddress.Parse("192.0.2.1"),
+            times: 60
+        );
 
-        var whole = DnsPackets.ReadReply(buffer.AsSpan(0, DnsReplyWriter.WriteForwarded(buffer, upstream, question, query, 4096)));
-        var cut = DnsPackets.ReadReply(buffer.AsSpan(0, DnsReplyWriter.WriteForwarded(buffer, upstream, question, query, 512)));
+        var whole = DnsPackets.ReadReply(
+            buffer.AsSpan(0, DnsReplyWriter.WriteForwarded(buffer, upstream, question, query, 4096))
+        );
+        var cut = DnsPackets.ReadReply(
+            buffer.AsSpan(0, DnsReplyWriter.WriteForwarded(buffer, upstream, question, query, 512))
+        );
 
         Assert.Equal((99, 60, false), (whole.Id, whole.Answers.Count, whole.IsTruncated));
         Assert.Equal((99, 0, true), (cut.Id, cut.Answers.Count, cut.IsTruncated));
     }
 
     private static DnsDecision.Addresses Addresses(int count) =>
-        new([.. Enumerable.Range(1, count).Select(i => new NameTarget(Web, $"{i}", new IPAddress([10, 0, (byte)(i >> 8), (byte)i])))]);
+        new([
+            .. Enumerable
+                .Range(1, count)
+                .Select(i => new NameTarget(Web, $"{i}", new IPAddress([10, 0, (byte)(i >> 8), (byte)i]))),
+        ]);
 
-    private static DnsDecision.ServiceRecords Services(int hosts, params int[] ports) => new(
-    [
-        .. from host in Enumerable.Range(1, hosts)
-           from port in ports
-           select new SrvRecord(port, $"{host}.web.shop.gantry.internal", new IPAddress([10, 0, (byte)(host >> 8), (byte)host])),
-    ]);
+    private static DnsDecision.ServiceRecords Services(int hosts, params int[] ports) =>
+        new([
+            .. from host in Enumerable.Range(1, hosts)
+            from port in ports
+            select new SrvRecord(
+                port,
+                $"{host}.web.shop.gantry.internal",
+                new IPAddress([10, 0, (byte)(host >> 8), (byte)host])
+            ),
+        ]);
 
     private static DnsReplyText Write(DnsDecision decision, uint first = 0, int? edns = null, bool overTcp = false)
     {

@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Dns;
 
-/// <summary>The whole server on loopback sockets. A network whose subnet is a part of 127.0.0.0/8 stands for a bridge.</summary>
+/// <summary>
+/// The whole server on loopback sockets. A network whose subnet is a part of 127.0.0.0/8 stands for a bridge.
+/// </summary>
 public sealed class DnsServerTests : IAsyncDisposable
 {
     private static readonly IPAddress Container = IPAddress.Parse("127.9.0.9");
@@ -176,16 +178,30 @@ public sealed class DnsServerTests : IAsyncDisposable
     }
 
     private DnsServer NewServer(IPEndPoint loopback) =>
-        new(new DnsSettings(loopback, "/dev/null"), () => [_upstream.EndPoint], TimeProvider.System, new Random(4), NullLogger<DnsServer>.Instance);
+        new(
+            new DnsSettings(loopback, "/dev/null"),
+            () => [_upstream.EndPoint],
+            TimeProvider.System,
+            new Random(4),
+            NullLogger<DnsServer>.Instance
+        );
 
     /// <returns>The "gateway address".</returns>
     private async Task<IPEndPoint> StartAsync(params IPEndPoint[] own)
     {
-        var web = new DnsServiceEntry("shop", "web", [],
-            [new DnsReplicaAddress("1", IPAddress.Parse("127.9.0.2")), new DnsReplicaAddress("2", IPAddress.Parse("127.9.0.3"))]);
+        var web = new DnsServiceEntry(
+            "shop",
+            "web",
+            [],
+            [
+                new DnsReplicaAddress("1", IPAddress.Parse("127.9.0.2")),
+                new DnsReplicaAddress("2", IPAddress.Parse("127.9.0.3")),
+            ]
+        );
         _server.Names = new NameTable(
             [new DnsNetwork("shop_default", IPNetwork.Parse("127.9.0.0/25"), [web])],
-            [new DnsClientContainer([Container, IPAddress.Loopback], ["shop_default"]) { Servers = own }]);
+            [new DnsClientContainer([Container, IPAddress.Loopback], ["shop_default"]) { Servers = own }]
+        );
         var gateway = new IPEndPoint(IPAddress.Parse("127.9.0.1"), NewPort());
         _server.Listen(new HashSet<IPEndPoint> { gateway });
         await _server.StartAsync(Ct);
@@ -215,7 +231,10 @@ public sealed class DnsServerTests : IAsyncDisposable
         var start = TimeProvider.System.GetTimestamp();
         while (!condition())
         {
-            Assert.True(TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromSeconds(10), "The server did not get there in 10 s.");
+            Assert.True(
+                TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromSeconds(10),
+                "The server did not get there in 10 s."
+            );
             await Task.Delay(TimeSpan.FromMilliseconds(5), TimeProvider.System, Ct);
         }
     }

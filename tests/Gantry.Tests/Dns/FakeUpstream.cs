@@ -43,7 +43,11 @@ internal sealed class FakeUpstream : IAsyncDisposable
         while (true)
         {
             var from = await _socket.Udp.ReceiveFromAsync(
-                buffer, SocketFlags.None, new IPEndPoint(IPAddress.Any, 0), _stop.Token);
+                buffer,
+                SocketFlags.None,
+                new IPEndPoint(IPAddress.Any, 0),
+                _stop.Token
+            );
             Interlocked.Increment(ref _requested);
             foreach (var reply in _replies(buffer[..from.ReceivedBytes], false))
                 await _socket.Udp.SendToAsync(reply, SocketFlags.None, from.RemoteEndPoint, _stop.Token);

@@ -12,22 +12,50 @@ public sealed class NameTableTests
 
     /// <summary>Stack shop on 10.1.0.0/25 (web with two replicas, an alias; db with none), stack blog on 10.2.0.0/25,
     /// and a container of shop on both.</summary>
-    internal static NameTable Shop() => new(
-        [
-            new DnsNetwork("shop_default", IPNetwork.Parse("10.1.0.0/25"),
+    internal static NameTable Shop() =>
+        new(
             [
-                new DnsServiceEntry("shop", "web", ["WWW"], [Replica("1", "10.1.0.2"), Replica("2", "10.1.0.3")]) { Ports = [new ContainerPort(80, "tcp", "http"), new ContainerPort(5353, "udp")] },
-                new DnsServiceEntry("shop", "db", [], []) { Hostnames = [Replica("db", "10.1.0.6"), Replica("pg-2", "10.1.0.7")] },
-                new DnsServiceEntry("shop", "api", [], [Replica("1", "10.1.0.4"), Replica("2", "10.1.0.5")]) { VirtualAddress = IPAddress.Parse("10.1.0.99"), Ports = [new ContainerPort(80, "tcp", "HTTP"), new ContainerPort(90, "tcp")] },
-            ]),
-            new DnsNetwork("blog_default", IPNetwork.Parse("10.2.0.0/25"),
+                new DnsNetwork(
+                    "shop_default",
+                    IPNetwork.Parse("10.1.0.0/25"),
+                    [
+                        new DnsServiceEntry(
+                            "shop",
+                            "web",
+                            ["WWW"],
+                            [Replica("1", "10.1.0.2"), Replica("2", "10.1.0.3")]
+                        )
+                        {
+                            Ports = [new ContainerPort(80, "tcp", "http"), new ContainerPort(5353, "udp")],
+                        },
+                        new DnsServiceEntry("shop", "db", [], [])
+                        {
+                            Hostnames = [Replica("db", "10.1.0.6"), Replica("pg-2", "10.1.0.7")],
+                        },
+                        new DnsServiceEntry("shop", "api", [], [Replica("1", "10.1.0.4"), Replica("2", "10.1.0.5")])
+                        {
+                            VirtualAddress = IPAddress.Parse("10.1.0.99"),
+                            Ports = [new ContainerPort(80, "tcp", "HTTP"), new ContainerPort(90, "tcp")],
+                        },
+                    ]
+                ),
+                new DnsNetwork(
+                    "blog_default",
+                    IPNetwork.Parse("10.2.0.0/25"),
+                    [
+                        new DnsServiceEntry("blog", "web", [], [Replica("1", "10.2.0.2")]),
+                        new DnsServiceEntry("blog", "db", [], [Replica("1", "10.2.0.3")]),
+                        new DnsServiceEntry("blog", "cache", [], [Replica("1", "10.2.0.4")]),
+                    ]
+                ),
+            ],
             [
-                new DnsServiceEntry("blog", "web", [], [Replica("1", "10.2.0.2")]),
-                new DnsServiceEntry("blog", "db", [], [Replica("1", "10.2.0.3")]),
-                new DnsServiceEntry("blog", "cache", [], [Replica("1", "10.2.0.4")]),
-            ]),
-        ],
-        [new DnsClientContainer([InBoth, IPAddress.Parse("10.2.0.20")], ["shop_default", "blog_default", "unknown"])]);
+                new DnsClientContainer(
+                    [InBoth, IPAddress.Parse("10.2.0.20")],
+                    ["shop_default", "blog_default", "unknown"]
+                ),
+            ]
+        );
 
     [Theory]
     [InlineData("web", "10.1.0.2,10.1.0.3")]
@@ -62,7 +90,10 @@ public sealed class NameTableTests
         DnsServiceEntry[] services =
         [
             new("shop", "app", ["either"], []) { VirtualAddress = IPAddress.Parse("10.1.0.98") },
-            new("shop", "api", ["either"], [Replica("1", "10.1.0.4")]) { VirtualAddress = IPAddress.Parse("10.1.0.99") },
+            new("shop", "api", ["either"], [Replica("1", "10.1.0.4")])
+            {
+                VirtualAddress = IPAddress.Parse("10.1.0.99"),
+            },
         ];
         var names = new NameTable([new DnsNetwork("shop_default", IPNetwork.Parse("10.1.0.0/25"), services)], []);
 
@@ -76,8 +107,7 @@ public sealed class NameTableTests
     [InlineData("web.3")]
     [InlineData("tasks.cache")]
     [InlineData("")]
-    public void A_container_does_not_see_the_names_of_other_networks(string name) =>
-        Assert.Null(Find(InShop, name));
+    public void A_container_does_not_see_the_names_of_other_networks(string name) => Assert.Null(Find(InShop, name));
 
     [Fact]
     public void The_same_name_means_another_service_in_another_network() =>
@@ -103,22 +133,31 @@ public sealed class NameTableTests
         Assert.Equal(addresses, Find(IPAddress.Loopback, name));
 
     [Fact]
-    public void Who_is_on_no_network_sees_nothing() =>
-        Assert.Null(Shop().FindView(IPAddress.Parse("10.3.0.1")));
+    public void Who_is_on_no_network_sees_nothing() => Assert.Null(Shop().FindView(IPAddress.Parse("10.3.0.1")));
 
     [Fact]
     public void A_service_of_another_stack_never_stands_in_for_one_of_the_own_stack()
     {
         var table = new NameTable(
             [
-                new DnsNetwork("shared", IPNetwork.Parse("10.3.0.0/25"),
-                [
-                    new DnsServiceEntry("blog", "db", [], [Replica("1", "10.3.0.2")]),
-                    new DnsServiceEntry("shop", "db", [], []),
-                    new DnsServiceEntry("blog", "cache", [], [Replica("1", "10.3.0.3")]),
-                ]) { Stack = "shop" },
+                new DnsNetwork(
+                    "shared",
+                    IPNetwork.Parse("10.3.0.0/25"),
+                    [
+                        new DnsServiceEntry("blog", "db", [], [Replica("1", "10.3.0.2")]),
+                        new DnsServiceEntry("shop", "db", [], []),
+                        new DnsServiceEntry("blog", "cache", [], [Replica("1", "10.3.0.3")]),
+                    ]
+                )
+                {
+                    Stack = "shop",
+                },
             ],
-            [new DnsClientContainer([InShop], ["shared"]) { Stack = "blog" }, new DnsClientContainer([InBlog], ["shared"]) { Stack = "proxy" }]);
+            [
+                new DnsClientContainer([InShop], ["shared"]) { Stack = "blog" },
+                new DnsClientContainer([InBlog], ["shared"]) { Stack = "proxy" },
+            ]
+        );
         Assert.Equal("", Format(table.FindView(IPAddress.Parse("10.3.0.9"))!.Find("db")));
         Assert.Equal("10.3.0.3", Format(table.FindView(IPAddress.Parse("10.3.0.9"))!.Find("cache")));
         Assert.Equal("10.3.0.2", Format(table.FindView(InShop)!.Find("db")));
@@ -130,13 +169,17 @@ public sealed class NameTableTests
     {
         var table = new NameTable(
             [
-                new DnsNetwork("n", IPNetwork.Parse("10.1.0.0/25"),
-                [
-                    new DnsServiceEntry("s", "a", ["pool"], [Replica("1", "10.1.0.2")]),
-                    new DnsServiceEntry("s", "b", ["pool"], [Replica("1", "10.1.0.3")]),
-                ]),
+                new DnsNetwork(
+                    "n",
+                    IPNetwork.Parse("10.1.0.0/25"),
+                    [
+                        new DnsServiceEntry("s", "a", ["pool"], [Replica("1", "10.1.0.2")]),
+                        new DnsServiceEntry("s", "b", ["pool"], [Replica("1", "10.1.0.3")]),
+                    ]
+                ),
             ],
-            []);
+            []
+        );
 
         Assert.Equal("10.1.0.2,10.1.0.3", Format(table.FindView(InShop)!.Find("pool")));
     }
@@ -155,10 +198,14 @@ public sealed class NameTableTests
     {
         var table = new NameTable(
             [
-                new DnsNetwork("n", IPNetwork.Parse("10.1.0.0/25"),
-                    [new DnsServiceEntry("s", "web", [], [Replica(new string('n', 64), "10.1.0.2")])]),
+                new DnsNetwork(
+                    "n",
+                    IPNetwork.Parse("10.1.0.0/25"),
+                    [new DnsServiceEntry("s", "web", [], [Replica(new string('n', 64), "10.1.0.2")])]
+                ),
             ],
-            []);
+            []
+        );
 
         Assert.Null(table.FindView(InShop)!.FindName(IPAddress.Parse("10.1.0.2")));
     }
@@ -172,22 +219,35 @@ public sealed class NameTableTests
     [InlineData("db", "pool", "10.1.0.2")]
     [InlineData("web", "web", "10.1.0.2")]
     [InlineData("web", "db", "10.255.0.1")]
-    public void A_container_finds_itself_by_its_services_names_while_no_replica_is_ready(string service, string name, string expected)
+    public void A_container_finds_itself_by_its_services_names_while_no_replica_is_ready(
+        string service,
+        string name,
+        string expected
+    )
     {
         var table = new NameTable(
             [
-                new DnsNetwork("n", IPNetwork.Parse("10.1.0.0/25"),
-                [
-                    new DnsServiceEntry("s", "db", ["sql", "pool"], []) { VirtualAddress = IPAddress.Parse("10.255.0.1") },
-                    new DnsServiceEntry("s", "web", ["pool"], [Replica("1", "10.1.0.2")]),
-                ]),
+                new DnsNetwork(
+                    "n",
+                    IPNetwork.Parse("10.1.0.0/25"),
+                    [
+                        new DnsServiceEntry("s", "db", ["sql", "pool"], [])
+                        {
+                            VirtualAddress = IPAddress.Parse("10.255.0.1"),
+                        },
+                        new DnsServiceEntry("s", "web", ["pool"], [Replica("1", "10.1.0.2")]),
+                    ]
+                ),
             ],
-            [new DnsClientContainer([InShop], ["n"]) { Stack = "s", Service = service }]);
+            [new DnsClientContainer([InShop], ["n"]) { Stack = "s", Service = service }]
+        );
 
         Assert.Equal(expected, Format(table.FindView(InShop)!.Find(name)));
     }
 
-    /// <summary>S26: a stack on a shared network has aliases for the names of another one, and for the manager.</summary>
+    /// <summary>
+    /// S26: a stack on a shared network has aliases for the names of another one, and for the manager.
+    /// </summary>
     [Theory]
     [InlineData("10.2.0.9", "db", "10.2.0.3")]
     [InlineData("10.2.0.9", "blog_db", "10.2.0.3")]
@@ -200,10 +260,26 @@ public sealed class NameTableTests
     {
         var table = new NameTable(
             [
-                new DnsNetwork("proxy", IPNetwork.Parse("10.1.0.0/25"), [new DnsServiceEntry("shop", "web", ["db", "blog_db", "db.blog", "db.blog.gantry.internal", "manager"], [Replica("1", "10.1.0.2")])]),
-                new DnsNetwork("blog_default", IPNetwork.Parse("10.2.0.0/25"), [new DnsServiceEntry("blog", "db", [], [Replica("1", "10.2.0.3")])]),
+                new DnsNetwork(
+                    "proxy",
+                    IPNetwork.Parse("10.1.0.0/25"),
+                    [
+                        new DnsServiceEntry(
+                            "shop",
+                            "web",
+                            ["db", "blog_db", "db.blog", "db.blog.gantry.internal", "manager"],
+                            [Replica("1", "10.1.0.2")]
+                        ),
+                    ]
+                ),
+                new DnsNetwork(
+                    "blog_default",
+                    IPNetwork.Parse("10.2.0.0/25"),
+                    [new DnsServiceEntry("blog", "db", [], [Replica("1", "10.2.0.3")])]
+                ),
             ],
-            [new DnsClientContainer([InBlog], ["proxy", "blog_default"]) { Stack = "blog" }]);
+            [new DnsClientContainer([InBlog], ["proxy", "blog_default"]) { Stack = "blog" }]
+        );
 
         Assert.Equal(expected, Format(table.FindView(IPAddress.Parse(client))!.Find(name)));
     }

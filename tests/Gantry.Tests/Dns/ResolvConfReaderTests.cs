@@ -14,8 +14,10 @@ public sealed class ResolvConfReaderTests : IDisposable
     [Fact]
     public void Reads_the_first_three_servers()
     {
-        var servers = ResolvConfReader.Parse("# made by hand\nsearch corp.example\nnameserver 127.0.0.53\nnameserver\t2001:db8::1\r\n"
-            + "nameserver nonsense\noptions ndots:2\nnameserver 192.0.2.1\nnameserver 192.0.2.2\n");
+        var servers = ResolvConfReader.Parse(
+            "# made by hand\nsearch corp.example\nnameserver 127.0.0.53\nnameserver\t2001:db8::1\r\n"
+                + "nameserver nonsense\noptions ndots:2\nnameserver 192.0.2.1\nnameserver 192.0.2.2\n"
+        );
 
         Assert.Equal(["127.0.0.53:53", "[2001:db8::1]:53", "192.0.2.1:53"], servers.Select(s => s.ToString()));
     }

@@ -16,11 +16,13 @@ public sealed class UpstreamQueryForwarderTests
     public async Task Every_question_has_another_id()
     {
         var ids = new HashSet<int>();
-        await using var upstream = new FakeUpstream((question, _) =>
-        {
-            ids.Add((question[0] << 8) | question[1]);
-            return [DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"))];
-        });
+        await using var upstream = new FakeUpstream(
+            (question, _) =>
+            {
+                ids.Add((question[0] << 8) | question[1]);
+                return [DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"))];
+            }
+        );
         var resolvers = new UpstreamQueryForwarder(() => [upstream.EndPoint], _time);
 
         for (var i = 0; i < 20; i++)
@@ -32,15 +34,27 @@ public sealed class UpstreamQueryForwarderTests
     [Fact]
     public async Task Replies_with_a_wrong_id_or_another_question_are_passed_over()
     {
-        await using var upstream = new FakeUpstream((question, _) =>
-        {
-            var wrongId = DnsPackets.Answer(question, IPAddress.Parse("203.0.113.1"));
-            wrongId[0] ^= 0x55;
-            var otherQuestion = DnsPackets.Answer(DnsPackets.Question("example.net"), IPAddress.Parse("203.0.113.2"));
-            question.AsSpan(0, 2).CopyTo(otherQuestion);
-            var noReply = (byte[])question.Clone();
-            return [wrongId, otherQuestion, noReply, [1], DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"))];
-        });
+        await using var upstream = new FakeUpstream(
+            (question, _) =>
+            {
+                var wrongId = DnsPackets.Answer(question, IPAddress.Parse("203.0.113.1"));
+                wrongId[0] ^= 0x55;
+                var otherQuestion = DnsPackets.Answer(
+                    DnsPackets.Question("example.net"),
+                    IPAddress.Parse("203.0.113.2")
+                );
+                question.AsSpan(0, 2).CopyTo(otherQuestion);
+                var noReply = (byte[])question.Clone();
+                return
+                [
+                    wrongId,
+                    otherQuestion,
+                    noReply,
+                    [1],
+                    DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1")),
+                ];
+            }
+        );
 
         Assert.Equal(["192.0.2.1"], await QueryAsync(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time)));
     }
@@ -48,12 +62,14 @@ public sealed class UpstreamQueryForwarderTests
     [Fact]
     public async Task The_letter_case_of_a_repeated_question_does_not_matter()
     {
-        await using var upstream = new FakeUpstream((question, _) =>
-        {
-            var reply = DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"));
-            reply[13] = (byte)char.ToUpperInvariant((char)reply[13]);
-            return [reply];
-        });
+        await using var upstream = new FakeUpstream(
+            (question, _) =>
+            {
+                var reply = DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"));
+                reply[13] = (byte)char.ToUpperInvariant((char)reply[13]);
+                return [reply];
+            }
+        );
 
         Assert.Equal(["192.0.2.1"], await QueryAsync(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time)));
     }
@@ -77,12 +93,14 @@ public sealed class UpstreamQueryForwarderTests
     [Fact]
     public async Task A_server_that_fails_is_asked_no_more_when_another_one_knows()
     {
-        await using var failing = new FakeUpstream((question, _) =>
-        {
-            var reply = DnsPackets.Answer(question, IPAddress.Loopback, times: 0);
-            reply[3] = (byte)ResponseCode.ServerFailure;
-            return [reply];
-        });
+        await using var failing = new FakeUpstream(
+            (question, _) =>
+            {
+                var reply = DnsPackets.Answer(question, IPAddress.Loopback, times: 0);
+                reply[3] = (byte)ResponseCode.ServerFailure;
+                return [reply];
+            }
+        );
         await using var good = FakeUpstream.Knowing("192.0.2.1");
 
         var answers = await QueryAsync(new UpstreamQueryForwarder(() => [failing.EndPoint, good.EndPoint], _time));
@@ -93,12 +111,14 @@ public sealed class UpstreamQueryForwarderTests
     [Fact]
     public async Task A_truncated_reply_is_asked_for_again_over_TCP()
     {
-        await using var upstream = new FakeUpstream((question, overTcp) =>
-        {
-            var reply = DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"), times: overTcp ? 100 : 0);
-            reply[2] |= (byte)(overTcp ? 0 : 2);
-            return [reply];
-        });
+        await using var upstream = new FakeUpstream(
+            (question, overTcp) =>
+            {
+                var reply = DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"), times: overTcp ? 100 : 0);
+                reply[2] |= (byte)(overTcp ? 0 : 2);
+                return [reply];
+            }
+        );
 
         Assert.Equal(100, (await QueryAsync(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time)))!.Count);
     }

@@ -39,5 +39,6 @@ public sealed class UpstreamQueryRateLimiterTests
         Assert.Equal(1, rates.RememberedClients);
     }
 
-    private static int Taken(UpstreamQueryRateLimiter rates, int tries) => Enumerable.Range(0, tries).Count(_ => rates.TryTake(Loud));
+    private static int Taken(UpstreamQueryRateLimiter rates, int tries) =>
+        Enumerable.Range(0, tries).Count(_ => rates.TryTake(Loud));
 }

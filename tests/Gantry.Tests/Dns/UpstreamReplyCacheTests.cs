@@ -51,12 +51,14 @@ public sealed class UpstreamReplyCacheTests
     [Fact]
     public async Task A_failure_is_not_remembered()
     {
-        await using var upstream = new FakeUpstream((question, _) =>
-        {
-            var reply = DnsPackets.Answer(question, IPAddress.Loopback);
-            reply[3] |= (byte)ResponseCode.ServerFailure;
-            return [reply];
-        });
+        await using var upstream = new FakeUpstream(
+            (question, _) =>
+            {
+                var reply = DnsPackets.Answer(question, IPAddress.Loopback);
+                reply[3] |= (byte)ResponseCode.ServerFailure;
+                return [reply];
+            }
+        );
         var cache = CreateCache(upstream);
 
         await QueryAsync(cache, "example.com");
@@ -69,11 +71,13 @@ public sealed class UpstreamReplyCacheTests
     public async Task Equal_questions_at_one_time_are_asked_once()
     {
         using var allAsked = new ManualResetEventSlim();
-        await using var upstream = new FakeUpstream((question, _) =>
-        {
-            allAsked.Wait(Ct);
-            return [DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"))];
-        });
+        await using var upstream = new FakeUpstream(
+            (question, _) =>
+            {
+                allAsked.Wait(Ct);
+                return [DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1"))];
+            }
+        );
         var cache = CreateCache(upstream);
 
         var requested = Enumerable.Range(0, 20).Select(_ => QueryAsync(cache, "example.com")).ToList();
@@ -89,12 +93,14 @@ public sealed class UpstreamReplyCacheTests
     {
         using var left = new CancellationTokenSource();
         var isFirst = true;
-        await using var upstream = new FakeUpstream((question, _) =>
-        {
-            var replies = isFirst ? [] : new[] { DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1")) };
-            isFirst = false;
-            return replies;
-        });
+        await using var upstream = new FakeUpstream(
+            (question, _) =>
+            {
+                var replies = isFirst ? [] : new[] { DnsPackets.Answer(question, IPAddress.Parse("192.0.2.1")) };
+                isFirst = false;
+                return replies;
+            }
+        );
         var cache = CreateCache(upstream);
 
         var first = QueryAsync(cache, "example.com", ct: left.Token);
@@ -129,7 +135,10 @@ public sealed class UpstreamReplyCacheTests
         var signed = DnsPackets.Question("example.com", edns: 1232);
         signed[^4] = 0x80;
 
-        foreach (var packet in (byte[][])[signed, DnsPackets.Question("example.com", edns: 1232), DnsPackets.Question("example.com")])
+        foreach (
+            var packet in (byte[][])
+                [signed, DnsPackets.Question("example.com", edns: 1232), DnsPackets.Question("example.com")]
+        )
             await cache.QueryAsync(packet, DnsPackets.Read(packet), [], Ct);
 
         Assert.Equal(3, upstream.Asked);
@@ -161,14 +170,40 @@ public sealed class UpstreamReplyCacheTests
         if (ttl is null || minimum is null)
             return reply;
         reply[9] = 1;
-        return [.. reply, 0xC0, 0x0C, 0, 6, 0, 1, .. Number(ttl.Value), 0, 22, 0, 0, .. Number(1), .. Number(1), .. Number(1), .. Number(1), .. Number(minimum.Value)];
+        return
+        [
+            .. reply,
+            0xC0,
+            0x0C,
+            0,
+            6,
+            0,
+            1,
+            .. Number(ttl.Value),
+            0,
+            22,
+            0,
+            0,
+            .. Number(1),
+            .. Number(1),
+            .. Number(1),
+            .. Number(1),
+            .. Number(minimum.Value),
+        ];
     }
 
-    private static byte[] Number(int value) => [(byte)(value >> 24), (byte)(value >> 16), (byte)(value >> 8), (byte)value];
+    private static byte[] Number(int value) =>
+        [(byte)(value >> 24), (byte)(value >> 16), (byte)(value >> 8), (byte)value];
 
-    private UpstreamReplyCache CreateCache(FakeUpstream upstream) => new(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time), _time);
+    private UpstreamReplyCache CreateCache(FakeUpstream upstream) =>
+        new(new UpstreamQueryForwarder(() => [upstream.EndPoint], _time), _time);
 
-    private static async Task<byte[]> QueryAsync(UpstreamReplyCache cache, string name, IPEndPoint? own = null, CancellationToken? ct = null)
+    private static async Task<byte[]> QueryAsync(
+        UpstreamReplyCache cache,
+        string name,
+        IPEndPoint? own = null,
+        CancellationToken? ct = null
+    )
     {
         var packet = DnsPackets.Question(name);
         var reply = await cache.QueryAsync(packet, DnsPackets.Read(packet), own is null ? [] : [own], ct ?? Ct);

@@ -9,7 +9,11 @@ public sealed class CronScheduleTests
     [Theory]
     [InlineData("30 * * * *", "2026-03-29T01:00+01:00", "01:30+01:00 03:00+02:00 03:30+02:00 04:30+02:00")]
     [InlineData("30 2 * * *", "2026-03-29T01:00+01:00", "03:00+02:00 02:30+02:00")]
-    [InlineData("*/30 2 * * *", "2026-10-25T01:00+02:00", "02:00+02:00 02:30+02:00 02:00+01:00 02:30+01:00 02:00+01:00")]
+    [InlineData(
+        "*/30 2 * * *",
+        "2026-10-25T01:00+02:00",
+        "02:00+02:00 02:30+02:00 02:00+01:00 02:30+01:00 02:00+01:00"
+    )]
     [InlineData("15,45 2 * * *", "2026-10-25T01:00+02:00", "02:15+02:00 02:45+02:00 02:15+01:00")]
     [InlineData("0 0 13 * 5", "2026-01-01T00:00+01:00", "00:00+01:00 00:00+01:00 00:00+01:00")]
     public void Runs_at_these_times_in_its_zone(string schedule, string after, string times)
@@ -39,7 +43,10 @@ public sealed class CronScheduleTests
     {
         var cron = CronSchedule.TryParse(schedule, "Europe/Berlin")!;
 
-        Assert.Equal(runs, string.Join(' ', cron.GetRunsAtClockChange(DateTimeOffset.Parse(now, null)).Select(r => $"{r:HH:mm}")));
+        Assert.Equal(
+            runs,
+            string.Join(' ', cron.GetRunsAtClockChange(DateTimeOffset.Parse(now, null)).Select(r => $"{r:HH:mm}"))
+        );
     }
 
     [Theory]
@@ -50,7 +57,9 @@ public sealed class CronScheduleTests
     [InlineData("0 0 29 2 *", "2025-01-01T00:00Z", "2026-01-01T00:00Z", null)]
     public void Finds_the_last_time_of_a_period(string schedule, string after, string until, string? last)
     {
-        var found = CronSchedule.TryParse(schedule, null)!.GetLastOccurrence(DateTimeOffset.Parse(after, null), DateTimeOffset.Parse(until, null));
+        var found = CronSchedule
+            .TryParse(schedule, null)!
+            .GetLastOccurrence(DateTimeOffset.Parse(after, null), DateTimeOffset.Parse(until, null));
 
         Assert.Equal(last is null ? null : DateTimeOffset.Parse(last, null), found);
     }

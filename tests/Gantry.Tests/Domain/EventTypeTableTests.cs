@@ -14,7 +14,9 @@ public sealed partial class EventTypeTableTests
     [Fact]
     public void Every_type_of_the_source_is_in_the_table_and_the_other_way_round()
     {
-        var named = typeof(EventType).GetFields(BindingFlags.Public | BindingFlags.Static).Select(f => (string)f.GetRawConstantValue()!);
+        var named = typeof(EventType)
+            .GetFields(BindingFlags.Public | BindingFlags.Static)
+            .Select(f => (string)f.GetRawConstantValue()!);
         DeploymentState[] ends = [DeploymentState.Succeeded, DeploymentState.Failed, DeploymentState.Superseded];
         JobRunState[] runEnds = [JobRunState.Succeeded, JobRunState.Failed, JobRunState.Cancelled, JobRunState.Skipped];
         var known = named
@@ -23,7 +25,10 @@ public sealed partial class EventTypeTableTests
             .Concat(Enum.GetValues<TaskState>().Where(s => s.IsTerminal()).Select(EventType.FromFinalState))
             .Distinct();
 
-        Assert.Equal(known.Order(StringComparer.Ordinal), TableRow().Matches(File.ReadAllText(Document())).Select(m => m.Groups[1].Value));
+        Assert.Equal(
+            known.Order(StringComparer.Ordinal),
+            TableRow().Matches(File.ReadAllText(Document())).Select(m => m.Groups[1].Value)
+        );
     }
 
     private static string Document([CallerFilePath] string here = "") =>

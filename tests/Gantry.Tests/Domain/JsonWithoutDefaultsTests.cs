@@ -13,7 +13,11 @@ public sealed class JsonWithoutDefaultsTests
     [Fact]
     public void What_differs_from_its_default_survives_a_round_trip()
     {
-        var spec = new ServiceSpec("web", new ContainerSpec("busybox:1.36") { Command = [], StopGracePeriod = TimeSpan.Zero }, Replicas: 0)
+        var spec = new ServiceSpec(
+            "web",
+            new ContainerSpec("busybox:1.36") { Command = [], StopGracePeriod = TimeSpan.Zero },
+            Replicas: 0
+        )
         {
             DependsOn = [new Dependency("db", DependencyCondition.Healthy, Required: false)],
             Restart = new RestartPolicy(RestartCondition.None, MaxAttempts: 0),
@@ -57,8 +61,13 @@ public sealed class JsonWithoutDefaultsTests
         var context = new NullabilityInfoContext();
         var offenders =
             from type in SampleObjects()
-            where JsonWithoutDefaults.Options.TypeInfoResolver?.GetTypeInfo(type, JsonWithoutDefaults.Options) is not null
-            let members = type.GetConstructors()[0].GetParameters().Where(p => !p.HasDefaultValue).Select(p => p.Name).ToHashSet()
+            where
+                JsonWithoutDefaults.Options.TypeInfoResolver?.GetTypeInfo(type, JsonWithoutDefaults.Options) is not null
+            let members = type.GetConstructors()[0]
+                .GetParameters()
+                .Where(p => !p.HasDefaultValue)
+                .Select(p => p.Name)
+                .ToHashSet()
             let full = JsonSerializer.SerializeToNode(Instance(type), JsonWithoutDefaults.Options.GetTypeInfo(type))
             let read = JsonSerializer.Deserialize(full, JsonWithoutDefaults.Options.GetTypeInfo(type))
             from property in type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
@@ -88,7 +97,10 @@ public sealed class JsonWithoutDefaultsTests
     [Fact]
     public void A_text_of_a_newer_version_becomes_unrecognized()
     {
-        var read = JsonSerializer.Deserialize("""{"state":"hibernating","at":"2030-01-01T00:00:00Z","mood":"fine"}""", JsonWithoutDefaults.GetTypeInfo<ObservedTaskStatus>());
+        var read = JsonSerializer.Deserialize(
+            """{"state":"hibernating","at":"2030-01-01T00:00:00Z","mood":"fine"}""",
+            JsonWithoutDefaults.GetTypeInfo<ObservedTaskStatus>()
+        );
 
         Assert.Equal(TaskState.Unrecognized, read?.State);
     }
@@ -96,18 +108,40 @@ public sealed class JsonWithoutDefaultsTests
     [Fact]
     public void Lists_are_equal_when_they_say_the_same_in_the_same_order()
     {
-        Assert.True(JsonWithoutDefaults.AreEqual([CreateLabelledNetwork("a"), CreateLabelledNetwork("b")], [CreateLabelledNetwork("a"), CreateLabelledNetwork("b")]));
-        Assert.False(JsonWithoutDefaults.AreEqual([CreateLabelledNetwork("a"), CreateLabelledNetwork("b")], [CreateLabelledNetwork("b"), CreateLabelledNetwork("a")]));
-        Assert.False(JsonWithoutDefaults.AreEqual([CreateLabelledNetwork("a"), CreateLabelledNetwork("b")], [CreateLabelledNetwork("a")]));
+        Assert.True(
+            JsonWithoutDefaults.AreEqual(
+                [CreateLabelledNetwork("a"), CreateLabelledNetwork("b")],
+                [CreateLabelledNetwork("a"), CreateLabelledNetwork("b")]
+            )
+        );
+        Assert.False(
+            JsonWithoutDefaults.AreEqual(
+                [CreateLabelledNetwork("a"), CreateLabelledNetwork("b")],
+                [CreateLabelledNetwork("b"), CreateLabelledNetwork("a")]
+            )
+        );
+        Assert.False(
+            JsonWithoutDefaults.AreEqual(
+                [CreateLabelledNetwork("a"), CreateLabelledNetwork("b")],
+                [CreateLabelledNetwork("a")]
+            )
+        );
 
-        static NetworkSpec CreateLabelledNetwork(string label) => new("n") { Labels = new Dictionary<string, string> { ["l"] = label } };
+        static NetworkSpec CreateLabelledNetwork(string label) =>
+            new("n") { Labels = new Dictionary<string, string> { ["l"] = label } };
     }
 
     [Fact]
     public void The_hash_of_a_spec_does_not_depend_on_the_order_of_its_environment()
     {
-        var one = new ContainerSpec("a") { Environment = new Dictionary<string, string> { ["A"] = "1", ["B"] = "2" } };
-        var other = one with { Environment = new Dictionary<string, string> { ["B"] = "2", ["A"] = "1" } };
+        var one = new ContainerSpec("a")
+        {
+            Environment = new Dictionary<string, string> { ["A"] = "1", ["B"] = "2" },
+        };
+        var other = one with
+        {
+            Environment = new Dictionary<string, string> { ["B"] = "2", ["A"] = "1" },
+        };
 
         Assert.Equal(CanonicalJson.ComputeHash(one), CanonicalJson.ComputeHash(other));
         Assert.NotEqual(CanonicalJson.ComputeHash(one), CanonicalJson.ComputeHash(one with { Command = [] }));
@@ -123,27 +157,35 @@ public sealed class JsonWithoutDefaultsTests
     }
 
     private static IEnumerable<Type> SampleObjects() =>
-        typeof(ServiceSpec).Assembly.GetTypes().Where(t => t is { IsPublic: true, IsAbstract: false, IsGenericTypeDefinition: false } && t.GetMethod("<Clone>$") is not null);
+        typeof(ServiceSpec)
+            .Assembly.GetTypes()
+            .Where(t =>
+                t is { IsPublic: true, IsAbstract: false, IsGenericTypeDefinition: false }
+                && t.GetMethod("<Clone>$") is not null
+            );
 
     private static object Instance(Type type)
     {
         var parameters = type.GetConstructors()[0].GetParameters();
-        return type.GetConstructors()[0].Invoke([.. parameters.Select(p => p.HasDefaultValue ? GetDefault(p) : GetValue(p.ParameterType))]);
+        return type.GetConstructors()[0]
+            .Invoke([.. parameters.Select(p => p.HasDefaultValue ? GetDefault(p) : GetValue(p.ParameterType))]);
     }
 
     private static object? GetDefault(ParameterInfo parameter) =>
-        parameter.DefaultValue ?? (parameter.ParameterType.IsValueType ? Activator.CreateInstance(parameter.ParameterType) : null);
+        parameter.DefaultValue
+        ?? (parameter.ParameterType.IsValueType ? Activator.CreateInstance(parameter.ParameterType) : null);
 
-    private static object? GetValue(Type type) => type switch
-    {
-        _ when type == typeof(string) => "",
-        { IsValueType: true } => Activator.CreateInstance(type),
-        { IsArray: true } => Array.CreateInstance(type.GetElementType()!, 0),
-        { IsInterface: true } => type.GetGenericArguments() switch
+    private static object? GetValue(Type type) =>
+        type switch
         {
-            [var item] => Array.CreateInstance(item, 0),
-            var pair => Activator.CreateInstance(typeof(Dictionary<,>).MakeGenericType(pair)),
-        },
-        _ => Instance(type),
-    };
+            _ when type == typeof(string) => "",
+            { IsValueType: true } => Activator.CreateInstance(type),
+            { IsArray: true } => Array.CreateInstance(type.GetElementType()!, 0),
+            { IsInterface: true } => type.GetGenericArguments() switch
+            {
+                [var item] => Array.CreateInstance(item, 0),
+                var pair => Activator.CreateInstance(typeof(Dictionary<,>).MakeGenericType(pair)),
+            },
+            _ => Instance(type),
+        };
 }

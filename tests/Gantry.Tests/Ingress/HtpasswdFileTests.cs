@@ -46,7 +46,8 @@ public sealed class HtpasswdFileTests
     [InlineData("Basic %%%")]
     [InlineData("Basic YXByMQ==")]
     [InlineData("Bearer YXByMTpnZWhlaW0=")]
-    public async Task Other_headers_admit_nobody(string header) => Assert.False(await new HtpasswdFile(File).AuthenticateAsync(header, Ct));
+    public async Task Other_headers_admit_nobody(string header) =>
+        Assert.False(await new HtpasswdFile(File).AuthenticateAsync(header, Ct));
 
     [Fact]
     public async Task Guesses_wait_for_their_turn_and_keep_no_known_user_waiting()
@@ -55,7 +56,10 @@ public sealed class HtpasswdFileTests
         Assert.True(await file.AuthenticateAsync(CreateHeader("ana:right"), Ct));
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(Ct);
 
-        var guesses = Enumerable.Range(0, 100).Select(i => file.AuthenticateAsync(CreateHeader($"ana:{i}"), gone.Token).AsTask()).ToList();
+        var guesses = Enumerable
+            .Range(0, 100)
+            .Select(i => file.AuthenticateAsync(CreateHeader($"ana:{i}"), gone.Token).AsTask())
+            .ToList();
         Assert.True(await file.AuthenticateAsync(CreateHeader("ana:right"), Ct));
         await gone.CancelAsync();
 
@@ -64,5 +68,6 @@ public sealed class HtpasswdFileTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    private static string CreateHeader(string credentials) => $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials))}";
+    private static string CreateHeader(string credentials) =>
+        $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(credentials))}";
 }

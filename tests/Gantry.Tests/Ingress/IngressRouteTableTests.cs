@@ -23,10 +23,13 @@ public sealed class IngressRouteTableTests
     [InlineData("", "/", null)]
     [InlineData(".", "/", null)]
     [InlineData("192.0.2.1", "/every-host", "all")]
-    public void An_exact_host_comes_before_a_wildcard_and_the_longest_path_first(string host, string path, string? expected)
+    public void An_exact_host_comes_before_a_wildcard_and_the_longest_path_first(
+        string host,
+        string path,
+        string? expected
+    )
     {
-        var table = new IngressRouteTable(
-        [
+        var table = new IngressRouteTable([
             Route("wildcard", ["*.example.com"], []),
             Route("exact", ["app.example.com"], []),
             Route("api", ["app.example.com"], ["/api"]),
@@ -39,5 +42,9 @@ public sealed class IngressRouteTableTests
     }
 
     private static ServiceRoute Route(string service, string[] hosts, string[] paths) =>
-        new(new IngressRoute(80) { Hosts = hosts, Paths = paths }, new Upstream(service, []), new RouteAccessCheck(new IngressRoute(80), passwords: null));
+        new(
+            new IngressRoute(80) { Hosts = hosts, Paths = paths },
+            new Upstream(service, []),
+            new RouteAccessCheck(new IngressRoute(80), passwords: null)
+        );
 }

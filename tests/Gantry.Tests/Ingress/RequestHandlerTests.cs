@@ -28,7 +28,12 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         builder.Services.AddLogging().AddHttpForwarder();
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         _app = builder.Build();
-        _handler = new RequestHandler(new RequestForwarder(_app.Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System), new ServiceRequestCounters(), new AccessLog("/dev/null", TimeProvider.System), TimeProvider.System);
+        _handler = new RequestHandler(
+            new RequestForwarder(_app.Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System),
+            new ServiceRequestCounters(),
+            new AccessLog("/dev/null", TimeProvider.System),
+            TimeProvider.System
+        );
         _app.Run(_handler.HandleAsync);
     }
 
@@ -50,7 +55,11 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     [InlineData("PUT", "body", "200 hello")]
     [InlineData("DELETE", null, "200 hello")]
     [InlineData("POST", "body", "502 Service shop_web did not answer.")]
-    public async Task A_request_that_a_task_drops_is_repeated_only_where_that_is_safe(string method, string? body, string expected)
+    public async Task A_request_that_a_task_drops_is_repeated_only_where_that_is_safe(
+        string method,
+        string? body,
+        string expected
+    )
     {
         // All on one port, as the tasks of a service are.
         var port = Task("127.0.0.2", 0, answer: null);
@@ -99,10 +108,20 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     [Fact]
     public async Task An_acme_server_gets_its_answer_whatever_the_host_is()
     {
-        _handler.Use(IngressRouteTable.Empty, IngressConfig.None with { Challenges = [new AcmeChallenge("token", "token.key")] });
+        _handler.Use(
+            IngressRouteTable.Empty,
+            IngressConfig.None with
+            {
+                Challenges = [new AcmeChallenge("token", "token.key")],
+            }
+        );
 
         Assert.Equal("200 token.key", await RequestAsync("GET", null, "/.well-known/acme-challenge/token"));
-        Assert.StartsWith("404", await RequestAsync("GET", null, "/.well-known/acme-challenge/other"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "404",
+            await RequestAsync("GET", null, "/.well-known/acme-challenge/other"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -114,7 +133,10 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         var first = await RequestAsync("GET", null);
         Use(route, "127.0.0.2");
 
-        Assert.Equal(("200 hello", "429 Too many requests. Try again later."), (first, await RequestAsync("GET", null)));
+        Assert.Equal(
+            ("200 hello", "429 Too many requests. Try again later."),
+            (first, await RequestAsync("GET", null))
+        );
     }
 
     [Theory]
@@ -129,7 +151,11 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         var port = Task("127.0.0.2", 0, Echo);
         Use([new IngressRoute(port), new IngressRoute(port) { Paths = ["/api"], StripsPrefix = true }], "127.0.0.2");
 
-        Assert.StartsWith($"GET {expected} HTTP/1.1", await AskRawAsync($"GET {path} HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\n\r\n"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"GET {expected} HTTP/1.1",
+            await AskRawAsync($"GET {path} HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\n\r\n"),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -142,7 +168,9 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         _handler.Use(_tables.Build(config), config);
 
         // The first address is what the client claims itself; only the one behind it was added by the proxy.
-        var seen = await AskRawAsync("GET / HTTP/1.1\r\nHost: a.test\r\nX-Forwarded-For: 198.51.100.1, 192.0.2.9\r\nX-Forwarded-Proto: https\r\nX_Forwarded_Note: claimed\r\nConnection: close\r\n\r\n");
+        var seen = await AskRawAsync(
+            "GET / HTTP/1.1\r\nHost: a.test\r\nX-Forwarded-For: 198.51.100.1, 192.0.2.9\r\nX-Forwarded-Proto: https\r\nX_Forwarded_Note: claimed\r\nConnection: close\r\n\r\n"
+        );
 
         Assert.Contains(client, seen, StringComparison.Ordinal);
         Assert.Contains(scheme, seen, StringComparison.Ordinal);
@@ -155,7 +183,13 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         var port = Task("127.0.0.2", 0, Echo);
         Use(new IngressRoute(port) { MaxBodyBytes = 3 }, "127.0.0.2");
 
-        Assert.Contains("limit is 3 bytes", await AskRawAsync("POST / HTTP/1.1\r\nHost: a.test\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n5\r\nhello\r\n0\r\n\r\n"), StringComparison.Ordinal);
+        Assert.Contains(
+            "limit is 3 bytes",
+            await AskRawAsync(
+                "POST / HTTP/1.1\r\nHost: a.test\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n5\r\nhello\r\n0\r\n\r\n"
+            ),
+            StringComparison.Ordinal
+        );
     }
 
     private void Use(IngressRoute route, params string[] tasks) => Use([route], tasks);
@@ -166,17 +200,23 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         _handler.Use(_tables.Build(config), config);
     }
 
-    private static IngressConfig CreateConfig(IReadOnlyList<IngressRoute> routes, params string[] tasks) => new([new IngressBackendService("shop", "web", routes, tasks)]);
+    private static IngressConfig CreateConfig(IReadOnlyList<IngressRoute> routes, params string[] tasks) =>
+        new([new IngressBackendService("shop", "web", routes, tasks)]);
 
     private void Use(IngressRoute route, bool isPaused, params string[] tasks)
     {
-        var config = new IngressConfig([new IngressBackendService("shop", "web", [route], tasks) { IsPaused = isPaused }]);
+        var config = new IngressConfig([
+            new IngressBackendService("shop", "web", [route], tasks) { IsPaused = isPaused },
+        ]);
         _handler.Use(_tables.Build(config), config);
     }
 
     private async Task<string> RequestAsync(string method, string? body, string path = "/")
     {
-        using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(new Uri(_app.Urls.First()), path)) { Content = body is null ? null : new StringContent(body) };
+        using var request = new HttpRequestMessage(new HttpMethod(method), new Uri(new Uri(_app.Urls.First()), path))
+        {
+            Content = body is null ? null : new StringContent(body),
+        };
         using var response = await _http.SendAsync(request, Ct);
         return $"{(int)response.StatusCode} {(await response.Content.ReadAsStringAsync(Ct)).TrimEnd()}";
     }
@@ -192,7 +232,9 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     }
 
     /// <param name="port">0: a free one.</param>
-    /// <param name="answer">Null: it reads the request and resets the connection. <see cref="Echo"/>: it answers with the request.</param>
+    /// <param name="answer">
+    /// Null: it reads the request and resets the connection. <see cref="Echo"/>: it answers with the request.
+    /// </param>
     private int Task(string address, int port, string? answer)
     {
         var listener = new TcpListener(IPAddress.Parse(address), port);
@@ -216,10 +258,16 @@ public sealed class RequestHandlerTests : IAsyncLifetime
                 if (body is null)
                     client.LingerState = new LingerOption(true, 0);
                 else if (read > 0)
-                    await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{body}"), Ct);
+                    await stream.WriteAsync(
+                        Encoding.ASCII.GetBytes(
+                            $"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{body}"
+                        ),
+                        Ct
+                    );
             }
         }
-        catch (Exception ex) when (ex is SocketException or ObjectDisposedException or OperationCanceledException or IOException)
+        catch (Exception ex)
+            when (ex is SocketException or ObjectDisposedException or OperationCanceledException or IOException)
         {
             // The test is over.
         }

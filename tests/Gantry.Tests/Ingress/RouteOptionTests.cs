@@ -14,7 +14,9 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace Gantry.Tests.Ingress;
 
-/// <summary>What each option of a route does to requests, between a real listener and tasks that are real web servers.</summary>
+/// <summary>
+/// What each option of a route does to requests, between a real listener and tasks that are real web servers.
+/// </summary>
 public sealed class RouteOptionTests : IAsyncLifetime
 {
     private const string First = "127.0.0.2";
@@ -23,7 +25,14 @@ public sealed class RouteOptionTests : IAsyncLifetime
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(200);
 
     private readonly IngressRouteTableBuilder _tables = new(drain: Short, TimeProvider.System);
-    private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, UseCookies = false });
+    private readonly HttpClient _http = new(
+        new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            UseProxy = false,
+            UseCookies = false,
+        }
+    );
     private readonly ConcurrentDictionary<string, bool> _sick = new();
     private readonly List<WebApplication> _apps = [];
     private RequestHandler _handler = null!;
@@ -35,7 +44,12 @@ public sealed class RouteOptionTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _ingress = await ListenAsync(IPAddress.Loopback, HttpProtocols.Http1, http => _handler.HandleAsync(http));
-        _handler = new RequestHandler(new RequestForwarder(_apps[0].Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System), new ServiceRequestCounters(), new AccessLog("/dev/null", TimeProvider.System), TimeProvider.System);
+        _handler = new RequestHandler(
+            new RequestForwarder(_apps[0].Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System),
+            new ServiceRequestCounters(),
+            new AccessLog("/dev/null", TimeProvider.System),
+            TimeProvider.System
+        );
         var port = (await ListenAsync(IPAddress.Parse(First), HttpProtocols.Http1, TaskAsync)).Port;
         await ListenAsync(IPAddress.Parse(Second), HttpProtocols.Http1, TaskAsync, port);
         _route = new IngressRoute(port);
@@ -66,12 +80,22 @@ public sealed class RouteOptionTests : IAsyncLifetime
     [InlineData("ann:wrong", true, 401)]
     [InlineData("", true, 401)]
     [InlineData("ann:geheim", false, 401)]
-    public async Task Basic_auth_admits_the_users_of_its_secret_and_nobody_before_that_has_arrived(string login, bool hasSecret, int status)
+    public async Task Basic_auth_admits_the_users_of_its_secret_and_nobody_before_that_has_arrived(
+        string login,
+        bool hasSecret,
+        int status
+    )
     {
-        var config = CreateConfig(_route with { BasicAuth = "users" }, First) with { Passwords = [new("users", 1) { Text = hasSecret ? "ann:{SHA}kGByAB793z4R5tK1eC9Hd/4Dhzk=" : null }] };
+        var config = CreateConfig(_route with { BasicAuth = "users" }, First) with
+        {
+            Passwords = [new("users", 1) { Text = hasSecret ? "ann:{SHA}kGByAB793z4R5tK1eC9Hd/4Dhzk=" : null }],
+        };
         _handler.Use(_tables.Build(config), config);
 
-        var answer = await GetAsync("/", ("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(login))}"));
+        var answer = await GetAsync(
+            "/",
+            ("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(login))}")
+        );
 
         Assert.Equal((status, status == 401), (answer.Status, answer.Headers.ContainsKey("WWW-Authenticate")));
     }
@@ -79,7 +103,12 @@ public sealed class RouteOptionTests : IAsyncLifetime
     [Theory]
     [InlineData("https://new.test", false, 307, "https://new.test/a?b=c")]
     [InlineData("https://new.test/start", true, 308, "https://new.test/start")]
-    public async Task A_redirect_keeps_the_path_unless_it_names_one(string to, bool isPermanent, int status, string location)
+    public async Task A_redirect_keeps_the_path_unless_it_names_one(
+        string to,
+        bool isPermanent,
+        int status,
+        string location
+    )
     {
         Use(_route with { RedirectTo = to, IsPermanent = isPermanent });
 
@@ -98,7 +127,8 @@ public sealed class RouteOptionTests : IAsyncLifetime
                 RequestHeaders = new Dictionary<string, string> { ["X-Set"] = "ours", ["X-Gone"] = "" },
                 ResponseHeaders = new Dictionary<string, string> { ["X-Frame-Options"] = "DENY", ["X-Task"] = "" },
             },
-            First);
+            First
+        );
 
         var answer = await GetAsync("/old/page", ("Host", "Shop.test"), ("X-Set", "theirs"), ("X-Gone", "here"));
 
@@ -114,16 +144,27 @@ public sealed class RouteOptionTests : IAsyncLifetime
             if (http.Request.Headers.Cookie == "session=1")
                 http.Response.Headers["X-Set"] = "ann";
             else
-                http.Response.Redirect($"https://login.test{http.Request.Path}?to={http.Request.Headers["X-Forwarded-Uri"]}");
+                http.Response.Redirect(
+                    $"https://login.test{http.Request.Path}?to={http.Request.Headers["X-Forwarded-Uri"]}"
+                );
             return Task.CompletedTask;
         });
-        var route = _route with { ForwardAuth = new($"http://sso:{auth.Port}/verify") { CopyHeaders = ["X-Set", "X-Gone"] } };
-        var web = new IngressBackendService("shop", "web", [route], [First]) { AuthServices = new Dictionary<string, string> { ["sso"] = "shop_sso" } };
+        var route = _route with
+        {
+            ForwardAuth = new($"http://sso:{auth.Port}/verify") { CopyHeaders = ["X-Set", "X-Gone"] },
+        };
+        var web = new IngressBackendService("shop", "web", [route], [First])
+        {
+            AuthServices = new Dictionary<string, string> { ["sso"] = "shop_sso" },
+        };
         var config = new IngressConfig([web, new IngressBackendService("shop", "sso", [], [Second])]);
         _handler.Use(_tables.Build(config), config);
 
         Assert.Equal("https://login.test/verify?to=/page", (await GetAsync("/page")).Headers["Location"]);
-        Assert.Equal("a.test /page ann ", (await GetAsync("/page", ("Host", "a.test"), ("Cookie", "session=1"), ("X-Gone", "theirs"))).Body);
+        Assert.Equal(
+            "a.test /page ann ",
+            (await GetAsync("/page", ("Host", "a.test"), ("Cookie", "session=1"), ("X-Gone", "theirs"))).Body
+        );
         Use(route, First);
         Assert.Equal(502, (await GetAsync("/page", ("Cookie", "session=1"))).Status);
     }
@@ -131,8 +172,17 @@ public sealed class RouteOptionTests : IAsyncLifetime
     [Fact]
     public async Task Text_is_compressed_for_clients_that_accept_it()
     {
-        Use(_route with { Compresses = true, ResponseHeaders = new Dictionary<string, string> { ["Content-Type"] = "text/html" } }, First);
-        using var decoding = new HttpClient(new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.All, UseProxy = false });
+        Use(
+            _route with
+            {
+                Compresses = true,
+                ResponseHeaders = new Dictionary<string, string> { ["Content-Type"] = "text/html" },
+            },
+            First
+        );
+        using var decoding = new HttpClient(
+            new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.All, UseProxy = false }
+        );
 
         Assert.Equal("gzip", (await GetAsync("/", ("Accept-Encoding", "gzip"))).Headers["Content-Encoding"]);
         Assert.Equal((await GetAsync("/")).Body, await decoding.GetStringAsync(_ingress, Ct));
@@ -145,7 +195,10 @@ public sealed class RouteOptionTests : IAsyncLifetime
     {
         Use(_route with { CorsOrigins = ["https://a.test"] }, First);
 
-        Assert.Equal(allowed, (await GetAsync("/", ("Origin", origin))).Headers.GetValueOrDefault("Access-Control-Allow-Origin"));
+        Assert.Equal(
+            allowed,
+            (await GetAsync("/", ("Origin", origin))).Headers.GetValueOrDefault("Access-Control-Allow-Origin")
+        );
     }
 
     [Theory]
@@ -153,7 +206,9 @@ public sealed class RouteOptionTests : IAsyncLifetime
     [InlineData("/docs//public", 200)]
     public async Task A_path_that_could_be_read_as_a_protected_one_is_refused(string path, int status)
     {
-        var config = new IngressConfig([new("shop", "web", [_route, _route with { Paths = ["/docs/private"], Allow = ["10.0.0.0/8"] }], [First])]);
+        var config = new IngressConfig([
+            new("shop", "web", [_route, _route with { Paths = ["/docs/private"], Allow = ["10.0.0.0/8"] }], [First]),
+        ]);
         _handler.Use(_tables.Build(config), config);
 
         Assert.Equal(status, (await GetAsync(path)).Status);
@@ -164,7 +219,10 @@ public sealed class RouteOptionTests : IAsyncLifetime
     {
         Use(_route with { Maintenance = "Back at noon." }, First);
 
-        Assert.Equal((503, "Back at noon.\n"), await GetAsync("/") is var answer ? (answer.Status, answer.Body) : default);
+        Assert.Equal(
+            (503, "Back at noon.\n"),
+            await GetAsync("/") is var answer ? (answer.Status, answer.Body) : default
+        );
     }
 
     [Theory]
@@ -172,7 +230,10 @@ public sealed class RouteOptionTests : IAsyncLifetime
     [InlineData(LoadBalancingPolicy.Random, 2)]
     [InlineData(LoadBalancingPolicy.PowerOfTwo, 2)]
     [InlineData(LoadBalancingPolicy.Hash, 1)]
-    public async Task A_policy_spreads_the_requests_of_one_client_or_keeps_them_together(LoadBalancingPolicy policy, int tasks)
+    public async Task A_policy_spreads_the_requests_of_one_client_or_keeps_them_together(
+        LoadBalancingPolicy policy,
+        int tasks
+    )
     {
         Use(_route with { Policy = policy }, First, Second);
 
@@ -183,7 +244,11 @@ public sealed class RouteOptionTests : IAsyncLifetime
     public async Task The_task_with_the_fewest_open_requests_gets_the_next()
     {
         Use(_route with { Policy = LoadBalancingPolicy.LeastRequests }, First, Second);
-        using var open = await _http.GetAsync(new Uri(_ingress, "/events"), HttpCompletionOption.ResponseHeadersRead, Ct);
+        using var open = await _http.GetAsync(
+            new Uri(_ingress, "/events"),
+            HttpCompletionOption.ResponseHeadersRead,
+            Ct
+        );
 
         Assert.NotEqual(open.Headers.GetValues("X-Task").Single(), Assert.Single(await TasksAsync(4)));
     }
@@ -229,7 +294,9 @@ public sealed class RouteOptionTests : IAsyncLifetime
         Assert.Equal(504, (await GetAsync("/never")).Status);
 
         Use(_route with { IdleTimeout = Short }, First);
-        await Assert.ThrowsAsync<HttpRequestException>(async () => (await _http.GetAsync(new Uri(_ingress, "/events"), Ct)).EnsureSuccessStatusCode());
+        await Assert.ThrowsAsync<HttpRequestException>(async () =>
+            (await _http.GetAsync(new Uri(_ingress, "/events"), Ct)).EnsureSuccessStatusCode()
+        );
     }
 
     [Fact]
@@ -283,7 +350,8 @@ public sealed class RouteOptionTests : IAsyncLifetime
         Assert.Equal(["0"], response.TrailingHeaders.GetValues("grpc-status"));
     }
 
-    private static IngressConfig CreateConfig(IngressRoute route, params string[] tasks) => new([new IngressBackendService("shop", "web", [route], tasks)]);
+    private static IngressConfig CreateConfig(IngressRoute route, params string[] tasks) =>
+        new([new IngressBackendService("shop", "web", [route], tasks)]);
 
     private void Use(IngressRoute route, params string[] tasks)
     {
@@ -291,13 +359,22 @@ public sealed class RouteOptionTests : IAsyncLifetime
         _handler.Use(_tables.Build(config), config);
     }
 
-    private async Task<(int Status, string Body, Dictionary<string, string> Headers)> GetAsync(string path, params (string Name, string Value)[] headers)
+    private async Task<(int Status, string Body, Dictionary<string, string> Headers)> GetAsync(
+        string path,
+        params (string Name, string Value)[] headers
+    )
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(_ingress, path));
         foreach (var (name, value) in headers)
             request.Headers.TryAddWithoutValidation(name, value);
         using var response = await _http.SendAsync(request, Ct);
-        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync(Ct), response.Headers.NonValidated.Concat(response.Content.Headers.NonValidated).ToDictionary(h => h.Key, h => $"{h.Value}"));
+        return (
+            (int)response.StatusCode,
+            await response.Content.ReadAsStringAsync(Ct),
+            response
+                .Headers.NonValidated.Concat(response.Content.Headers.NonValidated)
+                .ToDictionary(h => h.Key, h => $"{h.Value}")
+        );
     }
 
     /// <returns>The tasks that answered so many requests; the status where none did.</returns>
@@ -305,7 +382,11 @@ public sealed class RouteOptionTests : IAsyncLifetime
     {
         HashSet<string> tasks = [];
         for (var i = 0; i < requests; i++)
-            tasks.Add(await GetAsync("/", headers) is var answer && answer.Status == 200 ? answer.Headers["X-Task"] : $"{answer.Status}");
+            tasks.Add(
+                await GetAsync("/", headers) is var answer && answer.Status == 200
+                    ? answer.Headers["X-Task"]
+                    : $"{answer.Status}"
+            );
         return tasks;
     }
 
@@ -317,23 +398,42 @@ public sealed class RouteOptionTests : IAsyncLifetime
         {
             using var socket = await http.WebSockets.AcceptWebSocketAsync();
             var buffer = new byte[16];
-            await socket.SendAsync(buffer.AsMemory(0, (await socket.ReceiveAsync(buffer, Ct)).Count), WebSocketMessageType.Text, endOfMessage: true, Ct);
+            await socket.SendAsync(
+                buffer.AsMemory(0, (await socket.ReceiveAsync(buffer, Ct)).Count),
+                WebSocketMessageType.Text,
+                endOfMessage: true,
+                Ct
+            );
             await socket.ReceiveAsync(buffer, http.RequestAborted);
             return;
         }
 
         http.Response.StatusCode = request.Path == "/health" && _sick.GetValueOrDefault(self) ? 500 : 200;
         if (request.Path != "/never")
-            await http.Response.WriteAsync(request.Path == "/events" ? "data: first\n\n" : $"{request.Host} {request.Path} {request.Headers["X-Set"]} {request.Headers["X-Gone"]}", Ct);
+            await http.Response.WriteAsync(
+                request.Path == "/events"
+                    ? "data: first\n\n"
+                    : $"{request.Host} {request.Path} {request.Headers["X-Set"]} {request.Headers["X-Gone"]}",
+                Ct
+            );
         if (request.Path.Value is "/never" or "/events")
-            await new TaskCompletionSource().Task.WaitAsync(http.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await new TaskCompletionSource()
+                .Task.WaitAsync(http.RequestAborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task<Uri> ListenAsync(IPAddress address, HttpProtocols protocols, RequestDelegate answer, int port = 0)
+    private async Task<Uri> ListenAsync(
+        IPAddress address,
+        HttpProtocols protocols,
+        RequestDelegate answer,
+        int port = 0
+    )
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddLogging().AddHttpForwarder();
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(address, port, listen => listen.Protocols = protocols));
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel => kestrel.Listen(address, port, listen => listen.Protocols = protocols));
         var app = builder.Build();
         _apps.Add(app);
         if (!address.Equals(IPAddress.Loopback))

@@ -10,21 +10,25 @@ public sealed class IptablesForwardRuleTests
         Assert.Equal(1, IptablesForwardRule.FindInsertPosition(["-A DOCKER-USER -j RETURN"]));
         Assert.Equal(
             3,
-            IptablesForwardRule.FindInsertPosition(
-            [
+            IptablesForwardRule.FindInsertPosition([
                 "-A DOCKER-USER -s 192.0.2.0/24 -j DROP",
                 "-A DOCKER-USER -i eth1 -j RETURN",
                 "-A DOCKER-USER -j RETURN",
-            ]));
+            ])
+        );
         Assert.Equal(2, IptablesForwardRule.FindInsertPosition(["-A DOCKER-USER -s 192.0.2.0/24 -j DROP"]));
         Assert.Equal(1, IptablesForwardRule.FindInsertPosition([]));
     }
 
-    /// <summary>moby#12294: <c>iptables -F</c> keeps the engine's chains and the policy, but not the rule that calls them.</summary>
+    /// <summary>
+    /// moby#12294: <c>iptables -F</c> keeps the engine's chains and the policy, but not the rule that calls them.
+    /// </summary>
     [Fact]
     public void The_engines_chain_counts_only_while_it_is_called()
     {
-        Assert.True(IptablesForwardRule.CallsEngineChain(["-A FORWARD -j DOCKER-USER", "-A FORWARD -j DOCKER-FORWARD"]));
+        Assert.True(
+            IptablesForwardRule.CallsEngineChain(["-A FORWARD -j DOCKER-USER", "-A FORWARD -j DOCKER-FORWARD"])
+        );
         Assert.False(IptablesForwardRule.CallsEngineChain(["-A FORWARD -j ufw-before-forward"]));
         Assert.False(IptablesForwardRule.CallsEngineChain([]));
     }

@@ -16,12 +16,15 @@ public sealed class LocalSubnetTests
         """;
 
     [Fact]
-    public void What_is_behind_a_gateway_is_not_connected() => Assert.Equal(
-    [
-        new LocalSubnet("br-e06833048e8d", IPNetwork.Parse("10.128.0.128/25")),
-        new LocalSubnet("docker0", IPNetwork.Parse("172.17.0.0/16")),
-        new LocalSubnet("eth0", IPNetwork.Parse("192.0.2.0/24")),
-    ], LocalSubnet.Parse(Routes));
+    public void What_is_behind_a_gateway_is_not_connected() =>
+        Assert.Equal(
+            [
+                new LocalSubnet("br-e06833048e8d", IPNetwork.Parse("10.128.0.128/25")),
+                new LocalSubnet("docker0", IPNetwork.Parse("172.17.0.0/16")),
+                new LocalSubnet("eth0", IPNetwork.Parse("192.0.2.0/24")),
+            ],
+            LocalSubnet.Parse(Routes)
+        );
 
     [Fact]
     public void This_machine_can_be_read() => Assert.All(LocalSubnet.ReadAll(), c => Assert.NotEmpty(c.Interface));

@@ -19,7 +19,11 @@ public sealed class NftablesListingParserTests
     [Fact]
     public void Every_route_of_the_table_is_known_by_address_port_and_protocol()
     {
-        PublishedPortKey[] expected = [new(IPAddress.Loopback, 8080, PortProtocol.Tcp), new(null, 53, PortProtocol.Udp)];
+        PublishedPortKey[] expected =
+        [
+            new(IPAddress.Loopback, 8080, PortProtocol.Tcp),
+            new(null, 53, PortProtocol.Udp),
+        ];
 
         Assert.Equal(expected, NftablesListingParser.ParsePublishedPorts(Listing));
     }
@@ -27,8 +31,18 @@ public sealed class NftablesListingParserTests
     [Fact]
     public void A_range_is_a_route_for_each_of_its_ports()
     {
-        var listing = Listing.Replace("\"right\": 8080", "\"right\": {\"range\": [8080, 8082]}", StringComparison.Ordinal);
+        var listing = Listing.Replace(
+            "\"right\": 8080",
+            "\"right\": {\"range\": [8080, 8082]}",
+            StringComparison.Ordinal
+        );
 
-        Assert.Equal([8080, 8081, 8082], NftablesListingParser.ParsePublishedPorts(listing).Where(key => IPAddress.Loopback.Equals(key.HostIp)).Select(key => key.Port));
+        Assert.Equal(
+            [8080, 8081, 8082],
+            NftablesListingParser
+                .ParsePublishedPorts(listing)
+                .Where(key => IPAddress.Loopback.Equals(key.HostIp))
+                .Select(key => key.Port)
+        );
     }
 }

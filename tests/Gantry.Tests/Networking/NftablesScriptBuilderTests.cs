@@ -13,17 +13,26 @@ public sealed class NftablesScriptBuilderTests
     private static readonly PortRoute Names = Route(null, 5353, PortProtocol.Udp, "10.1.0.4:53");
     private static readonly PortRoute Idle = Route(null, 9000, PortProtocol.Udp);
 
-    /// <summary>The engine gives a container its default route by the networks' names, and "back" comes before "front".</summary>
+    /// <summary>
+    /// The engine gives a container its default route by the networks' names, and "back" comes before "front".
+    /// </summary>
     [Theory]
     [InlineData(false, "10.1.0.2 . 0.0.0.0/0")]
     [InlineData(true, "10.1.0.2 . 10.2.0.0/25, 10.1.0.2 . 10.2.64.0/25, 10.2.0.2 . 10.1.0.0/25")]
-    public void A_container_on_an_internal_network_reaches_what_its_other_networks_reach(bool isOtherInternal, string exits)
+    public void A_container_on_an_internal_network_reaches_what_its_other_networks_reach(
+        bool isOtherInternal,
+        string exits
+    )
     {
-        ServiceNetworkEndpoints app = new("shop", "app", [], []), db = new("shop", "db", [], []);
+        ServiceNetworkEndpoints app = new("shop", "app", [], []),
+            db = new("shop", "db", [], []);
         AssignedNetwork[] networks =
         [
             new(new NetworkSpec("back") { Internal = true }, "shop", "10.1.0.0/25", [app]),
-            new(new NetworkSpec("front") { Internal = isOtherInternal }, "shop", "10.2.0.0/25", [app]) { Parts = ["10.2.0.0/25", "10.2.64.0/25"] },
+            new(new NetworkSpec("front") { Internal = isOtherInternal }, "shop", "10.2.0.0/25", [app])
+            {
+                Parts = ["10.2.0.0/25", "10.2.64.0/25"],
+            },
             new(new NetworkSpec("vault") { Internal = true }, "shop", "10.3.0.0/25", [db]),
         ];
         DnsClientContainer[] clients =
@@ -32,11 +41,23 @@ public sealed class NftablesScriptBuilderTests
             new([IPAddress.Parse("10.1.0.3")], ["back"]),
         ];
 
-        var script = NftablesScriptBuilder.Write("gantry_x", new DesiredNftablesRuleset([], []) { Closed = InternalNetworkSubnets.Build(networks, clients) }, []);
+        var script = NftablesScriptBuilder.Write(
+            "gantry_x",
+            new DesiredNftablesRuleset([], []) { Closed = InternalNetworkSubnets.Build(networks, clients) },
+            []
+        );
 
         Assert.Contains($"elements = {{ {exits} }}", script, StringComparison.Ordinal);
-        Assert.Contains("ip saddr 10.1.0.0/25 ip daddr != { 10.1.0.0/25 } ct direction original drop", script, StringComparison.Ordinal);
-        Assert.Contains("ip saddr 10.3.0.0/25 ip daddr != { 10.3.0.0/25 } ct direction original reject", script, StringComparison.Ordinal);
+        Assert.Contains(
+            "ip saddr 10.1.0.0/25 ip daddr != { 10.1.0.0/25 } ct direction original drop",
+            script,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "ip saddr 10.3.0.0/25 ip daddr != { 10.3.0.0/25 } ct direction original reject",
+            script,
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>While the table is replaced, its maps are empty for packets that are inside it.</summary>
@@ -45,18 +66,26 @@ public sealed class NftablesScriptBuilderTests
     {
         var address = IPAddress.Parse("10.255.0.1");
         var service = new ServiceVirtualAddress(address, [IPAddress.Parse("10.1.0.2"), IPAddress.Parse("10.1.0.3")]);
-        var desired = new DesiredNftablesRuleset([], []) { Virtual = new ServiceVirtualAddresses([service], [("10.1.0.0/25", address)]) };
+        var desired = new DesiredNftablesRuleset([], [])
+        {
+            Virtual = new ServiceVirtualAddresses([service], [("10.1.0.0/25", address)]),
+        };
 
-        var rules = NftablesScriptBuilder.Write("gantry_x", desired, []).Split('\n').Where(rule => !rule.Contains("map ", StringComparison.Ordinal));
+        var rules = NftablesScriptBuilder
+            .Write("gantry_x", desired, [])
+            .Split('\n')
+            .Where(rule => !rule.Contains("map ", StringComparison.Ordinal));
 
-        Assert.Contains(rules, rule => rule.Contains("ip daddr 10.255.0.1 ", StringComparison.Ordinal) && rule.EndsWith("dnat to 10.1.0.2", StringComparison.Ordinal));
+        Assert.Contains(rules, rule =>
+            rule.Contains("ip daddr 10.255.0.1 ", StringComparison.Ordinal)
+            && rule.EndsWith("dnat to 10.1.0.2", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public void The_whole_table_is_replaced_by_one_script()
     {
-        const string Expected =
-            """
+        const string Expected = """
             add table ip gantry_x
             delete table ip gantry_x
             table ip gantry_x {
@@ -110,11 +139,16 @@ public sealed class NftablesScriptBuilderTests
     public void The_order_of_routes_backends_and_bridges_does_not_matter() =>
         Assert.Equal(
             Write(["br-a", "br-b"], Web, Idle),
-            Write(["br-b", "br-a"], Idle, Web with { Backends = [.. Web.Backends.Reverse()] }));
+            Write(["br-b", "br-a"], Idle, Web with { Backends = [.. Web.Backends.Reverse()] })
+        );
 
     [Fact]
     public void A_set_without_elements_is_legal() =>
-        Assert.DoesNotContain("elements", NftablesScriptBuilder.Write("gantry_x", new DesiredNftablesRuleset([], []), []), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "elements",
+            NftablesScriptBuilder.Write("gantry_x", new DesiredNftablesRuleset([], []), []),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void One_port_routed_twice_is_refused_by_name()
@@ -135,7 +169,11 @@ public sealed class NftablesScriptBuilderTests
     [Fact]
     public void An_SCTP_port_is_led_to_its_backends_and_refused_without_a_reset_where_it_has_none()
     {
-        var script = Write([], Route(null, 5000, PortProtocol.Sctp, "10.1.0.2:5001"), Route(null, 5002, PortProtocol.Sctp));
+        var script = Write(
+            [],
+            Route(null, 5000, PortProtocol.Sctp, "10.1.0.2:5001"),
+            Route(null, 5002, PortProtocol.Sctp)
+        );
 
         Assert.Contains("    sctp dport 5000 ct mark set ct mark or ", script, StringComparison.Ordinal);
         Assert.Contains("dnat ip to 10.1.0.2:5001\n", script, StringComparison.Ordinal);
@@ -147,7 +185,8 @@ public sealed class NftablesScriptBuilderTests
         NftablesScriptBuilder.Write(
             "gantry_x",
             new DesiredNftablesRuleset(routes, [IPNetwork.Parse("10.2.0.0/25"), IPNetwork.Parse("10.1.0.0/25")]),
-            bridges);
+            bridges
+        );
 
     /// <summary>moby#35321.</summary>
     [Fact]
@@ -155,12 +194,16 @@ public sealed class NftablesScriptBuilderTests
     {
         PortRoute[] routes =
         [
-            .. Enumerable.Range(10_000, 10_001).Select(port => Route(null, port, PortProtocol.Udp, $"10.1.0.3:{port}", $"10.1.0.2:{port}")),
+            .. Enumerable
+                .Range(10_000, 10_001)
+                .Select(port => Route(null, port, PortProtocol.Udp, $"10.1.0.3:{port}", $"10.1.0.2:{port}")),
             Route(null, 20_001, PortProtocol.Udp, "10.1.0.2:80", "10.1.0.3:80"),
             .. Enumerable.Range(30_000, 100).Select(port => Route(null, port, PortProtocol.Udp)),
         ];
 
-        var rules = NftablesScriptBuilder.Write("gantry_x", new DesiredNftablesRuleset(routes, []), []).Split('\n', StringSplitOptions.TrimEntries);
+        var rules = NftablesScriptBuilder
+            .Write("gantry_x", new DesiredNftablesRuleset(routes, []), [])
+            .Split('\n', StringSplitOptions.TrimEntries);
 
         string[] expected =
         [

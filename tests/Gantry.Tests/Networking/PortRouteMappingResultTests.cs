@@ -27,7 +27,12 @@ public sealed class PortRouteMappingResultTests
     [InlineData("my-host", "tcp", 80, "'my-host' is not a valid host IP address")]
     [InlineData(null, "icmp", 80, "'icmp' is not a valid protocol for a port. Use tcp, udp or sctp.")]
     [InlineData(null, "tcp", 70000, "ports must be from 1 to 65535")]
-    public void A_route_that_cannot_be_is_named_and_costs_the_others_nothing(string? hostIp, string protocol, int port, string problem)
+    public void A_route_that_cannot_be_is_named_and_costs_the_others_nothing(
+        string? hostIp,
+        string protocol,
+        int port,
+        string problem
+    )
     {
         var result = Read(Route(hostIp: hostIp, protocol: protocol, port: port), Route(service: "api", port: 81));
 
@@ -41,7 +46,10 @@ public sealed class PortRouteMappingResultTests
     {
         var result = Read(Route(backend: 80), Route(hostIp: "0.0.0.0", backend: 8080), Route(backend: 80));
 
-        Assert.Equal(["10.0.0.2:80", "10.0.0.2:8080"], Assert.Single(result.Routes.Routes).Backends.Select(b => $"{b}"));
+        Assert.Equal(
+            ["10.0.0.2:80", "10.0.0.2:8080"],
+            Assert.Single(result.Routes.Routes).Backends.Select(b => $"{b}")
+        );
         Assert.Empty(result.Problems);
     }
 
@@ -51,7 +59,10 @@ public sealed class PortRouteMappingResultTests
         var result = Read(Route(), Route(service: "api"));
 
         Assert.Single(result.Routes.Routes);
-        Assert.Contains("Port 80/tcp of shop_api is not published: it is already used by shop_web", Assert.Single(result.Problems));
+        Assert.Contains(
+            "Port 80/tcp of shop_api is not published: it is already used by shop_web",
+            Assert.Single(result.Problems)
+        );
     }
 
     [Fact]
@@ -60,21 +71,38 @@ public sealed class PortRouteMappingResultTests
         var result = PortRouteMappingResult.Create(
             [Route(), Route(hostIp: "0.0.0.0", backend: 8080), Route(service: "api", port: 81)],
             [],
-            route => route.Port == 80 ? "process nginx (pid 812) on 0.0.0.0:80" : null);
+            route => route.Port == 80 ? "process nginx (pid 812) on 0.0.0.0:80" : null
+        );
 
         Assert.Equal(81, Assert.Single(result.Routes.Routes).Port);
-        Assert.Equal(new ConflictingPort("shop", "web", 80, "tcp", "process nginx (pid 812) on 0.0.0.0:80"), Assert.Single(result.Held));
+        Assert.Equal(
+            new ConflictingPort("shop", "web", 80, "tcp", "process nginx (pid 812) on 0.0.0.0:80"),
+            Assert.Single(result.Held)
+        );
         Assert.StartsWith(
             "Port 80/tcp of shop_web is not published: it is in use by process nginx (pid 812) on 0.0.0.0:80. ",
-            Assert.Single(result.Problems), StringComparison.Ordinal);
+            Assert.Single(result.Problems),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void A_backend_without_a_usable_address_answers_nobody()
     {
-        var route = Route() with { Backends = [new PortRouteBackend("", 80), new PortRouteBackend("fd00::1", 80), new PortRouteBackend("10.0.0.3", 80)] };
+        var route = Route() with
+        {
+            Backends =
+            [
+                new PortRouteBackend("", 80),
+                new PortRouteBackend("fd00::1", 80),
+                new PortRouteBackend("10.0.0.3", 80),
+            ],
+        };
 
-        Assert.Equal([new IPEndPoint(IPAddress.Parse("10.0.0.3"), 80)], Assert.Single(Read(route).Routes.Routes).Backends);
+        Assert.Equal(
+            [new IPEndPoint(IPAddress.Parse("10.0.0.3"), 80)],
+            Assert.Single(Read(route).Routes.Routes).Backends
+        );
     }
 
     [Fact]
@@ -82,14 +110,24 @@ public sealed class PortRouteMappingResultTests
     {
         AssignedNetwork[] networks =
         [
-            new(new NetworkSpec("a"), "shop", "10.128.0.0/25", []), new(new NetworkSpec("b", External: true), Stack: null, Subnet: null, []),
+            new(new NetworkSpec("a"), "shop", "10.128.0.0/25", []),
+            new(new NetworkSpec("b", External: true), Stack: null, Subnet: null, []),
         ];
 
-        Assert.Equal([IPNetwork.Parse("10.128.0.0/25")], PortRouteMappingResult.Create([], networks, _ => null).Routes.ContainerSubnets);
+        Assert.Equal(
+            [IPNetwork.Parse("10.128.0.0/25")],
+            PortRouteMappingResult.Create([], networks, _ => null).Routes.ContainerSubnets
+        );
     }
 
-    private static PortRouteMappingResult Read(params AssignedPortRoute[] routes) => PortRouteMappingResult.Create(routes, [], _ => null);
+    private static PortRouteMappingResult Read(params AssignedPortRoute[] routes) =>
+        PortRouteMappingResult.Create(routes, [], _ => null);
 
-    private static AssignedPortRoute Route(string service = "web", string? hostIp = null, string protocol = "tcp", int port = 80, int backend = 80) =>
-        new("shop", service, port, protocol, hostIp, [new PortRouteBackend("10.0.0.2", backend)]);
+    private static AssignedPortRoute Route(
+        string service = "web",
+        string? hostIp = null,
+        string protocol = "tcp",
+        int port = 80,
+        int backend = 80
+    ) => new("shop", service, port, protocol, hostIp, [new PortRouteBackend("10.0.0.2", backend)]);
 }

@@ -23,7 +23,17 @@ public sealed class LocalNodeIdResolverTests : IDisposable
         File.WriteAllText(Path, left);
         var tx = SampleObjects.Draft();
         var samples = new SampleObjects();
-        var (own, other) = (samples.Node("own") with { IsManager = true }, samples.Node("other") with { Index = 1, KeyHash = "ab" });
+        var (own, other) = (
+            samples.Node("own") with
+            {
+                IsManager = true,
+            },
+            samples.Node("other") with
+            {
+                Index = 1,
+                KeyHash = "ab",
+            }
+        );
         tx.Put(other);
         tx.Put(own);
 

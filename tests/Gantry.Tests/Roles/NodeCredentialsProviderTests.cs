@@ -8,7 +8,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Roles;
 
-/// <summary>A worker starts with a data folder that has joined before, and with a token, since that stays in unit files.</summary>
+/// <summary>
+/// A worker starts with a data folder that has joined before, and with a token, since that stays in unit files.
+/// </summary>
 public sealed class NodeCredentialsProviderTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -42,7 +44,9 @@ public sealed class NodeCredentialsProviderTests
         var node = await rig.JoinClusterAsync(folder: folder);
 
         var token = await other.TokenAsync();
-        var rejected = await Assert.ThrowsAsync<CliException>(() => Entry(other, folder, token).GetCredentialsAsync(folder, Ct));
+        var rejected = await Assert.ThrowsAsync<CliException>(() =>
+            Entry(other, folder, token).GetCredentialsAsync(folder, Ct)
+        );
 
         Assert.Contains($"belongs to cluster {node.ClusterId}", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(node.Id, folder.Read()?.Id);
@@ -62,6 +66,19 @@ public sealed class NodeCredentialsProviderTests
         Assert.Equal(1, rig.Asked.Count(path => path == "/v1/link/join"));
     }
 
-    private static NodeCredentialsProvider Entry(LinkRig rig, NodeCredentialsStore folder, EncodedJoinToken token) => new(
-        new WorkerSettings(folder.Path, EngineAddress.Default, "192.0.2.7", "web", DnsListen: null, MeshPort: 51820), rig.Manager, token, TimeProvider.System, NullLogger<NodeCredentialsProvider>.Instance);
+    private static NodeCredentialsProvider Entry(LinkRig rig, NodeCredentialsStore folder, EncodedJoinToken token) =>
+        new(
+            new WorkerSettings(
+                folder.Path,
+                EngineAddress.Default,
+                "192.0.2.7",
+                "web",
+                DnsListen: null,
+                MeshPort: 51820
+            ),
+            rig.Manager,
+            token,
+            TimeProvider.System,
+            NullLogger<NodeCredentialsProvider>.Instance
+        );
 }

@@ -14,7 +14,10 @@ public sealed class ServerComponentSupervisorTests
         var log = new ToldErrors();
         using var part = new Frail(breaks: 2);
 
-        var retained = new ServerComponentSupervisor(new EagerTime(ServerComponentSupervisor.RestartDelay), log).SuperviseAsync(part, stopping.Token);
+        var retained = new ServerComponentSupervisor(
+            new EagerTime(ServerComponentSupervisor.RestartDelay),
+            log
+        ).SuperviseAsync(part, stopping.Token);
         await part.Works.WaitAsync(stopping.Token);
         Assert.False(retained.IsCompleted);
         await stopping.CancelAsync();
@@ -29,7 +32,10 @@ public sealed class ServerComponentSupervisorTests
         var log = new ToldErrors();
         using var part = new Frail(breaks: 0) { EndsAtOnce = true };
 
-        await new ServerComponentSupervisor(new EagerTime(ServerComponentSupervisor.RestartDelay), log).SuperviseAsync(part, TestContext.Current.CancellationToken);
+        await new ServerComponentSupervisor(new EagerTime(ServerComponentSupervisor.RestartDelay), log).SuperviseAsync(
+            part,
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Empty(log.Told);
     }
@@ -62,7 +68,12 @@ public sealed class ServerComponentSupervisorTests
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Told.Add($"{formatter(state, null).Split(' ')[0]}: {exception?.Message}");
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => Told.Add($"{formatter(state, null).Split(' ')[0]}: {exception?.Message}");
     }
 }

@@ -8,7 +8,12 @@ public sealed class UploadedComposeReaderTests
     [Fact]
     public void A_warning_takes_one_line_and_leaves_it_to_the_reader_to_call_it_one()
     {
-        var outcome = UploadedComposeReader.Read("s", ComposeText.Bundle("services: {web: {image: 'a:1', hostname: '${ONE}', environment: ['A=${ONE}', 'B=${TWO}']}}"));
+        var outcome = UploadedComposeReader.Read(
+            "s",
+            ComposeText.Bundle(
+                "services: {web: {image: 'a:1', hostname: '${ONE}', environment: ['A=${ONE}', 'B=${TWO}']}}"
+            )
+        );
 
         var read = Assert.IsType<ComposeReadOutcome.ParsedCompose>(outcome);
         Assert.Equal(
@@ -16,6 +21,7 @@ public sealed class UploadedComposeReaderTests
                 "compose.yaml:1:42: The variable 'ONE' is not set. Defaulting to a blank string. Set the variable in the environment or in .env, or use ${ONE:-VALUE} to set a default.",
                 "compose.yaml:1:78: The variable 'TWO' is not set. Defaulting to a blank string. Set the variable in the environment or in .env, or use ${TWO:-VALUE} to set a default.",
             ],
-            read.Warnings);
+            read.Warnings
+        );
     }
 }

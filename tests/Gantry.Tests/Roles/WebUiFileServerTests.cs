@@ -14,7 +14,16 @@ public sealed class WebUiFileServerTests
     [InlineData("/nodes/one.example.com")]
     public async Task A_page_runs_only_our_scripts_and_stands_in_no_other_page(string path)
     {
-        var http = new DefaultHttpContext { Request = { Method = "GET", Path = path, Headers = { Origin = "https://evil.test", Accept = "text/html,*/*" } }, Connection = { LocalIpAddress = IPAddress.Loopback } };
+        var http = new DefaultHttpContext
+        {
+            Request =
+            {
+                Method = "GET",
+                Path = path,
+                Headers = { Origin = "https://evil.test", Accept = "text/html,*/*" },
+            },
+            Connection = { LocalIpAddress = IPAddress.Loopback },
+        };
 
         await WebUiFileServer.InvokeAsync(http, _ => throw new InvalidOperationException("This is a page."));
 
@@ -35,17 +44,34 @@ public sealed class WebUiFileServerTests
         var shell = Encoding.UTF8.GetString(((MemoryStream)(await GetAsync("/")).Body).ToArray());
         Assert.Contains("<nav class=\"rail\">", shell, StringComparison.Ordinal);
 
-        var (plain, compressed) = (await GetAsync("/app.css"), await GetAsync("/app.css", h => h.AcceptEncoding = "gzip, br"));
+        var (plain, compressed) = (
+            await GetAsync("/app.css"),
+            await GetAsync("/app.css", h => h.AcceptEncoding = "gzip, br")
+        );
         Assert.Equal("br", compressed.Headers.ContentEncoding);
         Assert.InRange(compressed.Body.Length, 1, plain.Body.Length / 2);
-        Assert.Equal(StatusCodes.Status304NotModified, (await GetAsync("/app.css", h => h.IfNoneMatch = plain.Headers.ETag)).StatusCode);
+        Assert.Equal(
+            StatusCodes.Status304NotModified,
+            (await GetAsync("/app.css", h => h.IfNoneMatch = plain.Headers.ETag)).StatusCode
+        );
 
-        var runtime = typeof(WebUiFileServer).Assembly.GetManifestResourceNames().First(n => n.EndsWith(".wasm.br", StringComparison.Ordinal));
-        Assert.Contains("immutable", $"{(await GetAsync(runtime["page".Length..^".br".Length])).Headers.CacheControl}", StringComparison.Ordinal);
+        var runtime = typeof(WebUiFileServer)
+            .Assembly.GetManifestResourceNames()
+            .First(n => n.EndsWith(".wasm.br", StringComparison.Ordinal));
+        Assert.Contains(
+            "immutable",
+            $"{(await GetAsync(runtime["page".Length..^".br".Length])).Headers.CacheControl}",
+            StringComparison.Ordinal
+        );
 
         static async Task<HttpResponse> GetAsync(string path, Action<IHeaderDictionary>? ask = null)
         {
-            var http = new DefaultHttpContext { Request = { Method = "GET", Path = path }, Response = { Body = new MemoryStream() }, Connection = { LocalIpAddress = IPAddress.Loopback } };
+            var http = new DefaultHttpContext
+            {
+                Request = { Method = "GET", Path = path },
+                Response = { Body = new MemoryStream() },
+                Connection = { LocalIpAddress = IPAddress.Loopback },
+            };
             ask?.Invoke(http.Request.Headers);
             await WebUiFileServer.InvokeAsync(http, _ => throw new InvalidOperationException($"{path} is not served."));
             return http.Response;

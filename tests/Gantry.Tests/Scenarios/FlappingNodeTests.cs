@@ -41,15 +41,34 @@ public sealed class FlappingNodeTests
         }
 
         Assert.NotEmpty(moved);
-        Assert.All(moved.Values, task => Assert.InRange(moved.Values.Count(other => other.Slot == task.Slot && IsWithinMinuteAfter(task, other)), 1, 2));
-        await ActAsync(cluster, [.. flapping.Select(node => $"hear {node}"), string.Create(CultureInfo.InvariantCulture, $"advance {Seconds}s")]);
-        Assert.Equal([1, 2, 3, 4], GetPlacedTasks(cluster).Where(t => t is { Desired: DesiredTaskState.Running, State: TaskState.Running }).Select(t => t.Slot).Order());
+        Assert.All(moved.Values, task =>
+            Assert.InRange(
+                moved.Values.Count(other => other.Slot == task.Slot && IsWithinMinuteAfter(task, other)),
+                1,
+                2
+            )
+        );
+        await ActAsync(
+            cluster,
+            [
+                .. flapping.Select(node => $"hear {node}"),
+                string.Create(CultureInfo.InvariantCulture, $"advance {Seconds}s"),
+            ]
+        );
+        Assert.Equal(
+            [1, 2, 3, 4],
+            GetPlacedTasks(cluster)
+                .Where(t => t is { Desired: DesiredTaskState.Running, State: TaskState.Running })
+                .Select(t => t.Slot)
+                .Order()
+        );
     }
 
     private static bool IsWithinMinuteAfter(ServiceTask task, ServiceTask other) =>
         other.CreatedAt >= task.CreatedAt && other.CreatedAt - task.CreatedAt < TimeSpan.FromMinutes(1);
 
-    private static IEnumerable<ServiceTask> GetPlacedTasks(ScenarioCluster cluster) => cluster.State.Tasks.Where(t => t.NodeId is not null);
+    private static IEnumerable<ServiceTask> GetPlacedTasks(ScenarioCluster cluster) =>
+        cluster.State.Tasks.Where(t => t.NodeId is not null);
 
     private static async Task ActAsync(ScenarioCluster cluster, params string[] commands)
     {

@@ -45,7 +45,11 @@ public sealed class RolloutPropertyTests
         await using var cluster = await ScenarioCluster.StartAsync(Ct);
         await cluster.RunAsync("nodes 1", "", Ct);
 
-        await cluster.RunAsync("deploy shop", "services: {web: {image: crash, restart: 'no', deploy: {replicas: 30}}}", Ct);
+        await cluster.RunAsync(
+            "deploy shop",
+            "services: {web: {image: crash, restart: 'no', deploy: {replicas: 30}}}",
+            Ct
+        );
         await cluster.RunAsync("advance 5s", "", Ct);
 
         var deployment = Assert.Single(cluster.State.Deployments);
@@ -57,9 +61,16 @@ public sealed class RolloutPropertyTests
     private static async Task UpdateAsync(int seed, string release, List<Service>? restarts = null)
     {
         var random = new Random(seed);
-        var (replicas, parallelism, order) = (random.Next(1, 7), random.Next(0, 4), random.GetItems(["", "order: start-first, ", "order: stop-first, "], 1)[0]);
+        var (replicas, parallelism, order) = (
+            random.Next(1, 7),
+            random.Next(0, 4),
+            random.GetItems(["", "order: start-first, ", "order: stop-first, "], 1)[0]
+        );
         var image = random.GetItems(["app", "app", "crash", "missing"], 1)[0];
-        var (isBlueGreen, isCanary) = (release.Contains("green", StringComparison.Ordinal), release.Contains("canary", StringComparison.Ordinal));
+        var (isBlueGreen, isCanary) = (
+            release.Contains("green", StringComparison.Ordinal),
+            release.Contains("canary", StringComparison.Ordinal)
+        );
         if (isBlueGreen)
             (parallelism, order) = (0, "");
         var story = $"seed {seed}: {release} {replicas} replicas, parallelism {parallelism}, {order}{image}";
@@ -72,13 +83,25 @@ public sealed class RolloutPropertyTests
         cluster.Seen = state =>
         {
             var running = state.Tasks.Where(t => t.State == TaskState.Running).ToList();
-            Assert.True(running.Count <= replicas + (startsFirst ? atATime : 0), $"{story}: {running.Count} run at once\n{Describe(state)}");
-            Assert.True(startsFirst || running.GroupBy(t => t.Slot).All(slot => slot.Count() == 1), $"{story}: a slot runs twice\n{Describe(state)}");
+            Assert.True(
+                running.Count <= replicas + (startsFirst ? atATime : 0),
+                $"{story}: {running.Count} run at once\n{Describe(state)}"
+            );
+            Assert.True(
+                startsFirst || running.GroupBy(t => t.Slot).All(slot => slot.Count() == 1),
+                $"{story}: a slot runs twice\n{Describe(state)}"
+            );
             var min = startsFirst ? replicas : replicas - atATime;
-            Assert.True(running.Select(t => t.Slot).Distinct().Count() >= min, $"{story}: fewer than {min} slots serve\n{Describe(state)}");
+            Assert.True(
+                running.Select(t => t.Slot).Distinct().Count() >= min,
+                $"{story}: fewer than {min} slots serve\n{Describe(state)}"
+            );
             var service = state.Services.Single();
             if (isCanary && service is { IsRollingBack: false, Rollout: { StepsDone: 0 } rollout })
-                Assert.True(running.Count(t => t.Revision == rollout.ToRevision) <= Math.Ceiling(0.3 * replicas), $"{story}: more than the first step allows are new\n{Describe(state)}");
+                Assert.True(
+                    running.Count(t => t.Revision == rollout.ToRevision) <= Math.Ceiling(0.3 * replicas),
+                    $"{story}: more than the first step allows are new\n{Describe(state)}"
+                );
         };
         cluster.BeforeRestart = restarts is null ? null : state => restarts.Add(state.Services.Single());
         await DeployAsync(image, "2");
@@ -91,22 +114,31 @@ public sealed class RolloutPropertyTests
         await cluster.RunAsync("advance 30s", "", Ct);
         await cluster.RunAsync("advance 60s", "", Ct);
 
-        Assert.True(cluster.State.Deployments.All(d => d.State != DeploymentState.Running), $"{story}: a deployment has no end\n{Describe(cluster.State)}");
+        Assert.True(
+            cluster.State.Deployments.All(d => d.State != DeploymentState.Running),
+            $"{story}: a deployment has no end\n{Describe(cluster.State)}"
+        );
         Assert.Null(cluster.State.Services.Single().Rollout);
         Assert.Equal(replicas, cluster.State.Tasks.Count(t => t.IsInService));
         Assert.Single(cluster.State.Tasks.Where(t => t.IsInService).Select(t => t.Revision).Distinct());
 
-        Task DeployAsync(string version, string value) => cluster.RunAsync("deploy shop", $$"""
-            services:
-              web:
-                image: {{version}}
-                environment: {V: "{{value}}"}
-                deploy:
-                  replicas: {{replicas}}
-                  update_config: { {{order}}parallelism: {{parallelism}} }
-                x-gantry: {release: { {{release}} } }
-            """, Ct);
+        Task DeployAsync(string version, string value) =>
+            cluster.RunAsync(
+                "deploy shop",
+                $$"""
+                services:
+                  web:
+                    image: {{version}}
+                    environment: {V: "{{value}}"}
+                    deploy:
+                      replicas: {{replicas}}
+                      update_config: { {{order}}parallelism: {{parallelism}} }
+                    x-gantry: {release: { {{release}} } }
+                """,
+                Ct
+            );
     }
 
-    private static string Describe(Snapshot state) => string.Join('\n', state.Tasks.Select(t => $"{t.Name} v{t.Revision} {t.Desired}/{t.State}"));
+    private static string Describe(Snapshot state) =>
+        string.Join('\n', state.Tasks.Select(t => $"{t.Name} v{t.Revision} {t.Desired}/{t.State}"));
 }

@@ -7,7 +7,9 @@ using Gantry.Model.Settings;
 
 namespace Gantry.Tests.Scenarios;
 
-/// <summary>Decides as the leader does: looks at what changed and at what came due, and at everything every thirty seconds.</summary>
+/// <summary>
+/// Decides as the leader does: looks at what changed and at what came due, and at everything every thirty seconds.
+/// </summary>
 internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, MonotonicClock time)
 {
     private static readonly TimeSpan FullPass = TimeSpan.FromSeconds(30);
@@ -31,18 +33,23 @@ internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, Monotoni
 
         _seenRevision = store.Current.Revision;
         var isFull = false;
-        _schedule.Add(await store.UpdateAsync(
-            tx =>
-            {
-                var schedule = ReconcileRound.Advance(tx, scope, now, ids, time.RunsSince, _placer);
-                isFull = tx.IsFull;
-                return schedule;
-            },
-            ct));
+        _schedule.Add(
+            await store.UpdateAsync(
+                tx =>
+                {
+                    var schedule = ReconcileRound.Advance(tx, scope, now, ids, time.RunsSince, _placer);
+                    isFull = tx.IsFull;
+                    return schedule;
+                },
+                ct
+            )
+        );
         _rest = isFull ? scope : ReconcileScope.FromChanges([]);
     }
 
-    /// <summary>What changed says where to look: a look at everything finds nothing more but what the cluster begins by itself.</summary>
+    /// <summary>
+    /// What changed says where to look: a look at everything finds nothing more but what the cluster begins by itself.
+    /// </summary>
     public async Task AssertNothingWasMissedAsync(CancellationToken ct)
     {
         if (store.Current.Settings.Rebalance == RebalanceMode.Auto)
@@ -53,7 +60,8 @@ internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, Monotoni
                 ReconcileRound.Advance(tx, ReconcileScope.Everything, time.GetUtcNow(), ids, time.RunsSince);
                 return ChangeSet.FromTransaction(tx.State.Revision, tx).Changes.Select(c => $"{c.Key}").ToList();
             },
-            ct);
+            ct
+        );
         Assert.Empty(missed);
     }
 }

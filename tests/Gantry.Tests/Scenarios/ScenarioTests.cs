@@ -7,7 +7,8 @@ using Gantry.Tests.Manager.State;
 namespace Gantry.Tests.Scenarios;
 
 /// <summary>
-/// Each file is a story: commands, and below each <c>----</c> what they show. <c>UPDATE=1</c> writes what was seen into the file.
+/// Each file is a story: commands, and below each <c>----</c> what they show. <c>UPDATE=1</c> writes what was seen into
+/// the file.
 /// </summary>
 public sealed class ScenarioTests
 {
@@ -17,7 +18,10 @@ public sealed class ScenarioTests
     private const string TraceFile = "SCENARIO_SCENARIO_TRACE";
 
     public static IEnumerable<TheoryDataRow<string>> Files() =>
-        Directory.EnumerateFiles(Folder(), "*.txt").Order(StringComparer.Ordinal).Select(f => new TheoryDataRow<string>(Path.GetFileNameWithoutExtension(f)));
+        Directory
+            .EnumerateFiles(Folder(), "*.txt")
+            .Order(StringComparer.Ordinal)
+            .Select(f => new TheoryDataRow<string>(Path.GetFileNameWithoutExtension(f)));
 
     [Theory]
     [MemberData(nameof(Files))]
@@ -34,20 +38,25 @@ public sealed class ScenarioTests
             Assert.Equal(text, seen);
     }
 
-    // As few operations as etcd takes at once: what does not fit goes on in the next transaction, and nothing else is different.
+    // As few operations as etcd takes at once: what does not fit goes on in the next transaction, and nothing else is
+    // different.
     [Theory]
     [MemberData(nameof(Files))]
     public async Task A_backend_of_small_transactions_tells_the_same(string scenario)
     {
         var ct = TestContext.Current.CancellationToken;
         var text = await File.ReadAllTextAsync(Path.Combine(Folder(), scenario + ".txt"), ct);
-        await using var cluster = await ScenarioCluster.StartAsync(ct, new CommitSizeLimits(Operations: 16, Bytes: null));
+        await using var cluster = await ScenarioCluster.StartAsync(
+            ct,
+            new CommitSizeLimits(Operations: 16, Bytes: null)
+        );
 
         Assert.Equal(text, await PlayAsync(cluster, text, ct));
     }
 
-    // Strings hash differently in every process: what depends on the order of a hash collection is the same twice in one
-    // process and differs in the next. So the test starts itself once more; the second one only writes down what it saw.
+    // Strings hash differently in every process: what depends on the order of a hash collection is the same twice in
+    // one process and differs in the next. So the test starts itself once more; the second one only writes down what it
+    // saw.
     [Fact]
     public async Task One_story_told_in_two_processes_is_the_same_to_the_letter()
     {
@@ -68,7 +77,9 @@ public sealed class ScenarioTests
         foreach (var path in Directory.EnumerateFiles(Folder(), "*.txt").Order(StringComparer.Ordinal))
         {
             await using var cluster = await ScenarioCluster.StartAsync(ct);
-            trace.Append(await PlayAsync(cluster, await File.ReadAllTextAsync(path, ct), ct)).Append(await cluster.TraceAsync(ct));
+            trace
+                .Append(await PlayAsync(cluster, await File.ReadAllTextAsync(path, ct), ct))
+                .Append(await cluster.TraceAsync(ct));
         }
 
         return trace.ToString();
@@ -80,14 +91,22 @@ public sealed class ScenarioTests
         var file = folder.File("trace");
         var start = new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "Gantry.Tests"))
         {
-            ArgumentList = { "--filter-method", $"*.{nameof(One_story_told_in_two_processes_is_the_same_to_the_letter)}", "--no-ansi" },
+            ArgumentList =
+            {
+                "--filter-method",
+                $"*.{nameof(One_story_told_in_two_processes_is_the_same_to_the_letter)}",
+                "--no-ansi",
+            },
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             WorkingDirectory = folder.Path,
         };
         start.Environment[TraceFile] = file;
         using var process = Process.Start(start)!;
-        var (output, complained) = (process.StandardOutput.ReadToEndAsync(ct), process.StandardError.ReadToEndAsync(ct));
+        var (output, complained) = (
+            process.StandardOutput.ReadToEndAsync(ct),
+            process.StandardError.ReadToEndAsync(ct)
+        );
         await process.WaitForExitAsync(ct);
 
         Assert.True(File.Exists(file), $"The other process wrote no trace: {await output} {await complained}");
@@ -116,7 +135,10 @@ public sealed class ScenarioTests
         return reported.ToString().TrimEnd('\n') + "\n";
     }
 
-    /// <summary>A command is a line that is not indented; indented lines belong to it. What an answer showed before is passed over.</summary>
+    /// <summary>
+    /// A command is a line that is not indented; indented lines belong to it. What an answer showed before is passed
+    /// over.
+    /// </summary>
     private static IEnumerable<(string Command, string Body)> Commands(string text)
     {
         var lines = text.TrimEnd('\n').Split('\n');
@@ -138,5 +160,6 @@ public sealed class ScenarioTests
         }
     }
 
-    private static string Folder([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "Files");
+    private static string Folder([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "Files");
 }

@@ -27,7 +27,10 @@ public sealed class StackReleasePropertyTests
     {
         var random = new Random(seed);
         var story = new List<string> { $"seed {seed}" };
-        await using var cluster = await ScenarioCluster.StartAsync(Ct, seed % 2 == 0 ? null : new CommitSizeLimits(Operations: 16, Bytes: null));
+        await using var cluster = await ScenarioCluster.StartAsync(
+            Ct,
+            seed % 2 == 0 ? null : new CommitSizeLimits(Operations: 16, Bytes: null)
+        );
         await RunAsync("nodes 3");
         await RunAsync("deploy shop", Compose(1, release));
         await RunAsync("exit shop_web-pre-deploy.1 0");
@@ -37,7 +40,10 @@ public sealed class StackReleasePropertyTests
         cluster.Seen = state =>
         {
             var running = state.Tasks.Where(t => t is { State: TaskState.Running, IsLost: false, Run: null }).ToList();
-            Assert.True(isMigrated || running.TrueForAll(t => t.Revision == 1), Describe("a new task runs before the migration"));
+            Assert.True(
+                isMigrated || running.TrueForAll(t => t.Revision == 1),
+                Describe("a new task runs before the migration")
+            );
             Assert.True(running.Count(t => t.Service == "db") <= 1, Describe("two databases run"));
         };
         await RunAsync("deploy shop", Compose(2, release));
@@ -49,9 +55,18 @@ public sealed class StackReleasePropertyTests
 
         var services = cluster.State.Services.Where(s => !s.Spec.Mode.IsJob).ToList();
         var live = cluster.State.Tasks.Where(t => t.IsLive).ToList();
-        Assert.True(cluster.State.Deployments.All(d => d.State != DeploymentState.Running), Describe("a deployment has no end"));
-        Assert.True(services.Select(s => s.Revision).Concat(live.Select(t => t.Revision)).Distinct().Count() == 1, Describe("versions are mixed"));
-        Assert.True(services.TrueForAll(s => live.Count(t => t.ServiceId == s.Id && t.IsInService) == s.WantedReplicas), Describe("a slot is empty"));
+        Assert.True(
+            cluster.State.Deployments.All(d => d.State != DeploymentState.Running),
+            Describe("a deployment has no end")
+        );
+        Assert.True(
+            services.Select(s => s.Revision).Concat(live.Select(t => t.Revision)).Distinct().Count() == 1,
+            Describe("versions are mixed")
+        );
+        Assert.True(
+            services.TrueForAll(s => live.Count(t => t.ServiceId == s.Id && t.IsInService) == s.WantedReplicas),
+            Describe("a slot is empty")
+        );
 
         async Task DisturbAsync()
         {
@@ -69,8 +84,12 @@ public sealed class StackReleasePropertyTests
             return cluster.RunAsync(command, body, Ct);
         }
 
-        string Describe(string problem) => $"{problem}: {string.Join("; ", story)}\n"
-            + string.Join('\n', cluster.State.Tasks.Select(t => $"{t.Name} v{t.Revision} {t.Desired}/{t.State}").Order());
+        string Describe(string problem) =>
+            $"{problem}: {string.Join("; ", story)}\n"
+            + string.Join(
+                '\n',
+                cluster.State.Tasks.Select(t => $"{t.Name} v{t.Revision} {t.Desired}/{t.State}").Order()
+            );
     }
 
     // Only tasks of the first version are killed, and none that a rollback has started: a failed rollback halts.
@@ -78,9 +97,15 @@ public sealed class StackReleasePropertyTests
     {
         var node = $"n{random.Next(1, 4)}";
         var web = state.FindService("shop", "web")!;
-        var old = state.Tasks.Where(t => t is { State: TaskState.Running, IsLive: true, Run: null, Revision: 1 })
-            .Where(t => state.Find(t.ServiceId) is { Revision: 2 }).OrderBy(t => t.Name).ToList();
-        var added = state.Tasks.Where(t => t is { State: TaskState.Running, IsLive: true, Run: null, Revision: 2 }).OrderBy(t => t.Name).ToList();
+        var old = state
+            .Tasks.Where(t => t is { State: TaskState.Running, IsLive: true, Run: null, Revision: 1 })
+            .Where(t => state.Find(t.ServiceId) is { Revision: 2 })
+            .OrderBy(t => t.Name)
+            .ToList();
+        var added = state
+            .Tasks.Where(t => t is { State: TaskState.Running, IsLive: true, Run: null, Revision: 2 })
+            .OrderBy(t => t.Name)
+            .ToList();
         return random.Next(6) switch
         {
             0 or 1 when old.Count > 0 => [$"kill {old[random.Next(old.Count)].Name} v1"],
@@ -92,14 +117,15 @@ public sealed class StackReleasePropertyTests
         };
     }
 
-    private static string Compose(int version, string release) => $$"""
-        services:
-          web:
-            image: app
-            environment: {V: "{{version}}"}
-            deploy: {replicas: 4}
-            x-gantry: {release: { pre_deploy: ./migrate, {{release}} } }
-          worker: {image: app, environment: {V: "{{version}}"}, deploy: {replicas: 2, update_config: {order: stop-first} } }
-          db: {image: postgres, environment: {V: "{{version}}"}, volumes: ["/srv/db:/d"] }
-        """;
+    private static string Compose(int version, string release) =>
+        $$"""
+            services:
+              web:
+                image: app
+                environment: {V: "{{version}}"}
+                deploy: {replicas: 4}
+                x-gantry: {release: { pre_deploy: ./migrate, {{release}} } }
+              worker: {image: app, environment: {V: "{{version}}"}, deploy: {replicas: 2, update_config: {order: stop-first} } }
+              db: {image: postgres, environment: {V: "{{version}}"}, volumes: ["/srv/db:/d"] }
+            """;
 }

@@ -8,13 +8,31 @@ namespace Gantry.Tests.Testing;
 /// </summary>
 internal static class IsolatedEnvironment
 {
-    private static readonly string[] UserPrefixes = ["XDG_", "GANTRY_", "DOCKER_", "COMPOSE_", "AWS_", "RCLONE_", "SSH_"];
+    private static readonly string[] UserPrefixes =
+    [
+        "XDG_",
+        "GANTRY_",
+        "DOCKER_",
+        "COMPOSE_",
+        "AWS_",
+        "RCLONE_",
+        "SSH_",
+    ];
 
     /// <summary>The variables that tell the tests what to run, and on which engine.</summary>
     private static readonly string[] TestSettings =
     [
-        "DOCKER_HOST", "GANTRY_BASELINE", "GANTRY_BINARY", "GANTRY_CORPUS", "GANTRY_EARLIER", "GANTRY_FUZZ", "GANTRY_LONG", "GANTRY_PACKAGES",
-        "GANTRY_SEED", "GANTRY_STEPS", "GANTRY_WORKER_BINARY",
+        "DOCKER_HOST",
+        "GANTRY_BASELINE",
+        "GANTRY_BINARY",
+        "GANTRY_CORPUS",
+        "GANTRY_EARLIER",
+        "GANTRY_FUZZ",
+        "GANTRY_LONG",
+        "GANTRY_PACKAGES",
+        "GANTRY_SEED",
+        "GANTRY_STEPS",
+        "GANTRY_WORKER_BINARY",
     ];
 
     /// <summary>Whether a variable may lead to files, servers or credentials of the user.</summary>

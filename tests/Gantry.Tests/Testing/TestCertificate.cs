@@ -15,6 +15,9 @@ internal static class TestCertificate
         request.CertificateExtensions.Add(names.Build());
         var now = TimeProvider.System.GetUtcNow();
         using var created = request.CreateSelfSigned(now.AddDays(-60), now.AddDays(days));
-        return new Gantry.Model.Api.PutCertificateRequest(created.ExportCertificatePem(), keyPair.ExportPkcs8PrivateKeyPem());
+        return new Gantry.Model.Api.PutCertificateRequest(
+            created.ExportCertificatePem(),
+            keyPair.ExportPkcs8PrivateKeyPem()
+        );
     }
 }

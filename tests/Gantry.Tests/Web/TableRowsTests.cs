@@ -32,8 +32,11 @@ public sealed class TableRowsTests
 
             var order = round % 20 < 10 ? null : byState;
             Assert.Equal(
-                order is null ? items.OrderBy(i => i.Id) : items.OrderByDescending(i => i.State, StringComparer.Ordinal).ThenBy(i => i.Id),
-                (await ArrangeAsync(items, order, "")).Select(r => r.Item));
+                order is null
+                    ? items.OrderBy(i => i.Id)
+                    : items.OrderByDescending(i => i.State, StringComparer.Ordinal).ThenBy(i => i.Id),
+                (await ArrangeAsync(items, order, "")).Select(r => r.Item)
+            );
             Assert.Equal(items.Count(i => i.State == "a"), (await ArrangeAsync(items, order, "A")).Count);
         }
     }
@@ -54,7 +57,12 @@ public sealed class TableRowsTests
         List<int> pausesBefore = [];
         var rows = new TableRows<Item>(i => i.Id, i => Noted(i).State);
 
-        await rows.ArrangeAsync(items, new TableSortOrder<Item>(i => Noted(i).Id, IsDescending: true), "new", new TimeSlicer(_time));
+        await rows.ArrangeAsync(
+            items,
+            new TableSortOrder<Item>(i => Noted(i).Id, IsDescending: true),
+            "new",
+            new TimeSlicer(_time)
+        );
 
         Assert.Equal(2 * Items, pausesBefore.Count);
         Assert.All(pausesBefore.CountBy(pauses => pauses), slice => Assert.InRange(slice.Value, 1, 200));
@@ -87,16 +95,28 @@ public sealed class TableRowsTests
     [Fact]
     public async Task A_long_list_of_the_server_is_read_with_pauses_too()
     {
-        var list = new ListResponse<RegistryItem>([.. Enumerable.Range(0, Items).Select(i => new RegistryItem($"r{i}.example.com", "ana", DateTimeOffset.UnixEpoch))], "1.1");
+        var list = new ListResponse<RegistryItem>(
+            [
+                .. Enumerable
+                    .Range(0, Items)
+                    .Select(i => new RegistryItem($"r{i}.example.com", "ana", DateTimeOffset.UnixEpoch)),
+            ],
+            "1.1"
+        );
         var type = ApiJsonContext.Default.ListResponseRegistryItem;
 
-        var read = await new TimeSlicer(_time).DeserializeAsync(JsonSerializer.SerializeToUtf8Bytes(list, type), type, TestContext.Current.CancellationToken);
+        var read = await new TimeSlicer(_time).DeserializeAsync(
+            JsonSerializer.SerializeToUtf8Bytes(list, type),
+            type,
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(list.Items, read.Items);
         Assert.InRange(_time.Pauses, 5, Items);
     }
 
-    private Task<List<TableRow<Item>>> ArrangeAsync(List<Item> items, TableSortOrder<Item>? order, string query) => _rows.ArrangeAsync(items, order, query, new TimeSlicer(_time));
+    private Task<List<TableRow<Item>>> ArrangeAsync(List<Item> items, TableSortOrder<Item>? order, string query) =>
+        _rows.ArrangeAsync(items, order, query, new TimeSlicer(_time));
 
     private sealed record Item(int Id, string State);
 

@@ -23,7 +23,12 @@ public sealed class ImageTransferTests : IAsyncDisposable
     public async Task An_image_that_no_registry_has_comes_from_another_node()
     {
         _other.Engine.AddLocalImage(Image, new SimulatedImage());
-        _worker.ImageStreams = _ => Task.FromResult(Serve(async (stream, request) => await _other.Node.Images.Transfers.SendAsync(request.Image, stream, Ct)));
+        _worker.ImageStreams = _ =>
+            Task.FromResult(
+                Serve(
+                    async (stream, request) => await _other.Node.Images.Transfers.SendAsync(request.Image, stream, Ct)
+                )
+            );
 
         var image = await _worker.Node.Images.EnsureAsync(Image, new ContainerSpec(Image), _ => { }, Ct);
 
@@ -37,18 +42,23 @@ public sealed class ImageTransferTests : IAsyncDisposable
     {
         _other.Engine.AddLocalImage(Image, new SimulatedImage());
         var broken = IdGenerator.CreateSeeded(3).CreateNodeId();
-        _worker.ImageStreams = _ => Task.FromResult(Serve(async (stream, request) =>
-        {
-            if (request.Failed.Contains(broken))
-            {
-                await _other.Node.Images.Transfers.SendAsync(request.Image, stream, Ct);
-                return;
-            }
+        _worker.ImageStreams = _ =>
+            Task.FromResult(
+                Serve(
+                    async (stream, request) =>
+                    {
+                        if (request.Failed.Contains(broken))
+                        {
+                            await _other.Node.Images.Transfers.SendAsync(request.Image, stream, Ct);
+                            return;
+                        }
 
-            await stream.WriteMessageAsync(new ImageOffer("sha256:1", 100, []) { From = broken }, Ct);
-            await stream.ReadMessageAsync<ImageOfferResponse>(Ct);
-            await new ChunkedStreamWriter(stream).WriteAsync(new byte[10], Ct);
-        }));
+                        await stream.WriteMessageAsync(new ImageOffer("sha256:1", 100, []) { From = broken }, Ct);
+                        await stream.ReadMessageAsync<ImageOfferResponse>(Ct);
+                        await new ChunkedStreamWriter(stream).WriteAsync(new byte[10], Ct);
+                    }
+                )
+            );
 
         await _worker.Node.Images.EnsureAsync(Image, new ContainerSpec(Image), _ => { }, Ct);
 
@@ -63,16 +73,27 @@ public sealed class ImageTransferTests : IAsyncDisposable
         var details = await _other.Engine.Images.InspectAsync(Image, Ct);
         var (requested, sent) = (0, 0);
         var bothAsked = new TaskCompletionSource();
-        _worker.ImageStreams = _ => Task.FromResult(Serve(async (stream, _) =>
-        {
-            if (Interlocked.Increment(ref requested) == 2)
-                bothAsked.SetResult();
-            await ImageArchiveSender.SendAsync(stream, new ImageOffer(details.Id, details.Size, []), SaveAsync, Ct);
-        }));
+        _worker.ImageStreams = _ =>
+            Task.FromResult(
+                Serve(
+                    async (stream, _) =>
+                    {
+                        if (Interlocked.Increment(ref requested) == 2)
+                            bothAsked.SetResult();
+                        await ImageArchiveSender.SendAsync(
+                            stream,
+                            new ImageOffer(details.Id, details.Size, []),
+                            SaveAsync,
+                            Ct
+                        );
+                    }
+                )
+            );
 
         await Task.WhenAll(
             _worker.Node.Images.EnsureAsync(Image, new ContainerSpec(Image), _ => { }, Ct),
-            _worker.Node.Images.EnsureAsync(details.Id, new ContainerSpec(Image), _ => { }, Ct));
+            _worker.Node.Images.EnsureAsync(details.Id, new ContainerSpec(Image), _ => { }, Ct)
+        );
 
         Assert.Equal((2, 1), (requested, sent));
 
@@ -103,7 +124,12 @@ public sealed class ImageTransferTests : IAsyncDisposable
     {
         var (sender, receiver) = DuplexStream.CreatePair();
         var archive = new Pipe();
-        var sending = ImageArchiveSender.SendAsync(sender, new ImageOffer("sha256:1", 100, []), _ => Task.FromResult(archive.Reader.AsStream()), Ct);
+        var sending = ImageArchiveSender.SendAsync(
+            sender,
+            new ImageOffer("sha256:1", 100, []),
+            _ => Task.FromResult(archive.Reader.AsStream()),
+            Ct
+        );
         await receiver.ReadMessageAsync<ImageOffer>(Ct);
         await receiver.WriteMessageAsync(new ImageOfferResponse(0), Ct);
 
@@ -120,12 +146,18 @@ public sealed class ImageTransferTests : IAsyncDisposable
     public async Task Nodes_that_need_an_image_at_the_same_time_read_what_the_engine_saves_once()
     {
         var saved = new List<Pipe>();
-        var archives = new SharedImageArchives((_, _) =>
-        {
-            saved.Add(new Pipe());
-            return Task.FromResult(saved[^1].Reader.AsStream());
-        }, Path.GetTempPath());
-        await using (Stream one = archives.Open(Image), other = archives.Open(Image))
+        var archives = new SharedImageArchives(
+            (_, _) =>
+            {
+                saved.Add(new Pipe());
+                return Task.FromResult(saved[^1].Reader.AsStream());
+            },
+            Path.GetTempPath()
+        );
+        await using (
+            Stream one = archives.Open(Image),
+                other = archives.Open(Image)
+        )
         {
             var first = one.ReadAtLeastAsync(new byte[3], 3, cancellationToken: Ct);
             await WorkerNode.UntilAsync(() => saved.Count == 1);
@@ -147,7 +179,13 @@ public sealed class ImageTransferTests : IAsyncDisposable
     public async Task An_image_that_the_engine_could_not_save_is_saved_again_for_the_next_node()
     {
         var saves = 0;
-        var archives = new SharedImageArchives((_, _) => ++saves == 1 ? throw new IOException("The disk is full.") : Task.FromResult<Stream>(new MemoryStream("abc"u8.ToArray())), Path.GetTempPath());
+        var archives = new SharedImageArchives(
+            (_, _) =>
+                ++saves == 1
+                    ? throw new IOException("The disk is full.")
+                    : Task.FromResult<Stream>(new MemoryStream("abc"u8.ToArray())),
+            Path.GetTempPath()
+        );
 
         await using var first = archives.Open(Image);
         await Assert.ThrowsAsync<IOException>(() => first.ReadAsync(new byte[1], Ct).AsTask());
@@ -156,17 +194,28 @@ public sealed class ImageTransferTests : IAsyncDisposable
         Assert.Equal("abc", await new StreamReader(second).ReadToEndAsync(Ct));
     }
 
-    /// <summary>Engines with another image store give the same image another id, but a compromised node could send anything.</summary>
+    /// <summary>
+    /// Engines with another image store give the same image another id, but a compromised node could send anything.
+    /// </summary>
     [Fact]
     public async Task An_image_with_another_id_runs_only_if_it_has_the_content_that_is_on_record()
     {
         _other.Engine.AddLocalImage(Image, new SimulatedImage());
         var sent = (await _other.Engine.Images.FindAsync(Image, Ct))!;
-        _worker.ImageStreams = _ => Task.FromResult(Serve((stream, _) => _other.Node.Images.Transfers.SendAsync(Image, stream, Ct)));
+        _worker.ImageStreams = _ =>
+            Task.FromResult(Serve((stream, _) => _other.Node.Images.Transfers.SendAsync(Image, stream, Ct)));
         const string requested = "sha256:1111111111111111111111111111111111111111111111111111111111111111";
 
-        var rejected = await Assert.ThrowsAsync<EngineException>(() => _worker.Node.Images.EnsureAsync(requested, new ContainerSpec("other:1"), _ => { }, Ct, content: "other"));
-        var same = await _worker.Node.Images.EnsureAsync(requested, new ContainerSpec("other:1"), _ => { }, Ct, ImageContentHash.Compute(sent));
+        var rejected = await Assert.ThrowsAsync<EngineException>(() =>
+            _worker.Node.Images.EnsureAsync(requested, new ContainerSpec("other:1"), _ => { }, Ct, content: "other")
+        );
+        var same = await _worker.Node.Images.EnsureAsync(
+            requested,
+            new ContainerSpec("other:1"),
+            _ => { },
+            Ct,
+            ImageContentHash.Compute(sent)
+        );
 
         Assert.Contains("has different content", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(ImageContentHash.Compute(sent), ImageContentHash.Compute(same));
@@ -179,7 +228,10 @@ public sealed class ImageTransferTests : IAsyncDisposable
         await using (var writer = new TarWriter(archive, leaveOpen: true))
         {
             foreach (var name in (string[])["blobs/sha256/aa", "blobs/sha256/bb", "manifest.json"])
-                await writer.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(new byte[700]) }, Ct);
+                await writer.WriteEntryAsync(
+                    new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(new byte[700]) },
+                    Ct
+                );
         }
 
         archive.Position = 0;

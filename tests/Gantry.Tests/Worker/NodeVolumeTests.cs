@@ -14,7 +14,11 @@ public sealed class NodeVolumeTests : IAsyncDisposable
     [Fact]
     public async Task The_first_container_of_a_new_volume_is_created_alone_and_the_others_together()
     {
-        var (first, second, third) = (new TaskCompletionSource<int>(), new TaskCompletionSource<int>(), new TaskCompletionSource<int>());
+        var (first, second, third) = (
+            new TaskCompletionSource<int>(),
+            new TaskCompletionSource<int>(),
+            new TaskCompletionSource<int>()
+        );
         var (begun, all) = (new List<int>(), new TaskCompletionSource());
         await Volumes.EnsureAsync("data", mustBePlain: false, onWaiting: Assert.Fail, Ct);
 
@@ -30,27 +34,31 @@ public sealed class NodeVolumeTests : IAsyncDisposable
         third.SetResult(3);
         Assert.Equal((2, 3), (await two, await three));
 
-        Task<int> Mount(int number, TaskCompletionSource<int> created, params string[] volumes) => Volumes.MountAsync(
-            volumes,
-            () =>
-            {
-                lock (begun)
+        Task<int> Mount(int number, TaskCompletionSource<int> created, params string[] volumes) =>
+            Volumes.MountAsync(
+                volumes,
+                () =>
                 {
-                    begun.Add(number);
-                    if (begun.Count == 3)
-                        all.SetResult();
-                }
+                    lock (begun)
+                    {
+                        begun.Add(number);
+                        if (begun.Count == 3)
+                            all.SetResult();
+                    }
 
-                return created.Task;
-            },
-            Ct);
+                    return created.Task;
+                },
+                Ct
+            );
     }
 
     [Fact]
     public async Task After_a_failure_the_next_one_is_the_first_and_so_it_is_when_the_volume_was_created_anew()
     {
         await Volumes.EnsureAsync("data", mustBePlain: false, onWaiting: Assert.Fail, Ct);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => Volumes.MountAsync<int>(["data"], () => throw new InvalidOperationException(), Ct));
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            Volumes.MountAsync<int>(["data"], () => throw new InvalidOperationException(), Ct)
+        );
         await AssertAloneAsync();
         await _worker.Engine.Volumes.RemoveAsync("data", force: false, Ct);
         await Volumes.EnsureAsync("data", mustBePlain: false, onWaiting: Assert.Fail, Ct);

@@ -7,7 +7,9 @@ using Gantry.Worker.Volumes;
 
 namespace Gantry.Tests.Worker;
 
-/// <summary>What a worker does with a volume for backup and restore, over a stream that the manager would pass on.</summary>
+/// <summary>
+/// What a worker does with a volume for backup and restore, over a stream that the manager would pass on.
+/// </summary>
 public sealed class VolumeContentTests : IAsyncDisposable
 {
     private const string Volume = "shop_data";
@@ -54,7 +56,13 @@ public sealed class VolumeContentTests : IAsyncDisposable
     {
         Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));
         var (near, far) = DuplexStream.CreatePair();
-        var restoring = _worker.Node.VolumeContents.ReceiveAsync(new VolumeSpec(Volume), isForced: false, mustBePlain: false, far, Ct);
+        var restoring = _worker.Node.VolumeContents.ReceiveAsync(
+            new VolumeSpec(Volume),
+            isForced: false,
+            mustBePlain: false,
+            far,
+            Ct
+        );
         await new ChunkedStreamWriter(near).WriteAsync((await CreateSealedArchiveAsync("b")).AsMemory(0, 700), Ct);
         await near.DisposeAsync();
 
@@ -88,7 +96,9 @@ public sealed class VolumeContentTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Containers_are_paused_while_their_volume_is_read_and_run_on_even_if_the_reader_leaves(bool readerLeaves)
+    public async Task Containers_are_paused_while_their_volume_is_read_and_run_on_even_if_the_reader_leaves(
+        bool readerLeaves
+    )
     {
         var db = await RunUserAsync();
         var wasPaused = false;
@@ -99,7 +109,9 @@ public sealed class VolumeContentTests : IAsyncDisposable
                 throw new IOException("The reader has left.");
         });
 
-        var failure = await Record.ExceptionAsync(() => _worker.Node.VolumeContents.SendAsync(Volume, isPaused: true, mustBePlain: false, stream, Ct));
+        var failure = await Record.ExceptionAsync(() =>
+            _worker.Node.VolumeContents.SendAsync(Volume, isPaused: true, mustBePlain: false, stream, Ct)
+        );
 
         Assert.Equal(readerLeaves, failure is not null);
         Assert.True(wasPaused);
@@ -110,13 +122,23 @@ public sealed class VolumeContentTests : IAsyncDisposable
     public async Task What_a_worker_left_paused_is_resumed_by_the_next_one()
     {
         var db = await RunUserAsync();
-        _worker.Engine.Gate.Fault = call => call.Operation == "resume container" ? SimulatedErrorFactory.ServerError(call, "the worker is killed here") : null;
+        _worker.Engine.Gate.Fault = call =>
+            call.Operation == "resume container"
+                ? SimulatedErrorFactory.ServerError(call, "the worker is killed here")
+                : null;
         using var stream = new WatchedStream();
-        await Assert.ThrowsAsync<WorkerConnectionException>(() => _worker.Node.VolumeContents.SendAsync(Volume, isPaused: true, mustBePlain: false, stream, Ct));
+        await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            _worker.Node.VolumeContents.SendAsync(Volume, isPaused: true, mustBePlain: false, stream, Ct)
+        );
         Assert.True(await IsPausedAsync(db));
         _worker.Engine.Gate.Fault = _ => null;
 
-        await new VolumeArchiver(_worker.Engine, _worker.Node.Volumes, Path.GetTempPath(), TimeProvider.System).RecoverAsync(Ct);
+        await new VolumeArchiver(
+            _worker.Engine,
+            _worker.Node.Volumes,
+            Path.GetTempPath(),
+            TimeProvider.System
+        ).RecoverAsync(Ct);
 
         Assert.False(await IsPausedAsync(db));
         Assert.Single(await _worker.Engine.Containers.ListAsync(EngineObjectFilter.None, all: true, Ct));
@@ -142,12 +164,22 @@ public sealed class VolumeContentTests : IAsyncDisposable
     /// <returns>The id of a container that uses the volume.</returns>
     private async Task<string> RunUserAsync()
     {
-        var created = await _worker.Engine.Containers.CreateAsync("db", new() { Image = "busybox:1", HostConfig = new() { Binds = [$"{Volume}:/data"] } }, platform: null, Ct);
+        var created = await _worker.Engine.Containers.CreateAsync(
+            "db",
+            new()
+            {
+                Image = "busybox:1",
+                HostConfig = new() { Binds = [$"{Volume}:/data"] },
+            },
+            platform: null,
+            Ct
+        );
         await _worker.Engine.Containers.StartAsync(created.Id, Ct);
         return created.Id;
     }
 
-    private async Task<bool> IsPausedAsync(string container) => (await _worker.Engine.Containers.InspectAsync(container, Ct)).State.Paused;
+    private async Task<bool> IsPausedAsync(string container) =>
+        (await _worker.Engine.Containers.InspectAsync(container, Ct)).State.Paused;
 
     private static async Task<byte[]> TarAsync(params string[] files)
     {
@@ -156,7 +188,13 @@ public sealed class VolumeContentTests : IAsyncDisposable
         {
             await writer.WriteEntryAsync(new PaxTarEntry(TarEntryType.Directory, "volume/"), Ct);
             foreach (var file in files)
-                await writer.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, $"volume/{file}") { DataStream = new MemoryStream(new byte[1000]) }, Ct);
+                await writer.WriteEntryAsync(
+                    new PaxTarEntry(TarEntryType.RegularFile, $"volume/{file}")
+                    {
+                        DataStream = new MemoryStream(new byte[1000]),
+                    },
+                    Ct
+                );
         }
 
         return tar.ToArray();
@@ -173,7 +211,13 @@ public sealed class VolumeContentTests : IAsyncDisposable
     private async Task<string?> RestoreAsync(byte[] archive, bool isForced = false, bool mustBePlain = false)
     {
         var (near, far) = DuplexStream.CreatePair();
-        var restoring = _worker.Node.VolumeContents.ReceiveAsync(new VolumeSpec(Volume), isForced, mustBePlain, far, Ct);
+        var restoring = _worker.Node.VolumeContents.ReceiveAsync(
+            new VolumeSpec(Volume),
+            isForced,
+            mustBePlain,
+            far,
+            Ct
+        );
         var blocks = new ChunkedStreamWriter(near);
         await blocks.WriteAsync(archive, Ct);
         await blocks.EndAsync(Ct);
@@ -206,7 +250,10 @@ public sealed class VolumeContentTests : IAsyncDisposable
     /// <summary>Where a backup goes whose reader acts on what it gets.</summary>
     private sealed class WatchedStream(Func<Task>? onData = null, Func<Task>? onEnd = null) : UnseekableStream
     {
-        public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        public override async ValueTask WriteAsync(
+            ReadOnlyMemory<byte> buffer,
+            CancellationToken cancellationToken = default
+        )
         {
             var isEnd = buffer.Span.SequenceEqual(new byte[sizeof(int)]);
             if ((isEnd ? onEnd : onData) is { } action)

@@ -35,12 +35,30 @@ internal sealed class WorkerNode : IAsyncDisposable
         Engine = new SimulatedEngine(Time, "n1");
         Pulled = new PulledImages([], _ => { });
         var images = new NodeImagePuller(
-            Engine, (_, _) => Task.FromResult<EngineRegistryAuth?>(null), new ImageTransferClient(Engine, ct => ImageStreams(ct), Path.GetTempPath(), Time), Pulled, Time, NullLogger<NodeImagePuller>.Instance);
+            Engine,
+            (_, _) => Task.FromResult<EngineRegistryAuth?>(null),
+            new ImageTransferClient(Engine, ct => ImageStreams(ct), Path.GetTempPath(), Time),
+            Pulled,
+            Time,
+            NullLogger<NodeImagePuller>.Instance
+        );
         Node = new TaskRunnerContext(
-            Engine, Cluster, images, new NodeNetworkProvisioner(Engine, Cluster, () => Interfaces, Learn), new NodeVolumeProvisioner(Engine, Cluster),
-            new ProbeRunner(Engine, Time), new TaskStatusOutbox(), new ContainerStartLimiter(4), new WorkerIdentity(IdGenerator.CreateSeeded(8).CreateNodeId(), "n1", "192.0.2.1"))
+            Engine,
+            Cluster,
+            images,
+            new NodeNetworkProvisioner(Engine, Cluster, () => Interfaces, Learn),
+            new NodeVolumeProvisioner(Engine, Cluster),
+            new ProbeRunner(Engine, Time),
+            new TaskStatusOutbox(),
+            new ContainerStartLimiter(4),
+            new WorkerIdentity(IdGenerator.CreateSeeded(8).CreateNodeId(), "n1", "192.0.2.1")
+        )
         {
-            Files = new TaskSecretFiles(_files, (kind, name, version, _) => Task.FromResult(Secrets.GetValueOrDefault((kind, name, version)) is { } value ? new SecretValue(value) : null)),
+            Files = new TaskSecretFiles(_files, (kind, name, version, _) =>
+                Task.FromResult(
+                    Secrets.GetValueOrDefault((kind, name, version)) is { } value ? new SecretValue(value) : null
+                )
+            ),
             ConnectionsOf = _ => Connections,
             ForgetConnections = _ => IsSomebodyConnecting,
             HasProcess = container => !DeadProcesses.Contains(container.Pid),
@@ -53,7 +71,8 @@ internal sealed class WorkerNode : IAsyncDisposable
     public Dictionary<(SecretKind, string, int), byte[]> Secrets { get; } = [];
 
     /// <summary>Opens the stream over which this node gets images from others.</summary>
-    public Func<CancellationToken, Task<Stream>> ImageStreams { get; set; } = _ => throw new WorkerConnectionException("There is no manager.");
+    public Func<CancellationToken, Task<Stream>> ImageStreams { get; set; } =
+        _ => throw new WorkerConnectionException("There is no manager.");
 
     /// <summary>Ranges that the machine's interfaces have.</summary>
     public List<string> Interfaces { get; } = [];
@@ -86,7 +105,8 @@ internal sealed class WorkerNode : IAsyncDisposable
     public List<IReadOnlyList<DnsClientContainer>> Moved { get; } = [];
 
     /// <summary>Ranges of external networks, as told last.</summary>
-    public IReadOnlyDictionary<string, ExternalNetworkSubnet> Learned { get; private set; } = new Dictionary<string, ExternalNetworkSubnet>();
+    public IReadOnlyDictionary<string, ExternalNetworkSubnet> Learned { get; private set; } =
+        new Dictionary<string, ExternalNetworkSubnet>();
 
     /// <summary>Who else is told them.</summary>
     public Action<IReadOnlyDictionary<string, ExternalNetworkSubnet>>? Learning { get; set; }
@@ -95,9 +115,28 @@ internal sealed class WorkerNode : IAsyncDisposable
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    public AssignedTask NewTask(string image = "sim:runs", DesiredTaskState desired = DesiredTaskState.Running, TaskState observed = TaskState.Assigned, ContainerSpec? spec = null) =>
-        new(_ids.CreateTaskId(), "shop", "web", _ids.CreateServiceId(), Slot: 1, Revision: 1, "hash", image,
-            (spec ?? new ContainerSpec(image)) with { Image = image }, desired, observed);
+    public AssignedTask NewTask(
+        string image = "sim:runs",
+        DesiredTaskState desired = DesiredTaskState.Running,
+        TaskState observed = TaskState.Assigned,
+        ContainerSpec? spec = null
+    ) =>
+        new(
+            _ids.CreateTaskId(),
+            "shop",
+            "web",
+            _ids.CreateServiceId(),
+            Slot: 1,
+            Revision: 1,
+            "hash",
+            image,
+            (spec ?? new ContainerSpec(image)) with
+            {
+                Image = image,
+            },
+            desired,
+            observed
+        );
 
     /// <summary>A runner whose loop ends with the test.</summary>
     public TaskRunner Run(AssignedTask task, ObservedTaskContainer? container = null)
@@ -112,18 +151,24 @@ internal sealed class WorkerNode : IAsyncDisposable
     public Task RunnersEndedAsync() => Task.WhenAll(_loops);
 
     /// <summary>The newest that the worker would report of the task; null before the first.</summary>
-    public ObservedTaskStatus? FindStatus(TaskId id) => Node.Outbox.TakePending().Reports.FirstOrDefault(r => r.Id == id)?.Observed;
+    public ObservedTaskStatus? FindStatus(TaskId id) =>
+        Node.Outbox.TakePending().Reports.FirstOrDefault(r => r.Id == id)?.Observed;
 
     public async Task<ObservedTaskStatus> SaysAsync(AssignedTask task, Func<ObservedTaskStatus, bool> claim)
     {
-        await UntilAsync(() => FindStatus(task.Id) is { } status && claim(status), () => $"task said: {FindStatus(task.Id)}");
+        await UntilAsync(
+            () => FindStatus(task.Id) is { } status && claim(status),
+            () => $"task said: {FindStatus(task.Id)}"
+        );
         return FindStatus(task.Id) ?? throw new InvalidOperationException("It was said a moment ago.");
     }
 
-    public Task<ObservedTaskStatus> ReachesAsync(AssignedTask task, TaskState state) => SaysAsync(task, o => o.State == state);
+    public Task<ObservedTaskStatus> ReachesAsync(AssignedTask task, TaskState state) =>
+        SaysAsync(task, o => o.State == state);
 
     /// <summary>Lets loops go on, without moving the clock.</summary>
-    public static Task UntilAsync(Func<bool> condition, Func<string>? instead = null) => WaitAsync(condition, () => { }, instead);
+    public static Task UntilAsync(Func<bool> condition, Func<string>? instead = null) =>
+        WaitAsync(condition, () => { }, instead);
 
     public static async Task HoldsAsync(Func<Task<bool>> condition)
     {
@@ -182,7 +227,10 @@ internal sealed class WorkerNode : IAsyncDisposable
         var start = TimeProvider.System.GetTimestamp();
         while (!condition())
         {
-            Assert.True(TimeProvider.System.GetElapsedTime(start) < WaitTimeout, $"It never came to be. {instead?.Invoke()}");
+            Assert.True(
+                TimeProvider.System.GetElapsedTime(start) < WaitTimeout,
+                $"It never came to be. {instead?.Invoke()}"
+            );
             turn();
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System, Ct);
         }

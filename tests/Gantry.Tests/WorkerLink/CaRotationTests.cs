@@ -39,7 +39,11 @@ public sealed class CaRotationTests
         var folder = rig.NewFolder();
         var node = await rig.JoinClusterAsync(folder: folder);
         using var managerClient = rig.CreateClient(node, folder);
-        using var renewal = new NodeCertificateRenewalLoop(managerClient, TimeProvider.System, NullLogger<NodeCertificateRenewalLoop>.Instance);
+        using var renewal = new NodeCertificateRenewalLoop(
+            managerClient,
+            TimeProvider.System,
+            NullLogger<NodeCertificateRenewalLoop>.Instance
+        );
         await renewal.StartAsync(Ct);
         await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
         await using var assignments = managerClient.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
@@ -47,13 +51,20 @@ public sealed class CaRotationTests
 
         await rig.RotateAsync();
         var next = rig.Authority.Fingerprint;
-        await BeatUntilAsync(managerClient, node, () => managerClient.Credentials.IsOfNewest && managerClient.Credentials.Fingerprints.StartsWith(next, StringComparison.Ordinal));
+        await BeatUntilAsync(managerClient, node, () =>
+            managerClient.Credentials.IsOfNewest
+            && managerClient.Credentials.Fingerprints.StartsWith(next, StringComparison.Ordinal)
+        );
         await BeatUntilAsync(managerClient, node, () => rig.Store.Current.Settings.CaRotation is null);
 
         Assert.Equal(next, rig.Store.Current.Find(node.Id)!.Authority);
         Assert.Equal(next, rig.Authority.Fingerprints);
         Assert.Equal(1, rig.Asked.Count(path => path.EndsWith("/hello", StringComparison.Ordinal)));
-        Assert.Contains("every node uses the new one", Assert.Single(await rig.EventsAsync(EventType.CaRotated)), StringComparison.Ordinal);
+        Assert.Contains(
+            "every node uses the new one",
+            Assert.Single(await rig.EventsAsync(EventType.CaRotated)),
+            StringComparison.Ordinal
+        );
         await renewal.StopAsync(Ct);
         var retained = folder.Read()!;
         Assert.True(retained.IsOfNewest);
@@ -96,11 +107,21 @@ public sealed class CaRotationTests
 
         await rig.RotateAsync(finish: true);
 
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => open.PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            open.PostAsync($"/v1/link/{node.Id}/hello", JoinTests.Hello(node), null, Ct)
+        );
         Assert.True(rejected.IsRefused);
         Assert.Contains("issued by a CA that has been replaced", rejected.Message, StringComparison.Ordinal);
-        Assert.Contains("or the CA was rotated since", (await rig.ShutOutAsync(node.Id, node.Certificate)).Message, StringComparison.Ordinal);
-        Assert.Contains("web still used the old CA", Assert.Single(await rig.EventsAsync(EventType.CaRotated)), StringComparison.Ordinal);
+        Assert.Contains(
+            "or the CA was rotated since",
+            (await rig.ShutOutAsync(node.Id, node.Certificate)).Message,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "web still used the old CA",
+            Assert.Single(await rig.EventsAsync(EventType.CaRotated)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -111,14 +132,18 @@ public sealed class CaRotationTests
         await rig.RotateAsync();
         await rig.RotateAsync(finish: true);
 
-        var failed = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node), Ct));
+        var failed = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node), Ct)
+        );
 
         Assert.True(failed.IsRefused, failed.Message);
         Assert.Contains("Join again with a new token", failed.Message, StringComparison.Ordinal);
 
         await rig.RotateAsync();
         await rig.RotateAsync(finish: true);
-        failed = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node), Ct));
+        failed = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node), Ct)
+        );
         Assert.Contains("from an unknown CA", failed.Message, StringComparison.Ordinal);
     }
 
@@ -133,8 +158,17 @@ public sealed class CaRotationTests
         var token = await rig.TokenAsync();
 
         Assert.False(folder.HasKnown(token.Authority));
-        Assert.Equal(before.ClusterId, await new ClusterJoinClient(folder, TimeProvider.System).FetchClusterIdAsync(rig.Manager, token, Ct));
-        var after = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(rig.Manager, token, "web", "192.0.2.7", Ct);
+        Assert.Equal(
+            before.ClusterId,
+            await new ClusterJoinClient(folder, TimeProvider.System).FetchClusterIdAsync(rig.Manager, token, Ct)
+        );
+        var after = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(
+            rig.Manager,
+            token,
+            "web",
+            "192.0.2.7",
+            Ct
+        );
 
         Assert.Equal(before.Id, after.Id);
         await rig.CreateClient(after).RegisterAsync(JoinTests.Hello(after), Ct);
@@ -149,12 +183,28 @@ public sealed class CaRotationTests
         await rig.RotateAsync();
         var meanwhile = await rig.TokenAsync();
 
-        var joined = await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(rig.Manager, one, "one", "192.0.2.1", Ct);
-        await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(rig.Manager, meanwhile, "two", "192.0.2.2", Ct);
+        var joined = await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(
+            rig.Manager,
+            one,
+            "one",
+            "192.0.2.1",
+            Ct
+        );
+        await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(
+            rig.Manager,
+            meanwhile,
+            "two",
+            "192.0.2.2",
+            Ct
+        );
 
         Assert.Equal((rig.Authority.Fingerprint, true), (meanwhile.Authority, joined.IsOfNewest));
         await rig.RotateAsync(finish: true);
-        Assert.Contains("its CA was rotated after the token was created", (await rig.AssertRejectedAsync(other)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "its CA was rotated after the token was created",
+            (await rig.AssertRejectedAsync(other)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -186,7 +236,11 @@ public sealed class CaRotationTests
         Assert.True(await assignments.MoveNextAsync());
 
         await managerClient.RenewAsync(Ct);
-        var requested = rig.Sessions.OpenAsync(node.Id, new WorkerStreamRequest("aaaaaaaaaaaaaaaa", WorkerStreamType.Usage), Ct);
+        var requested = rig.Sessions.OpenAsync(
+            node.Id,
+            new WorkerStreamRequest("aaaaaaaaaaaaaaaa", WorkerStreamType.Usage),
+            Ct
+        );
         Assert.True(await assignments.MoveNextAsync());
         await using var worker = await managerClient.OpenStreamAsync(node.Id, assignments.Current.Stream!.Id, Ct);
         await using var manager = await requested;
@@ -232,12 +286,19 @@ public sealed class CaRotationTests
     public async Task A_nodes_certificate_is_good_for_as_long_as_the_cluster_says_and_is_renewed_after_two_thirds()
     {
         await using var rig = await LinkRig.StartAsync();
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ChosenNodeCertificateLife = TimeSpan.FromHours(1) }), Ct);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(tx.State.Settings with { ChosenNodeCertificateLife = TimeSpan.FromHours(1) }),
+            Ct
+        );
 
         var node = await rig.JoinClusterAsync();
 
         var now = TimeProvider.System.GetUtcNow();
-        Assert.Equal(now + TimeSpan.FromMinutes(60), new DateTimeOffset(node.Certificate.NotAfter), TimeSpan.FromMinutes(1));
+        Assert.Equal(
+            now + TimeSpan.FromMinutes(60),
+            new DateTimeOffset(node.Certificate.NotAfter),
+            TimeSpan.FromMinutes(1)
+        );
         Assert.Equal(now + TimeSpan.FromMinutes(40), node.RenewAt, TimeSpan.FromMinutes(1));
     }
 

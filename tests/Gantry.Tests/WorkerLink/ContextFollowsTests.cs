@@ -67,10 +67,24 @@ public sealed class ContextFollowsTests
     private static CliContextFile Written(LinkRig rig, TempFolder home)
     {
         var file = new CliContextFile(Path.Combine(home.Path, "config.yaml"));
-        file.Save(CliContextFileContent.Empty.With(new CliContextFileEntry("far", [rig.Manager.ToString().TrimEnd('/')], rig.Token, rig.Authority.CertificatePem)));
+        file.Save(
+            CliContextFileContent.Empty.With(
+                new CliContextFileEntry(
+                    "far",
+                    [rig.Manager.ToString().TrimEnd('/')],
+                    rig.Token,
+                    rig.Authority.CertificatePem
+                )
+            )
+        );
         return file;
     }
 
     private static Task<CliResult> RunAsync(TempFolder home) =>
-        new CliRun(home: home.Path) { ["GANTRY_CONFIG"] = Path.Combine(home.Path, "config.yaml") }.RunAsync("--context", "far", "ca", "inspect");
+        new CliRun(home: home.Path) { ["GANTRY_CONFIG"] = Path.Combine(home.Path, "config.yaml") }.RunAsync(
+            "--context",
+            "far",
+            "ca",
+            "inspect"
+        );
 }

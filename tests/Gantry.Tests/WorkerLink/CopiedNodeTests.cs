@@ -5,7 +5,9 @@ using Gantry.Worker.Session.Https;
 
 namespace Gantry.Tests.WorkerLink;
 
-/// <summary>Two machines with one key, since a data folder was copied; and one machine that only looks like two.</summary>
+/// <summary>
+/// Two machines with one key, since a data folder was copied; and one machine that only looks like two.
+/// </summary>
 public sealed class CopiedNodeTests
 {
     private const string Here = "192.0.2.7";
@@ -42,7 +44,9 @@ public sealed class CopiedNodeTests
 
         for (var dialled = 0; dialled < 3; dialled++)
         {
-            var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => copy.RegisterAsync(Hello(node, "two", There), Ct));
+            var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+                copy.RegisterAsync(Hello(node, "two", There), Ct)
+            );
             Assert.True(rejected.IsRefused, rejected.Message);
             Assert.Contains("Delete node.key and node.json in the copy", rejected.Message, StringComparison.Ordinal);
         }
@@ -101,10 +105,20 @@ public sealed class CopiedNodeTests
         await hello;
     }
 
-    private static WorkerHello Hello(NodeCredentials node, string process, string address) => JoinTests.Hello(node) with { Process = process, Address = address };
+    private static WorkerHello Hello(NodeCredentials node, string process, string address) =>
+        JoinTests.Hello(node) with
+        {
+            Process = process,
+            Address = address,
+        };
 
     /// <returns>Goes on as long as the session of the first process does.</returns>
-    private static async Task<Task> BeginAsync(HttpsManagerClient managerClient, NodeCredentials node, bool answers, CancellationToken ct)
+    private static async Task<Task> BeginAsync(
+        HttpsManagerClient managerClient,
+        NodeCredentials node,
+        bool answers,
+        CancellationToken ct
+    )
     {
         await managerClient.RegisterAsync(Hello(node, "one", Here), ct);
         var began = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -113,7 +127,13 @@ public sealed class CopiedNodeTests
         return listening;
     }
 
-    private static async Task ListenAsync(HttpsManagerClient managerClient, NodeCredentials node, bool answers, TaskCompletionSource began, CancellationToken ct)
+    private static async Task ListenAsync(
+        HttpsManagerClient managerClient,
+        NodeCredentials node,
+        bool answers,
+        TaskCompletionSource began,
+        CancellationToken ct
+    )
     {
         try
         {

@@ -23,7 +23,9 @@ public sealed class HeartbeatStreamTests
 
         await rig.Store.UpdateAsync(tx => tx.Remove(node.Id), Ct);
 
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct)
+        );
         Assert.True(rejected.IsRefused);
         Assert.Contains("was removed from the cluster", rejected.Message, StringComparison.Ordinal);
     }
@@ -39,7 +41,9 @@ public sealed class HeartbeatStreamTests
 
         await rig.RotateAsync(finish: true);
 
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            heartbeats.SendHeartbeatAsync(new Heartbeat(1, 1), Ct)
+        );
         Assert.True(rejected.IsRefused);
         Assert.Contains("issued by a CA that has been replaced", rejected.Message, StringComparison.Ordinal);
     }
@@ -91,10 +95,22 @@ public sealed class HeartbeatStreamTests
 
         var first = await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
         var second = await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ChosenLiveness = HeartbeatSettings.Default with { HeartbeatEvery = TimeSpan.FromSeconds(1.5) } }), Ct);
+        await rig.Store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    tx.State.Settings with
+                    {
+                        ChosenLiveness = HeartbeatSettings.Default with { HeartbeatEvery = TimeSpan.FromSeconds(1.5) },
+                    }
+                ),
+            Ct
+        );
         var third = await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
 
-        Assert.Equal([1, 1, 1.5], new[] { first, second, third }.Select(response => response.HeartbeatEvery?.TotalSeconds ?? 0));
+        Assert.Equal(
+            [1, 1, 1.5],
+            new[] { first, second, third }.Select(response => response.HeartbeatEvery?.TotalSeconds ?? 0)
+        );
     }
 
     [Fact]
@@ -118,7 +134,11 @@ public sealed class HeartbeatStreamTests
     public async Task A_manager_that_is_heard_otherwise_may_answer_late_and_hears_the_node_meanwhile()
     {
         var time = new ManualTime();
-        using var connection = new ManagerConnection(new Uri("https://manager"), new SslClientAuthenticationOptions(), time);
+        using var connection = new ManagerConnection(
+            new Uri("https://manager"),
+            new SslClientAuthenticationOptions(),
+            time
+        );
         var (near, far) = Line();
         using var heartbeats = new HeartbeatStream(connection, near, time);
         using var manager = new StreamReader(far);
@@ -140,7 +160,11 @@ public sealed class HeartbeatStreamTests
     public async Task A_manager_that_is_silent_for_five_seconds_is_given_up()
     {
         var time = new ManualTime();
-        using var connection = new ManagerConnection(new Uri("https://manager"), new SslClientAuthenticationOptions(), time);
+        using var connection = new ManagerConnection(
+            new Uri("https://manager"),
+            new SslClientAuthenticationOptions(),
+            time
+        );
         var (near, far) = Line();
         await using var manager = far;
         using var heartbeats = new HeartbeatStream(connection, near, time);
@@ -152,7 +176,11 @@ public sealed class HeartbeatStreamTests
             await AdvanceAsync(time);
         }
 
-        Assert.Contains("did not respond within 5 s", (await Assert.ThrowsAsync<WorkerConnectionException>(() => beat)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "did not respond within 5 s",
+            (await Assert.ThrowsAsync<WorkerConnectionException>(() => beat)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     // Once the pulse waits for its answer.
@@ -166,7 +194,10 @@ public sealed class HeartbeatStreamTests
     private static (Stream Near, Stream Far) Line()
     {
         var (up, down) = (new Pipe(), new Pipe());
-        return (new DuplexStream(down.Reader.AsStream(), up.Writer.AsStream()), new DuplexStream(up.Reader.AsStream(), down.Writer.AsStream()));
+        return (
+            new DuplexStream(down.Reader.AsStream(), up.Writer.AsStream()),
+            new DuplexStream(up.Reader.AsStream(), down.Writer.AsStream())
+        );
     }
 
     private static Task HelloAsync(LinkRig rig, NodeCredentials node) =>

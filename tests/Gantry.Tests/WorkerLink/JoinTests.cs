@@ -31,13 +31,23 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.TokenAsync();
-        await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(rig.Manager, token, "one", "192.0.2.1", Ct);
+        await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(
+            rig.Manager,
+            token,
+            "one",
+            "192.0.2.1",
+            Ct
+        );
 
         var rejected = await rig.AssertRejectedAsync(token);
 
         Assert.Contains("already been used", rejected.Message, StringComparison.Ordinal);
         Assert.Single(rig.Store.Current.Nodes);
-        Assert.Contains("already been used", Assert.Single(await rig.EventsAsync(EventType.NodeRefused)), StringComparison.Ordinal);
+        Assert.Contains(
+            "already been used",
+            Assert.Single(await rig.EventsAsync(EventType.NodeRefused)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -46,8 +56,20 @@ public sealed class JoinTests
         await using var rig = await LinkRig.StartAsync();
         var (token, folder) = (await rig.TokenAsync(), rig.NewFolder());
 
-        var first = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(rig.Manager, token, "web", "192.0.2.1", Ct);
-        var second = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(rig.Manager, token, "web", "192.0.2.1", Ct);
+        var first = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(
+            rig.Manager,
+            token,
+            "web",
+            "192.0.2.1",
+            Ct
+        );
+        var second = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(
+            rig.Manager,
+            token,
+            "web",
+            "192.0.2.1",
+            Ct
+        );
 
         Assert.Equal(first.Id, second.Id);
         Assert.Equal(0, Assert.Single(rig.Store.Current.JoinTokens).UsesLeft);
@@ -96,7 +118,13 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
 
-        await rig.AssertRejectedAsync(new EncodedJoinToken(rig.Authority.Fingerprint, IdGenerator.CreateSeeded(9).CreateJoinTokenId(), new string('0', 32)));
+        await rig.AssertRejectedAsync(
+            new EncodedJoinToken(
+                rig.Authority.Fingerprint,
+                IdGenerator.CreateSeeded(9).CreateJoinTokenId(),
+                new string('0', 32)
+            )
+        );
 
         Assert.Empty(await rig.EventsAsync(EventType.NodeRefused));
     }
@@ -130,9 +158,18 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.TokenAsync();
-        var request = new JoinRequest(token.Id, token.Secret, NodeRole.Manager, rig.NewFolder().CreateSigningRequest(), "web", "192.0.2.1");
+        var request = new JoinRequest(
+            token.Id,
+            token.Secret,
+            NodeRole.Manager,
+            rig.NewFolder().CreateSigningRequest(),
+            "web",
+            "192.0.2.1"
+        );
 
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.Connect(null).CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            rig.Connect(null).CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct)
+        );
 
         Assert.Contains("is for a worker", rejected.Message, StringComparison.Ordinal);
         Assert.Empty(rig.Store.Current.Nodes);
@@ -157,13 +194,29 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.TokenAsync();
-        using var key = System.Security.Cryptography.ECDsa.Create(System.Security.Cryptography.ECCurve.NamedCurves.nistP256);
-        var forged = new System.Security.Cryptography.X509Certificates.CertificateRequest("CN=manager, OU=managers, O=gantry", key, System.Security.Cryptography.HashAlgorithmName.SHA256);
-        var request = new JoinRequest(token.Id, token.Secret, NodeRole.Worker, forged.CreateSigningRequestPem(), "web", "192.0.2.1");
+        using var key = System.Security.Cryptography.ECDsa.Create(
+            System.Security.Cryptography.ECCurve.NamedCurves.nistP256
+        );
+        var forged = new System.Security.Cryptography.X509Certificates.CertificateRequest(
+            "CN=manager, OU=managers, O=gantry",
+            key,
+            System.Security.Cryptography.HashAlgorithmName.SHA256
+        );
+        var request = new JoinRequest(
+            token.Id,
+            token.Secret,
+            NodeRole.Worker,
+            forged.CreateSigningRequestPem(),
+            "web",
+            "192.0.2.1"
+        );
 
-        var response = await rig.Connect(null).CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct);
+        var response = await rig.Connect(null)
+            .CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, Ct);
 
-        using var certificate = System.Security.Cryptography.X509Certificates.X509Certificate2.CreateFromPem(response.Certificate);
+        using var certificate = System.Security.Cryptography.X509Certificates.X509Certificate2.CreateFromPem(
+            response.Certificate
+        );
         Assert.Equal($"CN={response.NodeId}", certificate.Subject);
     }
 

@@ -31,7 +31,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.WorkerLink;
 
-/// <summary>A manager's HTTPS end with everything behind it that nodes reach, and machines that dial it with real TLS.</summary>
+/// <summary>
+/// A manager's HTTPS end with everything behind it that nodes reach, and machines that dial it with real TLS.
+/// </summary>
 internal sealed class LinkRig : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-link-");
@@ -48,15 +50,31 @@ internal sealed class LinkRig : IAsyncDisposable
     private LinkRig(StateStore store, TimeProvider time, TimeProvider shownTime)
     {
         Store = store;
-        Authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName), time.GetUtcNow());
+        Authority = ClusterCertificateAuthority.Open(
+            EncryptionKeyStore.FromDataDirectory(_folder.FullName),
+            time.GetUtcNow()
+        );
         _admin = AdminToken.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName));
         _inbox = new TaskStatusInbox(store, time, NullLogger<TaskStatusInbox>.Instance);
         Sessions = new WorkerSessions(
-            store, _inbox, new NodeRecordUpdater(store, time), new NodeHeartbeatTracker(time), Usages, new PendingWorkerStreams(), Logins.GetValueOrDefault, value => value,
-            () => Managers, Authority, new ImageRelay(store, time, NullLogger<ImageRelay>.Instance), time);
+            store,
+            _inbox,
+            new NodeRecordUpdater(store, time),
+            new NodeHeartbeatTracker(time),
+            Usages,
+            new PendingWorkerStreams(),
+            Logins.GetValueOrDefault,
+            value => value,
+            () => Managers,
+            Authority,
+            new ImageRelay(store, time, NullLogger<ImageRelay>.Instance),
+            time
+        );
         Tokens = new JoinTokenOperations(store, _ids, Authority, time);
         _rotate = new RotateCaOperation(store, Authority, time);
-        _loopName = new CaRotationLoop(store, Authority, time, NullLogger<CaRotationLoop>.Instance).RunAsync(_stopCts.Token);
+        _loopName = new CaRotationLoop(store, Authority, time, NullLogger<CaRotationLoop>.Instance).RunAsync(
+            _stopCts.Token
+        );
         _app = Application(store, time, shownTime);
     }
 
@@ -76,7 +94,12 @@ internal sealed class LinkRig : IAsyncDisposable
 
     public JoinTokenOperations Tokens { get; }
 
-    public Uri Manager => new(_app.Services.GetRequiredService<IServer>().Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.First());
+    public Uri Manager =>
+        new(
+            _app.Services.GetRequiredService<IServer>()
+                .Features.GetRequiredFeature<IServerAddressesFeature>()
+                .Addresses.First()
+        );
 
     /// <summary>Paths that were asked for, in order.</summary>
     public ConcurrentQueue<string> Asked { get; } = [];
@@ -87,29 +110,60 @@ internal sealed class LinkRig : IAsyncDisposable
 
     /// <param name="time">The manager's clock; null is the machine's.</param>
     /// <param name="seed">Another one for another cluster.</param>
-    /// <param name="isWrong">Its own certificate follows that clock too, as where it is the machine's that is wrong.</param>
+    /// <param name="isWrong">
+    /// Its own certificate follows that clock too, as where it is the machine's that is wrong.
+    /// </param>
     public static async Task<LinkRig> StartAsync(TimeProvider? time = null, bool isWrong = false, int seed = 2)
     {
         var clock = time ?? TimeProvider.System;
-        var rig = new LinkRig(await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(seed), clock, NullLogger<StateStore>.Instance, Ct), clock, isWrong ? clock : TimeProvider.System);
+        var rig = new LinkRig(
+            await StateStore.OpenAsync(
+                new MemoryBackend(),
+                IdGenerator.CreateSeeded(seed),
+                clock,
+                NullLogger<StateStore>.Instance,
+                Ct
+            ),
+            clock,
+            isWrong ? clock : TimeProvider.System
+        );
         await rig._inbox.StartAsync(Ct);
         await rig._app.StartAsync(Ct);
         return rig;
     }
 
     public async Task<EncodedJoinToken> TokenAsync(TimeSpan? lifetime = null, int uses = 1) =>
-        Assert.IsType<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>.Succeeded>(
-            await Tokens.CreateAsync(NodeRole.Worker, lifetime ?? TimeSpan.FromHours(1), uses, default, new Actor("ana"), dryRun: false, Ct)).Item.Text;
+        Assert
+            .IsType<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>.Succeeded>(
+                await Tokens.CreateAsync(
+                    NodeRole.Worker,
+                    lifetime ?? TimeSpan.FromHours(1),
+                    uses,
+                    default,
+                    new Actor("ana"),
+                    dryRun: false,
+                    Ct
+                )
+            )
+            .Item.Text;
 
     /// <summary>A data folder that has joined nothing yet.</summary>
     public NodeCredentialsStore NewFolder() => new(_folder.CreateSubdirectory($"node{_folders++}").FullName);
 
     public async Task<NodeCredentials> JoinClusterAsync(string hostname = "web", NodeCredentialsStore? folder = null) =>
-        await new ClusterJoinClient(folder ?? NewFolder(), TimeProvider.System).JoinAsync(Manager, await TokenAsync(), hostname, "192.0.2.7", Ct);
+        await new ClusterJoinClient(folder ?? NewFolder(), TimeProvider.System).JoinAsync(
+            Manager,
+            await TokenAsync(),
+            hostname,
+            "192.0.2.7",
+            Ct
+        );
 
     public async Task<WorkerConnectionException> AssertRejectedAsync(EncodedJoinToken token, string hostname = "web")
     {
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => new ClusterJoinClient(NewFolder(), TimeProvider.System).JoinAsync(Manager, token, hostname, "192.0.2.7", Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            new ClusterJoinClient(NewFolder(), TimeProvider.System).JoinAsync(Manager, token, hostname, "192.0.2.7", Ct)
+        );
         Assert.True(rejected.IsRefused, rejected.Message);
         return rejected;
     }
@@ -129,7 +183,9 @@ internal sealed class LinkRig : IAsyncDisposable
     public async Task RotateAsync(bool finish = false)
     {
         await _rotate.RunAsync(new CaRotateRequest(finish), default, new Actor("ana"), dryRun: false, Ct);
-        await WhenAsync(state => finish ? state.Settings.CaRotation is null : state.Settings.CaRotation is not { To: null });
+        await WhenAsync(state =>
+            finish ? state.Settings.CaRotation is null : state.Settings.CaRotation is not { To: null }
+        );
     }
 
     public async Task WhenAsync(Func<Snapshot, bool> holds)
@@ -143,7 +199,11 @@ internal sealed class LinkRig : IAsyncDisposable
     {
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(trusted);
-        var connection = new ManagerConnection(Manager, ManagerCertificateValidator.CreateOptions(authorities, certificate), TimeProvider.System);
+        var connection = new ManagerConnection(
+            Manager,
+            ManagerCertificateValidator.CreateOptions(authorities, certificate),
+            TimeProvider.System
+        );
         _owned.Add(connection);
         return connection;
     }
@@ -151,7 +211,9 @@ internal sealed class LinkRig : IAsyncDisposable
     /// <summary>Asks for a node's assignments with a certificate.</summary>
     public async Task<WorkerConnectionException> ShutOutAsync(NodeId node, X509Certificate2? certificate)
     {
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => Connect(certificate).ListenAsync($"/v1/link/{node}/assignments", Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            Connect(certificate).ListenAsync($"/v1/link/{node}/assignments", Ct)
+        );
         Assert.True(rejected.IsRefused, rejected.Message);
         return rejected;
     }
@@ -163,9 +225,15 @@ internal sealed class LinkRig : IAsyncDisposable
     }
 
     public async Task<IReadOnlyList<string>> EventsAsync(string type) =>
-        [.. (await Store.ReadEventsAsync(new(default, 1_000), Ct)).Where(e => e.Event.Type == type).Select(e => e.Event.Message)];
+        [
+            .. (await Store.ReadEventsAsync(new(default, 1_000), Ct))
+                .Where(e => e.Event.Type == type)
+                .Select(e => e.Event.Message),
+        ];
 
-    /// <summary>Once the refusal of a node is on record: it is written beside the answer, which does not wait for the disk.</summary>
+    /// <summary>
+    /// Once the refusal of a node is on record: it is written beside the answer, which does not wait for the disk.
+    /// </summary>
     public async Task WhenRecordedAsync(string message)
     {
         for (var state = Store.Current; ; state = Store.Current)
@@ -193,20 +261,45 @@ internal sealed class LinkRig : IAsyncDisposable
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        var system = new ServerRuntimeStatus("1.2.3", "memory", time.GetUtcNow(), () => null, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([]));
+        var system = new ServerRuntimeStatus(
+            "1.2.3",
+            "memory",
+            time.GetUtcNow(),
+            () => null,
+            _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([])
+        );
         var keys = EncryptionKeyStore.FromDataDirectory(_folder.FullName);
-        var api = new ControlApiDependencies(store, new WorkerStreamOpener(Sessions.OpenAsync, _ids), system, Authority, Sessions, Usages, () => Managers, time);
-        builder.Services.AddControlApi(api, _ids, keys, new DataKeyCipher(new byte[32]), []).AddSingleton(new EventIntegrityVerifier(store, EventSealSigner.Open(keys)));
+        var api = new ControlApiDependencies(
+            store,
+            new WorkerStreamOpener(Sessions.OpenAsync, _ids),
+            system,
+            Authority,
+            Sessions,
+            Usages,
+            () => Managers,
+            time
+        );
+        builder
+            .Services.AddControlApi(api, _ids, keys, new DataKeyCipher(new byte[32]), [])
+            .AddSingleton(new EventIntegrityVerifier(store, EventSealSigner.Open(keys)));
         var presented = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(presented.Handshakes)));
+        builder.WebHost.ConfigureKestrel(kestrel =>
+            kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(presented.Handshakes))
+        );
         var app = builder.Build();
-        app.Use(next => http =>
-        {
-            Asked.Enqueue(http.Request.Path);
-            return next(http);
-        });
+        app.Use(next =>
+            http =>
+            {
+                Asked.Enqueue(http.Request.Path);
+                return next(http);
+            }
+        );
 
-        var authenticator = new RequestAuthenticator(_admin, app.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(Authority, store, time));
+        var authenticator = new RequestAuthenticator(
+            _admin,
+            app.Services.GetRequiredService<CredentialOperations>(),
+            new NodeAuthenticator(Authority, store, time)
+        );
         app.MapControlApi(authenticator.Authenticate);
         return app;
     }

@@ -41,7 +41,9 @@ public sealed class LoginTests
         using var managerClient = rig.CreateClient(node);
         await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => managerClient.GetRegistryLoginAsync(node.Id, Host, Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            managerClient.GetRegistryLoginAsync(node.Id, Host, Ct)
+        );
 
         Assert.True(rejected.IsRefused, rejected.Message);
         Assert.Contains($"requested the login for {Host}", rejected.Message, StringComparison.Ordinal);
@@ -58,6 +60,7 @@ public sealed class LoginTests
                 tx.Put(SampleObjects.Revision(service.Id, 1) with { Container = new ContainerSpec(image) });
                 tx.Put(_samples.Task(service, 1, node, state));
             },
-            Ct);
+            Ct
+        );
     }
 }

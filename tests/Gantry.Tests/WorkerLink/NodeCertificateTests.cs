@@ -24,7 +24,11 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
 
-        Assert.Contains("Connect with the certificate", (await rig.ShutOutAsync(node.Id, null)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Connect with the certificate",
+            (await rig.ShutOutAsync(node.Id, null)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -34,9 +38,16 @@ public sealed class NodeCertificateTests
         var node = await rig.JoinClusterAsync();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var now = TimeProvider.System.GetUtcNow();
-        using var created = new CertificateRequest($"CN={node.Id}", key, HashAlgorithmName.SHA256).CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        using var created = new CertificateRequest($"CN={node.Id}", key, HashAlgorithmName.SHA256).CreateSelfSigned(
+            now.AddDays(-1),
+            now.AddDays(1)
+        );
 
-        Assert.Contains("not issued by this cluster", (await rig.ShutOutAsync(node.Id, created)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "not issued by this cluster",
+            (await rig.ShutOutAsync(node.Id, created)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -46,7 +57,11 @@ public sealed class NodeCertificateTests
         await using var other = await LinkRig.StartAsync();
         var (node, stranger) = (await rig.JoinClusterAsync(), await other.JoinClusterAsync());
 
-        Assert.Contains("not issued by this cluster", (await rig.ShutOutAsync(node.Id, stranger.Certificate)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "not issued by this cluster",
+            (await rig.ShutOutAsync(node.Id, stranger.Certificate)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -56,7 +71,11 @@ public sealed class NodeCertificateTests
         var node = await rig.JoinClusterAsync();
         using var server = rig.Authority.IssueServer([$"{node.Id}"], [], TimeProvider.System.GetUtcNow());
 
-        Assert.Contains("not issued by this cluster", (await rig.ShutOutAsync(node.Id, server)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "not issued by this cluster",
+            (await rig.ShutOutAsync(node.Id, server)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -65,9 +84,21 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var issued = LinkRig.WithKey(rig.Authority.IssueNode(new PublicKey(key), node.Id, ClusterSettings.DefaultNodeCertificateLifetime, TimeProvider.System.GetUtcNow()), key);
+        using var issued = LinkRig.WithKey(
+            rig.Authority.IssueNode(
+                new PublicKey(key),
+                node.Id,
+                ClusterSettings.DefaultNodeCertificateLifetime,
+                TimeProvider.System.GetUtcNow()
+            ),
+            key
+        );
 
-        Assert.Contains("does not match the current key of node", (await rig.ShutOutAsync(node.Id, issued)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "does not match the current key of node",
+            (await rig.ShutOutAsync(node.Id, issued)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -79,7 +110,11 @@ public sealed class NodeCertificateTests
 
         time.Advance(ClusterSettings.DefaultNodeCertificateLifetime + TimeSpan.FromMinutes(1));
 
-        Assert.Contains("check the clocks of both machines", (await rig.ShutOutAsync(node.Id, node.Certificate)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "check the clocks of both machines",
+            (await rig.ShutOutAsync(node.Id, node.Certificate)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -95,7 +130,11 @@ public sealed class NodeCertificateTests
         await rig.Store.UpdateAsync(tx => tx.Remove(node.Id), Ct);
 
         await Assert.ThrowsAsync<WorkerConnectionException>(async () => await assignments.MoveNextAsync());
-        Assert.Contains("was removed", (await rig.ShutOutAsync(node.Id, node.Certificate)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "was removed",
+            (await rig.ShutOutAsync(node.Id, node.Certificate)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -117,9 +156,11 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync();
         var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
 
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => path.StartsWith("streams", StringComparison.Ordinal)
-            ? rig.Connect(one.Certificate).OpenAsync($"/v1/link/{other.Id}/{path}", Ct)
-            : rig.Connect(one.Certificate).ListenAsync($"/v1/link/{other.Id}/{path}", Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            path.StartsWith("streams", StringComparison.Ordinal)
+                ? rig.Connect(one.Certificate).OpenAsync($"/v1/link/{other.Id}/{path}", Ct)
+                : rig.Connect(one.Certificate).ListenAsync($"/v1/link/{other.Id}/{path}", Ct)
+        );
 
         Assert.True(rejected.IsRefused, rejected.Message);
     }
@@ -136,18 +177,29 @@ public sealed class NodeCertificateTests
             {
                 tx.Put(new StoredSecretVersion(SecretKind.Secret, "key", 1, [7], "", DateTimeOffset.UnixEpoch, "ann"));
                 tx.Put(service);
-                tx.Put(SampleObjects.Revision(service.Id, 1) with { Container = new ContainerSpec("web:1") { Secrets = [new SecretOrConfigMount("key", "/run/secrets/key") { Version = 1 }] } });
+                tx.Put(
+                    SampleObjects.Revision(service.Id, 1) with
+                    {
+                        Container = new ContainerSpec("web:1")
+                        {
+                            Secrets = [new SecretOrConfigMount("key", "/run/secrets/key") { Version = 1 }],
+                        },
+                    }
+                );
                 tx.Put(samples.Task(service, 1, one.Id, TaskState.Assigned));
                 tx.Put(samples.Task(service, 2, other.Id, TaskState.Complete));
             },
-            Ct);
+            Ct
+        );
         using var managerClient = rig.CreateClient(one);
         using var another = rig.CreateClient(other);
         await managerClient.RegisterAsync(JoinTests.Hello(one), Ct);
         await another.RegisterAsync(JoinTests.Hello(other), Ct);
 
         Assert.Equal([7], (await managerClient.GetSecretAsync(one.Id, SecretKind.Secret, "key", 1, Ct))?.Bytes);
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => another.GetSecretAsync(other.Id, SecretKind.Secret, "key", 1, Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            another.GetSecretAsync(other.Id, SecretKind.Secret, "key", 1, Ct)
+        );
 
         Assert.True(rejected.IsRefused, rejected.Message);
         await rig.WhenRecordedAsync("requested the secret key");
@@ -160,7 +212,8 @@ public sealed class NodeCertificateTests
         var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
 
         var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
-            rig.Connect(one.Certificate).PostAsync($"/v1/link/{one.Id}/hello", JoinTests.Hello(other), null, Ct));
+            rig.Connect(one.Certificate).PostAsync($"/v1/link/{one.Id}/hello", JoinTests.Hello(other), null, Ct)
+        );
 
         Assert.True(rejected.IsRefused);
         await rig.WhenRecordedAsync($"sent a request for node {other.Id}");
@@ -174,7 +227,8 @@ public sealed class NodeCertificateTests
         var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
         var (ids, now) = (IdGenerator.CreateSeeded(5), TimeProvider.System.GetUtcNow());
 
-        // A restored backup may be older than the placement of a task: it has no node yet, or has got another one since.
+        // A restored backup may be older than the placement of a task: it has no node yet, or has got another one
+        // since.
         var (own, unplaced, moved) = (Task(1, one.Id), Task(2, null), Task(3, other.Id));
         await rig.Store.UpdateAsync(
             tx =>
@@ -182,19 +236,45 @@ public sealed class NodeCertificateTests
                 foreach (var task in (ServiceTask[])[own, unplaced, moved])
                     tx.Put(task);
             },
-            Ct);
+            Ct
+        );
 
         var failed = new ObservedTaskStatus(TaskState.Failed, now);
-        var report = new TaskStatusReport(one.Id, 1, [.. new[] { moved.Id, unplaced.Id, ids.CreateTaskId(), own.Id }.Select(id => new ReportedTaskStatus(id, failed))]);
+        var report = new TaskStatusReport(
+            one.Id,
+            1,
+            [
+                .. new[] { moved.Id, unplaced.Id, ids.CreateTaskId(), own.Id }.Select(id => new ReportedTaskStatus(
+                    id,
+                    failed
+                )),
+            ]
+        );
         await rig.Connect(one.Certificate).PostAsync($"/v1/link/{one.Id}/reports", report, null, Ct);
 
         Assert.Equal(
             (TaskState.Failed, TaskState.Pending, TaskState.Assigned),
-            (rig.Store.Current.Find(own.Id)!.State, rig.Store.Current.Find(unplaced.Id)!.State, rig.Store.Current.Find(moved.Id)!.State));
+            (
+                rig.Store.Current.Find(own.Id)!.State,
+                rig.Store.Current.Find(unplaced.Id)!.State,
+                rig.Store.Current.Find(moved.Id)!.State
+            )
+        );
         await rig.WhenRecordedAsync("which does not run on it");
 
-        ServiceTask Task(int slot, NodeId? node) => new(
-            ids.CreateTaskId(), new ServiceId(default), "shop", "web", slot, 1, node, DesiredTaskState.Running, new ObservedTaskStatus(node is null ? TaskState.Pending : TaskState.Assigned, now), now);
+        ServiceTask Task(int slot, NodeId? node) =>
+            new(
+                ids.CreateTaskId(),
+                new ServiceId(default),
+                "shop",
+                "web",
+                slot,
+                1,
+                node,
+                DesiredTaskState.Running,
+                new ObservedTaskStatus(node is null ? TaskState.Pending : TaskState.Assigned, now),
+                now
+            );
     }
 
     [Theory]
@@ -206,7 +286,9 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
 
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.Connect(node.Certificate).ListenAsync(path, Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            rig.Connect(node.Certificate).ListenAsync(path, Ct)
+        );
 
         Assert.Contains("only gives access to the worker API of that node", rejected.Message, StringComparison.Ordinal);
     }
@@ -219,9 +301,22 @@ public sealed class NodeCertificateTests
         var node = await rig.JoinClusterAsync("web", folder);
 
         var path = $"/v1/link/{node.Id}/renew";
-        var renewed = await rig.Connect(node.Certificate).CallAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, path, new CertificateRenewalRequest(folder.CreateSigningRequest()), Ct);
+        var renewed = await rig.Connect(node.Certificate)
+            .CallAsync<CertificateRenewalRequest, JoinResponse>(
+                HttpMethod.Post,
+                path,
+                new CertificateRenewalRequest(folder.CreateSigningRequest()),
+                Ct
+            );
         var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
-            rig.Connect(node.Certificate).CallAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, path, new CertificateRenewalRequest(rig.NewFolder().CreateSigningRequest()), Ct));
+            rig.Connect(node.Certificate)
+                .CallAsync<CertificateRenewalRequest, JoinResponse>(
+                    HttpMethod.Post,
+                    path,
+                    new CertificateRenewalRequest(rig.NewFolder().CreateSigningRequest()),
+                    Ct
+                )
+        );
 
         var next = folder.Save(renewed);
         Assert.NotEqual(node.Certificate.SerialNumber, next.Certificate.SerialNumber);
@@ -237,9 +332,15 @@ public sealed class NodeCertificateTests
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
 
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node, least, most), Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            rig.CreateClient(node).RegisterAsync(JoinTests.Hello(node, least, most), Ct)
+        );
 
-        Assert.Contains("Install the same version of Gantry on both machines", rejected.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Install the same version of Gantry on both machines",
+            rejected.Message,
+            StringComparison.Ordinal
+        );
         var existing = Assert.Single(rig.Store.Current.Nodes);
         Assert.Equal(NodeState.Incompatible, existing.State);
         Assert.Contains("restart 'gantry worker'", existing.Problem, StringComparison.Ordinal);
@@ -258,7 +359,12 @@ public sealed class NodeCertificateTests
         var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(async () =>
         {
             for (var i = 0; i < 1_000; i++)
-                await connection.PostAsync($"/v1/link/{loud.Id}/tell", new NodeReport(loud.Id, ReportedNodeProperties.Unknown, NodeResourceUsage.None, null), null, Ct);
+                await connection.PostAsync(
+                    $"/v1/link/{loud.Id}/tell",
+                    new NodeReport(loud.Id, ReportedNodeProperties.Unknown, NodeResourceUsage.None, null),
+                    null,
+                    Ct
+                );
         });
 
         Assert.Contains("wait a second", rejected.Message, StringComparison.Ordinal);
@@ -266,7 +372,12 @@ public sealed class NodeCertificateTests
         await rig.WhenRecordedAsync("sent too many requests");
 
         time.Advance(TimeSpan.FromSeconds(1));
-        await connection.PostAsync($"/v1/link/{loud.Id}/tell", new NodeReport(loud.Id, ReportedNodeProperties.Unknown, NodeResourceUsage.None, null), null, Ct);
+        await connection.PostAsync(
+            $"/v1/link/{loud.Id}/tell",
+            new NodeReport(loud.Id, ReportedNodeProperties.Unknown, NodeResourceUsage.None, null),
+            null,
+            Ct
+        );
     }
 
     [Fact]
@@ -279,7 +390,12 @@ public sealed class NodeCertificateTests
         await Assert.ThrowsAsync<WorkerConnectionException>(async () =>
         {
             for (var i = 0; i < 1_000; i++)
-                await connection.PostAsync($"/v1/link/{one.Id}/tell", new NodeReport(one.Id, ReportedNodeProperties.Unknown, NodeResourceUsage.None, null), null, Ct);
+                await connection.PostAsync(
+                    $"/v1/link/{one.Id}/tell",
+                    new NodeReport(one.Id, ReportedNodeProperties.Unknown, NodeResourceUsage.None, null),
+                    null,
+                    Ct
+                );
         });
 
         for (var i = 0; i < 3; i++)
@@ -299,11 +415,30 @@ public sealed class NodeCertificateTests
         var node = await rig.JoinClusterAsync();
         var now = TimeProvider.System.GetUtcNow();
         var task = new ServiceTask(
-            IdGenerator.CreateSeeded(5).CreateTaskId(), new ServiceId(default), "shop", "web", 1, 1, node.Id, DesiredTaskState.Running, new ObservedTaskStatus(TaskState.Running, now), now);
+            IdGenerator.CreateSeeded(5).CreateTaskId(),
+            new ServiceId(default),
+            "shop",
+            "web",
+            1,
+            1,
+            node.Id,
+            DesiredTaskState.Running,
+            new ObservedTaskStatus(TaskState.Running, now),
+            now
+        );
         await rig.Store.UpdateAsync(tx => tx.Put(task), Ct);
 
-        await rig.Connect(node.Certificate).PostAsync(
-            $"/v1/link/{node.Id}/reports", new TaskStatusReport(node.Id, 1, [new ReportedTaskStatus(task.Id, new ObservedTaskStatus(TaskState.Assigned, now))]), null, Ct);
+        await rig.Connect(node.Certificate)
+            .PostAsync(
+                $"/v1/link/{node.Id}/reports",
+                new TaskStatusReport(
+                    node.Id,
+                    1,
+                    [new ReportedTaskStatus(task.Id, new ObservedTaskStatus(TaskState.Assigned, now))]
+                ),
+                null,
+                Ct
+            );
 
         Assert.Equal(TaskState.Running, rig.Store.Current.Find(task.Id)!.State);
         Assert.Equal(1, rig.Store.IllegalMoves);

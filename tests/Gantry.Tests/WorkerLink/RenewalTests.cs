@@ -17,12 +17,19 @@ public sealed class RenewalTests
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ChosenNodeCertificateLife = TimeSpan.FromHours(1) }), Ct);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(tx.State.Settings with { ChosenNodeCertificateLife = TimeSpan.FromHours(1) }),
+            Ct
+        );
         var folder = rig.NewFolder();
         var node = await rig.JoinClusterAsync(folder: folder);
         using var managerClient = rig.CreateClient(node, folder);
         await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
-        using var renewal = new NodeCertificateRenewalLoop(managerClient, time, NullLogger<NodeCertificateRenewalLoop>.Instance);
+        using var renewal = new NodeCertificateRenewalLoop(
+            managerClient,
+            time,
+            NullLogger<NodeCertificateRenewalLoop>.Instance
+        );
         var others = time.Waiting;
         await renewal.StartAsync(Ct);
         await WorkerNode.UntilAsync(() => time.Waiting > others);
@@ -30,7 +37,9 @@ public sealed class RenewalTests
         time.Advance(TimeSpan.FromMinutes(39));
         Assert.DoesNotContain(rig.Asked, path => path.EndsWith("/renew", StringComparison.Ordinal));
         time.Advance(TimeSpan.FromMinutes(2));
-        await WorkerNode.UntilAsync(() => managerClient.Credentials.Certificate.SerialNumber != node.Certificate.SerialNumber);
+        await WorkerNode.UntilAsync(() =>
+            managerClient.Credentials.Certificate.SerialNumber != node.Certificate.SerialNumber
+        );
 
         await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
         Assert.Equal(1, rig.Asked.Count(path => path.EndsWith("/hello", StringComparison.Ordinal)));
@@ -71,6 +80,9 @@ public sealed class RenewalTests
         }
     }
 
-    private static int Connections(LinkRig rig) => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
-        .Count(c => c.RemoteEndPoint.Port == rig.Manager.Port && c.State == TcpState.Established);
+    private static int Connections(LinkRig rig) =>
+        IPGlobalProperties
+            .GetIPGlobalProperties()
+            .GetActiveTcpConnections()
+            .Count(c => c.RemoteEndPoint.Port == rig.Manager.Port && c.State == TcpState.Established);
 }

@@ -23,17 +23,35 @@ public sealed class TemplatedSecretTests
             {
                 tx.Put(new StoredSecretVersion(SecretKind.Config, "conf", 1, [7], "", DateTimeOffset.UnixEpoch, "ann"));
                 tx.Put(service);
-                tx.Put(SampleObjects.Revision(service.Id, 1) with { Container = new ContainerSpec("web:1") { Configs = [new SecretOrConfigMount("conf", "/conf") { Version = 1, TemplateLabels = new Dictionary<string, string>() }] } });
+                tx.Put(
+                    SampleObjects.Revision(service.Id, 1) with
+                    {
+                        Container = new ContainerSpec("web:1")
+                        {
+                            Configs =
+                            [
+                                new SecretOrConfigMount("conf", "/conf")
+                                {
+                                    Version = 1,
+                                    TemplateLabels = new Dictionary<string, string>(),
+                                },
+                            ],
+                        },
+                    }
+                );
                 tx.Put(samples.Task(service, 1, node.Id, TaskState.Assigned));
             },
-            Ct);
+            Ct
+        );
         using var managerClient = rig.CreateClient(node);
         await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
 
         Assert.Equal([7], (await managerClient.GetSecretAsync(node.Id, SecretKind.Config, "conf", 1, Ct))?.Bytes);
 
         using var earlier = rig.Connect(node.Certificate);
-        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() => earlier.FindAsync<SecretValue>($"/v1/link/{node.Id}/secrets/Config/conf/1", Ct));
+        var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            earlier.FindAsync<SecretValue>($"/v1/link/{node.Id}/secrets/Config/conf/1", Ct)
+        );
         Assert.Contains("newer version", rejected.Message, StringComparison.Ordinal);
     }
 }

@@ -9,15 +9,20 @@ using Gantry.Model.Wire;
 namespace Gantry.Tests.WorkerLink;
 
 /// <summary>
-/// Messages as a released version sent them, with members and enum texts of one that is still to come: a manager and its workers
-/// are upgraded one after the other, so this version must read each of them. Never write one anew; a change adds a folder of its own.
+/// Messages as a released version sent them, with members and enum texts of one that is still to come: a manager and
+/// its workers are upgraded one after the other, so this version must read each of them. Never write one anew; a change
+/// adds a folder of its own.
 /// </summary>
 public sealed class WireFixtureTests
 {
     private const string Newest = "v2";
     private const string Expected = "expected.txt";
 
-    private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Readable = new()
+    {
+        WriteIndented = true,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -30,16 +35,26 @@ public sealed class WireFixtureTests
         if (Environment.GetEnvironmentVariable("UPDATE") == "1" && !Directory.Exists(Fixture(version)))
             await WriteAsync();
 
-        Assert.Equal(await File.ReadAllTextAsync(Path.Combine(Fixture(version), Expected), Ct), await DescribeAsync(version));
+        Assert.Equal(
+            await File.ReadAllTextAsync(Path.Combine(Fixture(version), Expected), Ct),
+            await DescribeAsync(version)
+        );
     }
 
     [Fact]
     public void Every_message_that_crosses_the_network_has_one()
     {
-        var sent = typeof(ModelJsonContext).CustomAttributes.Where(a => a.AttributeType == typeof(JsonSerializableAttribute))
-            .Select(a => a.ConstructorArguments[0].Value).OfType<Type>().Where(t => t.Namespace == typeof(ManagerToWorkerMessage).Namespace).Select(t => t.Name);
+        var sent = typeof(ModelJsonContext)
+            .CustomAttributes.Where(a => a.AttributeType == typeof(JsonSerializableAttribute))
+            .Select(a => a.ConstructorArguments[0].Value)
+            .OfType<Type>()
+            .Where(t => t.Namespace == typeof(ManagerToWorkerMessage).Namespace)
+            .Select(t => t.Name);
 
-        Assert.Equal(sent.Order(StringComparer.Ordinal), Messages(Newest).Select(m => GetMessageType(m).Name).Distinct().Order(StringComparer.Ordinal));
+        Assert.Equal(
+            sent.Order(StringComparer.Ordinal),
+            Messages(Newest).Select(m => GetMessageType(m).Name).Distinct().Order(StringComparer.Ordinal)
+        );
     }
 
     [Theory]
@@ -51,7 +66,10 @@ public sealed class WireFixtureTests
 
         var frame = await ExecFrame.ReadFromAsync(sent, Ct);
 
-        Assert.Equal((ExecChannel.Stdout, "hello\n"), (frame?.Channel, Encoding.UTF8.GetString(frame.GetValueOrDefault().Payload.Span)));
+        Assert.Equal(
+            (ExecChannel.Stdout, "hello\n"),
+            (frame?.Channel, Encoding.UTF8.GetString(frame.GetValueOrDefault().Payload.Span))
+        );
         Assert.Null(await ExecFrame.ReadFromAsync(sent, Ct));
     }
 
@@ -62,7 +80,10 @@ public sealed class WireFixtureTests
         {
             var type = JsonWithoutDefaults.Options.GetTypeInfo(GetMessageType(file));
             var message = JsonSerializer.Deserialize(await File.ReadAllBytesAsync(file, Ct), type);
-            text.Append(Path.GetFileNameWithoutExtension(file)).Append(' ').Append(JsonSerializer.Serialize(message, type)).Append('\n');
+            text.Append(Path.GetFileNameWithoutExtension(file))
+                .Append(' ')
+                .Append(JsonSerializer.Serialize(message, type))
+                .Append('\n');
         }
 
         return text.ToString();
@@ -73,10 +94,16 @@ public sealed class WireFixtureTests
         Directory.CreateDirectory(Fixture(Newest));
         foreach (var (name, message, future) in WireSamples.All())
         {
-            var tree = JsonSerializer.SerializeToNode(message, JsonWithoutDefaults.Options.GetTypeInfo(message.GetType()))!.AsObject();
+            var tree = JsonSerializer
+                .SerializeToNode(message, JsonWithoutDefaults.Options.GetTypeInfo(message.GetType()))!
+                .AsObject();
             tree["mood"] = new JsonObject { ["good"] = true };
             future(tree);
-            await File.WriteAllTextAsync(Path.Combine(Fixture(Newest), $"{name}.json"), tree.ToJsonString(Readable) + "\n", Ct);
+            await File.WriteAllTextAsync(
+                Path.Combine(Fixture(Newest), $"{name}.json"),
+                tree.ToJsonString(Readable) + "\n",
+                Ct
+            );
         }
 
         await using (var frame = File.Create(Path.Combine(Fixture(Newest), "ExecFrame.bin")))
@@ -84,11 +111,17 @@ public sealed class WireFixtureTests
         await File.WriteAllTextAsync(Path.Combine(Fixture(Newest), Expected), await DescribeAsync(Newest), Ct);
     }
 
-    private static IEnumerable<string> Messages(string version) => Directory.EnumerateFiles(Fixture(version), "*.json").Order(StringComparer.Ordinal);
+    private static IEnumerable<string> Messages(string version) =>
+        Directory.EnumerateFiles(Fixture(version), "*.json").Order(StringComparer.Ordinal);
 
-    /// <summary>A file is called like its type, and where there are several of one like what it is about besides.</summary>
+    /// <summary>
+    /// A file is called like its type, and where there are several of one like what it is about besides.
+    /// </summary>
     private static Type GetMessageType(string file) =>
-        typeof(ManagerToWorkerMessage).Assembly.GetType($"{typeof(ManagerToWorkerMessage).Namespace}.{Path.GetFileName(file).Split('.')[0]}", throwOnError: true)!;
+        typeof(ManagerToWorkerMessage).Assembly.GetType(
+            $"{typeof(ManagerToWorkerMessage).Namespace}.{Path.GetFileName(file).Split('.')[0]}",
+            throwOnError: true
+        )!;
 
     private static string Fixture(string version, [CallerFilePath] string here = "") =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here) ?? "", "..", "..", "Fixtures", "wire", version));

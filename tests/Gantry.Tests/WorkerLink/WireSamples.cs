@@ -32,22 +32,61 @@ internal static class WireSamples
         yield return ("Heartbeat", new Heartbeat(3, 17), Nothing);
         yield return ("HeartbeatResponse", new HeartbeatResponse("aa,bb", "it was removed", IsRefused: true), Nothing);
         yield return ("ImageOfferResponse", new ImageOfferResponse(2) { IsKnown = true }, Nothing);
-        yield return ("ImageOffer", new ImageOffer("sha256:aa", 50 << 20, ["sha256:bb"]) { From = node, Problem = "it has none" }, Nothing);
-        yield return ("ImageTransferResult", new ImageTransferResult("sha256:aa", "the disk is full") { Node = "n1" }, Nothing);
+        yield return (
+            "ImageOffer",
+            new ImageOffer("sha256:aa", 50 << 20, ["sha256:bb"]) { From = node, Problem = "it has none" },
+            Nothing
+        );
+        yield return (
+            "ImageTransferResult",
+            new ImageTransferResult("sha256:aa", "the disk is full") { Node = "n1" },
+            Nothing
+        );
         yield return ("VolumeCopyPass", new VolumeCopyPass(IsFinal: true), Nothing);
         yield return ("VolumeOperationResult", new VolumeOperationResult("the disk is full") { Node = "n1" }, Nothing);
-        yield return ("ImageTransferRequest", new ImageTransferRequest("shop/web:1") { IsOnlyIfLocal = true, Failed = [node] }, Nothing);
-        yield return ("JoinResponse", new JoinResponse(node, "n1", "c1", "PEM", "PEM PEM", ["https://192.0.2.1:4000"]) { IssuedAt = Time }, Nothing);
-        yield return ("JoinRequest", new JoinRequest(ids.CreateJoinTokenId(), "secret", NodeRole.Worker, "PEM", "n1", "192.0.2.1"), m => m["role"] = "witness");
-        yield return ("WorkerHelloResponse", new WorkerHelloResponse(1, "c1", "n1", 3) { HeartbeatEvery = TimeSpan.FromSeconds(1), Managers = ["https://192.0.2.1:4000"], Authorities = "PEM" }, Nothing);
+        yield return (
+            "ImageTransferRequest",
+            new ImageTransferRequest("shop/web:1") { IsOnlyIfLocal = true, Failed = [node] },
+            Nothing
+        );
+        yield return (
+            "JoinResponse",
+            new JoinResponse(node, "n1", "c1", "PEM", "PEM PEM", ["https://192.0.2.1:4000"]) { IssuedAt = Time },
+            Nothing
+        );
+        yield return (
+            "JoinRequest",
+            new JoinRequest(ids.CreateJoinTokenId(), "secret", NodeRole.Worker, "PEM", "n1", "192.0.2.1"),
+            m => m["role"] = "witness"
+        );
+        yield return (
+            "WorkerHelloResponse",
+            new WorkerHelloResponse(1, "c1", "n1", 3)
+            {
+                HeartbeatEvery = TimeSpan.FromSeconds(1),
+                Managers = ["https://192.0.2.1:4000"],
+                Authorities = "PEM",
+            },
+            Nothing
+        );
         yield return ("NodeReport", Report(node, task, properties), m => m["facts"]!["mood"] = "good");
         yield return ("CertificateRenewalRequest", new CertificateRenewalRequest("PEM"), Nothing);
         yield return ("ResolvedImage", new ResolvedImage("sha256:aa", "it is slow"), Nothing);
         yield return ("SecretValue", new SecretValue([1, 2]), Nothing);
         yield return ("TaskStatusReport", Status(node, task, ids.CreateTaskId()), AddStates);
-        yield return ("WorkerHello", new WorkerHello(node, "n1", "192.0.2.1", 1, 2, properties) { ForeignRanges = ["172.17.0.0/16"] }, Nothing);
-        yield return ("WorkerMessage.Assignments", new ManagerToWorkerMessage(CreateAssignments(task, ids.CreateTaskId(), service)), AddWishes);
-        yield return ("WorkerMessage.Stream", new ManagerToWorkerMessage(Stream: Asked(task)), m => m["stream"]!["kind"] = "telepathy");
+        yield return (
+            "WorkerHello",
+            new WorkerHello(node, "n1", "192.0.2.1", 1, 2, properties) { ForeignRanges = ["172.17.0.0/16"] },
+            Nothing
+        );
+        yield return (
+            "WorkerMessage.Assignments",
+            new ManagerToWorkerMessage(CreateAssignments(task, ids.CreateTaskId(), service)),
+            AddWishes
+        );
+        yield return ("WorkerMessage.Stream", new ManagerToWorkerMessage(Stream: Asked(task)), m =>
+            m["stream"]!["kind"] = "telepathy"
+        );
     }
 
     private static void Nothing(JsonObject message)
@@ -71,7 +110,17 @@ internal static class WireSamples
     }
 
     private static NodeReport Report(NodeId node, TaskId task, ReportedNodeProperties properties) =>
-        new(node, properties, new NodeResourceUsage(0.25, 2L << 30) { DiskUsedBytes = 10L << 30, LoadOneMinute = 0.5, Io = new IoRates(1, 2, 3, 4) }, "it does not answer")
+        new(
+            node,
+            properties,
+            new NodeResourceUsage(0.25, 2L << 30)
+            {
+                DiskUsedBytes = 10L << 30,
+                LoadOneMinute = 0.5,
+                Io = new IoRates(1, 2, 3, 4),
+            },
+            "it does not answer"
+        )
         {
             Tasks = [new TaskCgroupUsage(task, 0.125, 5 << 20) { Io = new IoRates(5, 6, 7, 8) }],
             ForeignRanges = ["172.17.0.0/16"],
@@ -82,32 +131,40 @@ internal static class WireSamples
             HeldPorts = [new ConflictingPort("shop", "web", 80, "tcp", "process nginx (pid 812) on 0.0.0.0:80")],
         };
 
-    private static TaskStatusReport Status(NodeId node, TaskId first, TaskId second) => new(
-        node,
-        3,
-        [
-            new ReportedTaskStatus(first, new ObservedTaskStatus(TaskState.Running, Time, "Running.")
-            {
-                ContainerId = "c0ffee",
-                StartedAt = Time,
-                Addresses = [new TaskAddress("shop_default", "10.128.0.2")],
-                Health = TaskHealth.Healthy,
-                ImageIdentity = "busybox@sha256:aa",
-                EngineWarnings = ["Weight discarded."],
-            }),
-            new ReportedTaskStatus(second, new ObservedTaskStatus(TaskState.Failed, Time, "Exited with code 137.")
-            {
-                FinishedAt = Time,
-                PullingSince = Time,
-                ExitCode = 137,
-                OomKilled = true,
-                HealthOutput = "refused",
-                IsContainerGone = true,
-            }),
-        ])
-    {
-        RemovedVolumes = ["shop_old"],
-    };
+    private static TaskStatusReport Status(NodeId node, TaskId first, TaskId second) =>
+        new(
+            node,
+            3,
+            [
+                new ReportedTaskStatus(
+                    first,
+                    new ObservedTaskStatus(TaskState.Running, Time, "Running.")
+                    {
+                        ContainerId = "c0ffee",
+                        StartedAt = Time,
+                        Addresses = [new TaskAddress("shop_default", "10.128.0.2")],
+                        Health = TaskHealth.Healthy,
+                        ImageIdentity = "busybox@sha256:aa",
+                        EngineWarnings = ["Weight discarded."],
+                    }
+                ),
+                new ReportedTaskStatus(
+                    second,
+                    new ObservedTaskStatus(TaskState.Failed, Time, "Exited with code 137.")
+                    {
+                        FinishedAt = Time,
+                        PullingSince = Time,
+                        ExitCode = 137,
+                        OomKilled = true,
+                        HealthOutput = "refused",
+                        IsContainerGone = true,
+                    }
+                ),
+            ]
+        )
+        {
+            RemovedVolumes = ["shop_old"],
+        };
 
     private static Assignments CreateAssignments(TaskId first, TaskId second, ServiceId service)
     {
@@ -127,21 +184,64 @@ internal static class WireSamples
             17,
             IsFull: true,
             [
-                new AssignedTask(first, "shop", "web", service, 1, 2, "hash", "busybox@sha256:aa", container, DesiredTaskState.Running, TaskState.Assigned) { StopAfter = TimeSpan.FromMinutes(1) },
-                new AssignedTask(second, "shop", "web", service, 2, 2, "hash", "busybox@sha256:aa", container, DesiredTaskState.Shutdown, TaskState.Running),
+                new AssignedTask(
+                    first,
+                    "shop",
+                    "web",
+                    service,
+                    1,
+                    2,
+                    "hash",
+                    "busybox@sha256:aa",
+                    container,
+                    DesiredTaskState.Running,
+                    TaskState.Assigned
+                )
+                {
+                    StopAfter = TimeSpan.FromMinutes(1),
+                },
+                new AssignedTask(
+                    second,
+                    "shop",
+                    "web",
+                    service,
+                    2,
+                    2,
+                    "hash",
+                    "busybox@sha256:aa",
+                    container,
+                    DesiredTaskState.Shutdown,
+                    TaskState.Running
+                ),
             ],
-            [TaskId.Parse("aaaaaaaaaaaaaaaa")])
+            [TaskId.Parse("aaaaaaaaaaaaaaaa")]
+        )
         {
             Networks =
             [
-                new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [new ServiceNetworkEndpoints("shop", "web", ["www"], [new ReplicaAddress("1", "10.128.0.2")])])
+                new AssignedNetwork(
+                    new NetworkSpec("shop_default"),
+                    "shop",
+                    "10.128.0.0/25",
+                    [new ServiceNetworkEndpoints("shop", "web", ["www"], [new ReplicaAddress("1", "10.128.0.2")])]
+                )
                 {
                     Gateway = "10.128.0.1",
                     GoneServices = ["shop_old"],
                     Problem = "the range before was refused",
                 },
             ],
-            Routes = [new AssignedPortRoute("shop", "web", 8080, "tcp", "127.0.0.1", [new PortRouteBackend("10.128.0.2", 80)])],
+            Routes =
+            [
+                new AssignedPortRoute(
+                    "shop",
+                    "web",
+                    8080,
+                    "tcp",
+                    "127.0.0.1",
+                    [new PortRouteBackend("10.128.0.2", 80)]
+                ),
+            ],
             Volumes = [new VolumeSpec("shop_data")],
             VolumesToRemove = ["shop_old"],
             ImagesToKeep = ["busybox:1.36"],
@@ -150,15 +250,23 @@ internal static class WireSamples
     }
 
     private static IngressConfig CreateIngressConfig() =>
-        new([new IngressBackendService("shop", "web", [new IngressRoute(80) { Hosts = ["shop.test"], Paths = ["/api"] }], ["10.128.0.2"])]);
+        new([
+            new IngressBackendService(
+                "shop",
+                "web",
+                [new IngressRoute(80) { Hosts = ["shop.test"], Paths = ["/api"] }],
+                ["10.128.0.2"]
+            ),
+        ]);
 
-    private static WorkerStreamRequest Asked(TaskId task) => new("s1", WorkerStreamType.Logs, task)
-    {
-        Logs = new TaskLogOptions(Follow: true, Since: Time, Until: Time, Tail: 10),
-        Login = new RegistryLogin("registry.test", "ada", "secret", "token"),
-        Image = "busybox:1.36",
-        Volume = "shop_data",
-        IsForced = true,
-        IsMeasured = true,
-    };
+    private static WorkerStreamRequest Asked(TaskId task) =>
+        new("s1", WorkerStreamType.Logs, task)
+        {
+            Logs = new TaskLogOptions(Follow: true, Since: Time, Until: Time, Tail: 10),
+            Login = new RegistryLogin("registry.test", "ada", "secret", "token"),
+            Image = "busybox:1.36",
+            Volume = "shop_data",
+            IsForced = true,
+            IsMeasured = true,
+        };
 }

@@ -13,14 +13,19 @@ internal sealed class CaRotationMonitor(CommandContext context, CaItem begun)
 
     public IReadOnlyList<CaRotationPendingNode> Missing { get; private set; } = begun.Rotation?.Missing ?? [];
 
-    public static string FormatProgress(CaRotationItem rotation) => rotation.Missing.Count == 0
-        ? $"{rotation.Following} of {rotation.Following} nodes use the new CA"
-        : $"{rotation.Following} of {rotation.Following + rotation.Missing.Count} nodes use the new CA, not updated yet: {string.Join(", ", rotation.Missing.Select(n => n.Name))}";
+    public static string FormatProgress(CaRotationItem rotation) =>
+        rotation.Missing.Count == 0
+            ? $"{rotation.Following} of {rotation.Following} nodes use the new CA"
+            : $"{rotation.Following} of {rotation.Following + rotation.Missing.Count} nodes use the new CA, not updated yet: {string.Join(", ", rotation.Missing.Select(n => n.Name))}";
 
     /// <returns>The CA after the replacement has finished.</returns>
     public async Task<CaItem> RunAsync(CancellationToken ct)
     {
-        for (var ca = begun; ; ca = await context.Api.GetAsync(ApiPathBuilder.Build("ca"), ApiJsonContext.Default.CaItem, ct))
+        for (
+            var ca = begun;
+            ;
+            ca = await context.Api.GetAsync(ApiPathBuilder.Build("ca"), ApiJsonContext.Default.CaItem, ct)
+        )
         {
             if (ca.Rotation is not { } rotation)
                 return ca;

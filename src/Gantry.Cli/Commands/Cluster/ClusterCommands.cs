@@ -15,12 +15,23 @@ internal static class ClusterCommands
         new Command("cluster", "Manage cluster-wide settings").With(CreateInspect(shared), CreateUpdate(shared));
 
     private static Command CreateInspect(SharedArguments shared) =>
-        new Command("inspect", "Show the cluster settings and the usage of the address pool").With(shared.Common.Output, shared.Common.Format)
+        new Command("inspect", "Show the cluster settings and the usage of the address pool")
+            .With(shared.Common.Output, shared.Common.Format)
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
-                var cluster = await context.Api.GetAsync(ApiPathBuilder.Build("cluster"), ApiJsonContext.Default.ClusterItem, ct);
-                context.PrintDocument(format, cluster, cluster.Id, static () => ApiJsonContext.Default.ClusterItem, c => Print(context.Printer, c));
+                var cluster = await context.Api.GetAsync(
+                    ApiPathBuilder.Build("cluster"),
+                    ApiJsonContext.Default.ClusterItem,
+                    ct
+                );
+                context.PrintDocument(
+                    format,
+                    cluster,
+                    cluster.Id,
+                    static () => ApiJsonContext.Default.ClusterItem,
+                    c => Print(context.Printer, c)
+                );
                 return ExitCode.Ok;
             });
 
@@ -28,43 +39,80 @@ internal static class ClusterCommands
     {
         var strategy = new Option<string?>("--strategy")
         {
-            Description = "Scheduling strategy for services that do not set one: spread (evenly over the nodes), binpack (fill one node before the next), roundrobin (nodes in turn) or epvm (lowest combined cost of CPU and memory)",
+            Description =
+                "Scheduling strategy for services that do not set one: spread (evenly over the nodes), binpack (fill one node before the next), roundrobin (nodes in turn) or epvm (lowest combined cost of CPU and memory)",
             HelpName = "WHICH",
             CompletionSources = { "spread", "binpack", "roundrobin", "epvm" },
         };
         var addressPool = new Option<string?>("--address-pool")
         {
-            Description = "IPv4 address pool for container networks. Each node gets a /18 subnet from it. Existing networks keep their subnets",
+            Description =
+                "IPv4 address pool for container networks. Each node gets a /18 subnet from it. Existing networks keep their subnets",
             HelpName = "CIDR",
         };
-        var heartbeat = CreateDurationOption("--heartbeat", "Interval between worker heartbeats, 100ms to 1m (default 1s)");
-        var suspectAfter = CreateDurationOption("--suspect-after", "Stop sending new traffic to a node after this time without a heartbeat; at least two heartbeat intervals (default 3s)");
-        var downAfter = CreateDurationOption("--down-after", "Replace the tasks of a node after this time without a heartbeat (default 8s)");
-        var restartGrace = CreateDurationOption("--restart-grace", "Time for nodes to reconnect after a manager restart before their tasks are replaced (default 15s)");
+        var heartbeat = CreateDurationOption(
+            "--heartbeat",
+            "Interval between worker heartbeats, 100ms to 1m (default 1s)"
+        );
+        var suspectAfter = CreateDurationOption(
+            "--suspect-after",
+            "Stop sending new traffic to a node after this time without a heartbeat; at least two heartbeat intervals (default 3s)"
+        );
+        var downAfter = CreateDurationOption(
+            "--down-after",
+            "Replace the tasks of a node after this time without a heartbeat (default 8s)"
+        );
+        var restartGrace = CreateDurationOption(
+            "--restart-grace",
+            "Time for nodes to reconnect after a manager restart before their tasks are replaced (default 15s)"
+        );
         var rebalance = new Option<string?>("--rebalance")
         {
-            Description = "When to move running tasks to less busy nodes. manual (default): only with 'gantry rebalance'; auto: also automatically, a few at a time, while the cluster is stable",
+            Description =
+                "When to move running tasks to less busy nodes. manual (default): only with 'gantry rebalance'; auto: also automatically, a few at a time, while the cluster is stable",
             HelpName = "WHO",
             CompletionSources = { "auto", "manual" },
         };
         var mesh = new Option<string?>("--mesh")
         {
-            Description = "wireguard (default): encrypt traffic between containers on different nodes; off: do not encrypt it. Only use off if all nodes are in the same trusted network",
+            Description =
+                "wireguard (default): encrypt traffic between containers on different nodes; off: do not encrypt it. Only use off if all nodes are in the same trusted network",
             HelpName = "HOW",
             CompletionSources = { "wireguard", "off" },
         };
-        var lifetime = CreateDurationOption("--node-certificate-life", "Validity of new node certificates, 1h to 825d (default 90d). They are renewed after two thirds of this time");
+        var lifetime = CreateDurationOption(
+            "--node-certificate-life",
+            "Validity of new node certificates, 1h to 825d (default 90d). They are renewed after two thirds of this time"
+        );
         var imageRate = new Option<int?>("--image-rate")
         {
-            Description = "Limit the bandwidth of all image transfers between nodes together, in Mbit/s (default 0: no limit). Also applies to transfers in progress",
+            Description =
+                "Limit the bandwidth of all image transfers between nodes together, in Mbit/s (default 0: no limit). Also applies to transfers in progress",
             HelpName = "MBITS",
         };
         var nonRoot = new Option<bool?>("--run-as-non-root")
         {
-            Description = "Require the role operator or an allow rule to run containers and commands as root (default false). Deployers must set a numeric user and no-new-privileges",
+            Description =
+                "Require the role operator or an allow rule to run containers and commands as root (default false). Deployers must set a numeric user and no-new-privileges",
         };
-        return new Command("update", "Update cluster settings. Running tasks are not moved, except with --rebalance auto")
-            .With(strategy, addressPool, heartbeat, suspectAfter, downAfter, restartGrace, rebalance, mesh, lifetime, imageRate, nonRoot, shared.Common.DryRun)
+        return new Command(
+            "update",
+            "Update cluster settings. Running tasks are not moved, except with --rebalance auto"
+        )
+            .With(
+                strategy,
+                addressPool,
+                heartbeat,
+                suspectAfter,
+                downAfter,
+                restartGrace,
+                rebalance,
+                mesh,
+                lifetime,
+                imageRate,
+                nonRoot,
+                shared.Common.DryRun
+            )
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new ClusterUpdateRequest(
@@ -78,11 +126,25 @@ internal static class ClusterCommands
                     GetDuration(context, lifetime),
                     ParseMeshMode(context.Get(mesh)),
                     context.Get(imageRate),
-                    context.Get(nonRoot));
+                    context.Get(nonRoot)
+                );
                 if (request == new ClusterUpdateRequest())
-                    throw CliException.CreateUsageError("No changes given.", "Run gantry cluster update --help to see the options.");
-                Print(context.Printer, await context.Api.CallAsync(
-                    ApiRequest.Post(context.BuildChangePath("cluster", "update"), request, ApiJsonContext.Default.ClusterUpdateRequest), ApiJsonContext.Default.ClusterItem, ct));
+                    throw CliException.CreateUsageError(
+                        "No changes given.",
+                        "Run gantry cluster update --help to see the options."
+                    );
+                Print(
+                    context.Printer,
+                    await context.Api.CallAsync(
+                        ApiRequest.Post(
+                            context.BuildChangePath("cluster", "update"),
+                            request,
+                            ApiJsonContext.Default.ClusterUpdateRequest
+                        ),
+                        ApiJsonContext.Default.ClusterItem,
+                        ct
+                    )
+                );
                 return ExitCode.Ok;
             });
     }
@@ -96,26 +158,29 @@ internal static class ClusterCommands
             : throw CliException.CreateUsageError($"--strategy {text}: must be spread, binpack, roundrobin or epvm.");
     }
 
-    private static Option<string?> CreateDurationOption(string name, string description) => new(name) { Description = description, HelpName = "DURATION" };
+    private static Option<string?> CreateDurationOption(string name, string description) =>
+        new(name) { Description = description, HelpName = "DURATION" };
 
     private static TimeSpan? GetDuration(CommandContext context, Option<string?> option) =>
         context.Get(option) is { } text ? TimeOptionParser.Parse(option.Name, text) : null;
 
-    private static RebalanceMode? ParseRebalanceMode(string? text) => text switch
-    {
-        null => null,
-        "manual" => RebalanceMode.Manual,
-        "auto" => RebalanceMode.Auto,
-        _ => throw CliException.CreateUsageError($"--rebalance {text}: must be manual or auto."),
-    };
+    private static RebalanceMode? ParseRebalanceMode(string? text) =>
+        text switch
+        {
+            null => null,
+            "manual" => RebalanceMode.Manual,
+            "auto" => RebalanceMode.Auto,
+            _ => throw CliException.CreateUsageError($"--rebalance {text}: must be manual or auto."),
+        };
 
-    private static NodeTrafficEncryptionMode? ParseMeshMode(string? text) => text switch
-    {
-        null => null,
-        "wireguard" => NodeTrafficEncryptionMode.WireGuard,
-        "off" => NodeTrafficEncryptionMode.Off,
-        _ => throw CliException.CreateUsageError($"--mesh {text}: must be wireguard or off."),
-    };
+    private static NodeTrafficEncryptionMode? ParseMeshMode(string? text) =>
+        text switch
+        {
+            null => null,
+            "wireguard" => NodeTrafficEncryptionMode.WireGuard,
+            "off" => NodeTrafficEncryptionMode.Off,
+            _ => throw CliException.CreateUsageError($"--mesh {text}: must be wireguard or off."),
+        };
 
     private static void Print(Printer printer, ClusterItem cluster)
     {
@@ -126,7 +191,12 @@ internal static class ClusterCommands
         printer.WriteLine($"rebalance {cluster.Rebalance.ToString().ToLowerInvariant()}");
         printer.WriteLine($"mesh {cluster.Mesh.ToString().ToLowerInvariant()}");
         if (cluster.NodeCertificateLife > TimeSpan.Zero)
-            printer.WriteLine(string.Create(CultureInfo.InvariantCulture, $"node certificates valid for {cluster.NodeCertificateLife.TotalDays:0.##} days"));
+            printer.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"node certificates valid for {cluster.NodeCertificateLife.TotalDays:0.##} days"
+                )
+            );
         if (cluster.ImageRateMbits > 0)
             printer.WriteLine($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
         if (cluster.RunAsNonRoot)

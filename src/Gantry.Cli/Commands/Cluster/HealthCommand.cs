@@ -5,7 +5,9 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Cluster;
 
-/// <summary><c>gantry health</c>: exits with 0 if the server is healthy and 1 if not; for health checks of all kinds.</summary>
+/// <summary>
+/// <c>gantry health</c>: exits with 0 if the server is healthy and 1 if not; for health checks of all kinds.
+/// </summary>
 internal static class HealthCommand
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
@@ -21,7 +23,13 @@ internal static class HealthCommand
                 var report = await FetchAsync(context, ct);
                 if (!context.Get(context.Common.Silent))
                 {
-                    context.PrintDocument(format, report, report.Source, static () => CliJsonContext.Default.ServerHealthReport, r => context.Printer.WriteLine(FormatReport(r)));
+                    context.PrintDocument(
+                        format,
+                        report,
+                        report.Source,
+                        static () => CliJsonContext.Default.ServerHealthReport,
+                        r => context.Printer.WriteLine(FormatReport(r))
+                    );
                     if (format is OutputFormat.Table && report.Fix is { } fix)
                         context.Printer.WriteHint(fix);
                 }
@@ -30,7 +38,9 @@ internal static class HealthCommand
             });
 
     private static string FormatReport(ServerHealthReport report) =>
-        report.IsHealthy ? $"healthy: {report.Source}" : $"unhealthy: {TerminalTextSanitizer.Sanitize(report.Problem ?? "")}";
+        report.IsHealthy
+            ? $"healthy: {report.Source}"
+            : $"unhealthy: {TerminalTextSanitizer.Sanitize(report.Problem ?? "")}";
 
     private static async Task<ServerHealthReport> FetchAsync(CommandContext context, CancellationToken ct)
     {
@@ -38,9 +48,22 @@ internal static class HealthCommand
         try
         {
             var system = await TimeoutRunner.RunAsync(
-                RequestTimeout, context.Time, token => context.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, token), ct);
-            var problems = system.Checks.Where(c => c.Problem is not null).Select(c => $"{c.Name}: {c.Problem}").ToList();
-            return new ServerHealthReport(problems.Count == 0, source, problems.Count == 0 ? null : string.Join(" ", problems), problems.Count == 0 ? null : "Run gantry doctor for details and fixes.");
+                RequestTimeout,
+                context.Time,
+                token =>
+                    context.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, token),
+                ct
+            );
+            var problems = system
+                .Checks.Where(c => c.Problem is not null)
+                .Select(c => $"{c.Name}: {c.Problem}")
+                .ToList();
+            return new ServerHealthReport(
+                problems.Count == 0,
+                source,
+                problems.Count == 0 ? null : string.Join(" ", problems),
+                problems.Count == 0 ? null : "Run gantry doctor for details and fixes."
+            );
         }
         catch (CliException ex)
         {
@@ -48,7 +71,12 @@ internal static class HealthCommand
         }
         catch (TimeoutException)
         {
-            return new ServerHealthReport(false, source, $"{source} did not respond within {RequestTimeout.TotalSeconds:0} s.", "Check the connection with: gantry doctor");
+            return new ServerHealthReport(
+                false,
+                source,
+                $"{source} did not respond within {RequestTimeout.TotalSeconds:0} s.",
+                "Check the connection with: gantry doctor"
+            );
         }
     }
 }

@@ -10,16 +10,35 @@ internal static class RebalanceCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var moves = CreateNumberOption("--moves", "Maximum number of tasks to move at a time, including those already moving", RebalanceRequest.DefaultMoves);
-        var perService = CreateNumberOption("--per-service", "Maximum number of tasks to move per service", RebalanceRequest.DefaultPerService);
-        return new Command("rebalance", "Distribute running tasks more evenly over the nodes by moving a few of them. Tasks with data on their node are not moved")
-            .With(moves, perService, shared.Common.DryRun).WithListOptions(shared)
+        var moves = CreateNumberOption(
+            "--moves",
+            "Maximum number of tasks to move at a time, including those already moving",
+            RebalanceRequest.DefaultMoves
+        );
+        var perService = CreateNumberOption(
+            "--per-service",
+            "Maximum number of tasks to move per service",
+            RebalanceRequest.DefaultPerService
+        );
+        return new Command(
+            "rebalance",
+            "Distribute running tasks more evenly over the nodes by moving a few of them. Tasks with data on their node are not moved"
+        )
+            .With(moves, perService, shared.Common.DryRun)
+            .WithListOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {
                 var listPrinter = context.CreateListPrinter(TaskMoveTableDefinition.Create());
                 var request = new RebalanceRequest(context.Get(moves), context.Get(perService));
                 var list = await context.Api.CallAsync(
-                    ApiRequest.Post(context.BuildChangePath("rebalance"), request, ApiJsonContext.Default.RebalanceRequest), ApiJsonContext.Default.ListResponseRebalanceMove, ct);
+                    ApiRequest.Post(
+                        context.BuildChangePath("rebalance"),
+                        request,
+                        ApiJsonContext.Default.RebalanceRequest
+                    ),
+                    ApiJsonContext.Default.ListResponseRebalanceMove,
+                    ct
+                );
                 if (list.Items.Count == 0 && context.GetOutputFormat() is OutputFormat.Table)
                     context.Printer.WriteLine("The cluster is already balanced: no tasks need to be moved.");
                 else
@@ -29,5 +48,10 @@ internal static class RebalanceCommand
     }
 
     private static Option<int> CreateNumberOption(string name, string description, int fallback) =>
-        new(name) { Description = $"{description} (default {fallback})", HelpName = "N", DefaultValueFactory = _ => fallback };
+        new(name)
+        {
+            Description = $"{description} (default {fallback})",
+            HelpName = "N",
+            DefaultValueFactory = _ => fallback,
+        };
 }

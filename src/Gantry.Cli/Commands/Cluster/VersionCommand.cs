@@ -23,7 +23,13 @@ internal static class VersionCommand
                 var report = context.Get(clientOnly)
                     ? new VersionReport(ProductVersion.Text, null, null, null, null)
                     : await FetchAsync(context, ct);
-                context.PrintDocument(format, report, report.Client, static () => CliJsonContext.Default.VersionReport, r => Print(context.Printer, r));
+                context.PrintDocument(
+                    format,
+                    report,
+                    report.Client,
+                    static () => CliJsonContext.Default.VersionReport,
+                    r => Print(context.Printer, r)
+                );
                 return ExitCode.Ok;
             });
     }
@@ -34,9 +40,20 @@ internal static class VersionCommand
         try
         {
             address = context.Target.ToString();
-            var response = await TimeoutRunner.RunAsync(RequestTimeout, context.Time, token => context.Api.GetBytesAsync(ApiPathBuilder.Build("system"), token), ct);
+            var response = await TimeoutRunner.RunAsync(
+                RequestTimeout,
+                context.Time,
+                token => context.Api.GetBytesAsync(ApiPathBuilder.Build("system"), token),
+                ct
+            );
             return ReadJsonString(response.Span, "version"u8) is { } version
-                ? new VersionReport(ProductVersion.Text, version, ReadJsonString(response.Span, "engineVersion"u8), address, null)
+                ? new VersionReport(
+                    ProductVersion.Text,
+                    version,
+                    ReadJsonString(response.Span, "engineVersion"u8),
+                    address,
+                    null
+                )
                 : new VersionReport(ProductVersion.Text, null, null, address, NoServer);
         }
         catch (CliException ex)
@@ -60,7 +77,11 @@ internal static class VersionCommand
         var reader = new Utf8JsonReader(answer);
         while (reader.Read())
         {
-            if (reader is { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 } && reader.ValueTextEquals(member) && reader.Read())
+            if (
+                reader is { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 }
+                && reader.ValueTextEquals(member)
+                && reader.Read()
+            )
                 return reader.TokenType == JsonTokenType.String ? reader.GetString() : null;
         }
 

@@ -10,66 +10,107 @@ internal static class CliContextCommands
 {
     public static Command Create(SharedArguments shared)
     {
-        var command = new Command("context", "Manage contexts: saved connections to servers")
-            .With(CreateLs(shared), CreateUse(shared), CreateAdd(shared), CreateUpdate(shared), CreateRm(shared));
+        var command = new Command("context", "Manage contexts: saved connections to servers").With(
+            CreateLs(shared),
+            CreateUse(shared),
+            CreateAdd(shared),
+            CreateUpdate(shared),
+            CreateRm(shared)
+        );
         command.Aliases.Add("ctx");
         return command;
     }
 
     private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List contexts; * marks the current one").WithListOptions(shared, canTruncate: false).WithAction(shared, (context, _) =>
-        {
-            var contexts = GetContextFile(context).Load();
-            var items = contexts.Contexts.Select(c => new CliContextItem(
-                c.Name, c.Name == contexts.Current, c.Addresses, c.Token is not null, c.CertificateAuthority is not null));
-            context.CreateListPrinter(CliContextTableDefinition.Create()).Print(new ListResponse<CliContextItem>([.. items], ""));
-            return Task.FromResult(ExitCode.Ok);
-        });
+        return SharedArguments
+            .CreateListCommand("List contexts; * marks the current one")
+            .WithListOptions(shared, canTruncate: false)
+            .WithAction(shared, (context, _) =>
+            {
+                var contexts = GetContextFile(context).Load();
+                var items = contexts.Contexts.Select(c => new CliContextItem(
+                    c.Name,
+                    c.Name == contexts.Current,
+                    c.Addresses,
+                    c.Token is not null,
+                    c.CertificateAuthority is not null
+                ));
+                context
+                    .CreateListPrinter(CliContextTableDefinition.Create())
+                    .Print(new ListResponse<CliContextItem>([.. items], ""));
+                return Task.FromResult(ExitCode.Ok);
+            });
     }
 
     private static Command CreateUse(SharedArguments shared)
     {
         var name = shared.CreateContextArgument();
-        return new Command("use", "Set the current context").With(name).WithAction(shared, (context, _) =>
-        {
-            var file = GetContextFile(context);
-            var contexts = file.Load();
-            var requested = context.Get(name);
-            if (contexts.Find(requested) is null)
-                throw CreateNotFoundError(requested);
-            file.Save(contexts with { Current = requested });
-            context.Printer.WriteLine($"Switched to context {requested}.");
-            return Task.FromResult(ExitCode.Ok);
-        });
+        return new Command("use", "Set the current context")
+            .With(name)
+            .WithAction(shared, (context, _) =>
+            {
+                var file = GetContextFile(context);
+                var contexts = file.Load();
+                var requested = context.Get(name);
+                if (contexts.Find(requested) is null)
+                    throw CreateNotFoundError(requested);
+                file.Save(contexts with { Current = requested });
+                context.Printer.WriteLine($"Switched to context {requested}.");
+                return Task.FromResult(ExitCode.Ok);
+            });
     }
 
-    private static Command CreateAdd(SharedArguments shared) => CreateSaveCommand(
-        shared,
-        new Command("add", "Add a context") { Aliases = { "create" } },
-        new Argument<string>("NAME") { Description = "Name of the new context" },
-        (contexts, name) => contexts.Find(name) is null
-            ? new CliContextFileEntry(name, [], null, null)
-            : throw new CliException(ExitCode.Conflict, $"Context '{name}' already exists.", $"Change it with: gantry context update {name}"));
+    private static Command CreateAdd(SharedArguments shared) =>
+        CreateSaveCommand(
+            shared,
+            new Command("add", "Add a context") { Aliases = { "create" } },
+            new Argument<string>("NAME") { Description = "Name of the new context" },
+            (contexts, name) =>
+                contexts.Find(name) is null
+                    ? new CliContextFileEntry(name, [], null, null)
+                    : throw new CliException(
+                        ExitCode.Conflict,
+                        $"Context '{name}' already exists.",
+                        $"Change it with: gantry context update {name}"
+                    )
+        );
 
-    private static Command CreateUpdate(SharedArguments shared) => CreateSaveCommand(
-        shared,
-        new Command("update", "Change the addresses, token or CA of a context. What you leave out is kept"),
-        shared.CreateContextArgument(),
-        (contexts, name) => contexts.Find(name) ?? throw CreateNotFoundError(name));
+    private static Command CreateUpdate(SharedArguments shared) =>
+        CreateSaveCommand(
+            shared,
+            new Command("update", "Change the addresses, token or CA of a context. What you leave out is kept"),
+            shared.CreateContextArgument(),
+            (contexts, name) => contexts.Find(name) ?? throw CreateNotFoundError(name)
+        );
 
     /// <param name="getBase">Returns the context to which the options are applied.</param>
-    private static Command CreateSaveCommand(SharedArguments shared, Command command, Argument<string> name, Func<CliContextFileContent, string, CliContextFileEntry> getBase)
+    private static Command CreateSaveCommand(
+        SharedArguments shared,
+        Command command,
+        Argument<string> name,
+        Func<CliContextFileContent, string, CliContextFileEntry> getBase
+    )
     {
         var addresses = new Option<string[]>("--address")
         {
-            Description = "Server address: unix:///PATH or https://HOST[:PORT]; repeat for each server of the cluster. Same as --host",
+            Description =
+                "Server address: unix:///PATH or https://HOST[:PORT]; repeat for each server of the cluster. Same as --host",
             HelpName = "ADDRESS",
         };
-        var tokenFile = new Option<string?>("--token-file") { Description = "File with the API token; - reads it from standard input", HelpName = "FILE" };
-        var authority = new Option<string?>("--ca") { Description = "File with the cluster's CA certificate (PEM)", HelpName = "FILE" };
+        var tokenFile = new Option<string?>("--token-file")
+        {
+            Description = "File with the API token; - reads it from standard input",
+            HelpName = "FILE",
+        };
+        var authority = new Option<string?>("--ca")
+        {
+            Description = "File with the cluster's CA certificate (PEM)",
+            HelpName = "FILE",
+        };
         var use = new Option<bool>("--use") { Description = "Also make this the current context" };
-        return command.With(name, addresses, tokenFile, authority, use)
+        return command
+            .With(name, addresses, tokenFile, authority, use)
             .WithAction(shared, async (commandContext, ct) =>
             {
                 var file = GetContextFile(commandContext);
@@ -80,14 +121,27 @@ internal static class CliContextCommands
                 if (all.Count == 0)
                     all.AddRange(before.Addresses);
                 if (all.Count == 0)
-                    throw CliException.CreateUsageError("No address given.", "Use --address unix:///PATH or --address https://HOST.");
+                    throw CliException.CreateUsageError(
+                        "No address given.",
+                        "Use --address unix:///PATH or --address https://HOST."
+                    );
                 var context = new CliContextFileEntry(
                     commandContext.Get(name),
                     [.. all.Select(a => ApiAddress.Parse(a).ToString()!)],
-                    await ReadAsync(commandContext, commandContext.Get(tokenFile), ct) is { } token ? token.Trim() : before.Token,
-                    await ReadAsync(commandContext, commandContext.Get(authority), ct) ?? before.CertificateAuthority);
+                    await ReadAsync(commandContext, commandContext.Get(tokenFile), ct) is { } token
+                        ? token.Trim()
+                        : before.Token,
+                    await ReadAsync(commandContext, commandContext.Get(authority), ct) ?? before.CertificateAuthority
+                );
                 var contexts = file.Load().With(context);
-                file.Save(commandContext.Get(use) || contexts.Contexts.Count == 1 ? contexts with { Current = context.Name } : contexts);
+                file.Save(
+                    commandContext.Get(use) || contexts.Contexts.Count == 1
+                        ? contexts with
+                        {
+                            Current = context.Name,
+                        }
+                        : contexts
+                );
                 commandContext.Printer.WriteLine($"Context {context.Name} saved in {file.Path}.");
                 return ExitCode.Ok;
             });
@@ -116,7 +170,8 @@ internal static class CliContextCommands
         });
     }
 
-    private static CliContextFile GetContextFile(CommandContext context) => CliContextFile.FromEnvironment(context.Environment.Variable);
+    private static CliContextFile GetContextFile(CommandContext context) =>
+        CliContextFile.FromEnvironment(context.Environment.Variable);
 
     private static CliException CreateNotFoundError(string name) =>
         new(ExitCode.NotFound, $"Context '{name}' not found.", "List contexts with: gantry context ls");
@@ -133,7 +188,12 @@ internal static class CliContextCommands
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot read {path}: {ex.Message}", "Check that the path is a file and that you have permission to read it.", ex);
+            throw new CliException(
+                ExitCode.Error,
+                $"Cannot read {path}: {ex.Message}",
+                "Check that the path is a file and that you have permission to read it.",
+                ex
+            );
         }
     }
 }

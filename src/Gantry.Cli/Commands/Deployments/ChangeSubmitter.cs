@@ -18,12 +18,20 @@ internal sealed class ChangeSubmitter(CommandContext context)
         CheckOptions();
         if (!context.IsDryRun)
             return await FollowAsync(await SendAsync(call(null), ct), isDeploy: false, ct);
-        StackChangePlanFormatter.PrintAs(context, await context.Api.CallAsync(call(ApiPathBuilder.FormatFlag(true)), ApiJsonContext.Default.StackChangeResponse, ct));
+        StackChangePlanFormatter.PrintAs(
+            context,
+            await context.Api.CallAsync(
+                call(ApiPathBuilder.FormatFlag(true)),
+                ApiJsonContext.Default.StackChangeResponse,
+                ct
+            )
+        );
         return ExitCode.Ok;
     }
 
     /// <summary>Sends a deploy and follows its deployment.</summary>
-    public async Task<int> DeployAsync(ApiRequest deploy, CancellationToken ct) => await FollowAsync(await SendAsync(deploy, ct), isDeploy: true, ct);
+    public async Task<int> DeployAsync(ApiRequest deploy, CancellationToken ct) =>
+        await FollowAsync(await SendAsync(deploy, ct), isDeploy: true, ct);
 
     /// <exception cref="CliException">An option that is otherwise used only after the change is invalid.</exception>
     public void CheckOptions()
@@ -34,8 +42,17 @@ internal sealed class ChangeSubmitter(CommandContext context)
     }
 
     // The response's plan is only printed with -o. Without, the server need not simulate the change once more.
-    private Task<StackChangeResponse> SendAsync(ApiRequest change, CancellationToken ct) => context.Api.CallAsync(
-        context.IsGiven(context.Common.Output) ? change : change with { Headers = [.. change.Headers ?? [], ("Prefer", "return=minimal")] }, ApiJsonContext.Default.StackChangeResponse, ct);
+    private Task<StackChangeResponse> SendAsync(ApiRequest change, CancellationToken ct) =>
+        context.Api.CallAsync(
+            context.IsGiven(context.Common.Output)
+                ? change
+                : change with
+                {
+                    Headers = [.. change.Headers ?? [], ("Prefer", "return=minimal")],
+                },
+            ApiJsonContext.Default.StackChangeResponse,
+            ct
+        );
 
     /// <summary>With <c>-o</c> the response is printed like a plan, without any other text.</summary>
     private async Task<int> FollowAsync(StackChangeResponse response, bool isDeploy, CancellationToken ct)
@@ -58,7 +75,9 @@ internal sealed class ChangeSubmitter(CommandContext context)
         if (context.Get(context.Common.Detach))
         {
             if (!isSilent)
-                context.Printer.WriteLine($"Deployment {id.Value.Shown} of {response.Plan.Stack} started. Follow it with: gantry deployment watch {id.Value.Shown}");
+                context.Printer.WriteLine(
+                    $"Deployment {id.Value.Shown} of {response.Plan.Stack} started. Follow it with: gantry deployment watch {id.Value.Shown}"
+                );
             return ExitCode.Ok;
         }
 
@@ -68,18 +87,27 @@ internal sealed class ChangeSubmitter(CommandContext context)
     public async Task<int> FollowAsync(DeploymentId id, string stack, CancellationToken ct)
     {
         var timeout = context.Common.Timeout.GetTimeout(context);
-        using var timeoutCts = timeout is { } limit ? new CancellationTokenSource(limit, context.Time) : new CancellationTokenSource();
+        using var timeoutCts = timeout is { } limit
+            ? new CancellationTokenSource(limit, context.Time)
+            : new CancellationTokenSource();
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         var view = ProgressViewFactory.Create(context);
         Deployment? last = null;
         try
         {
-            last = await new DeploymentMonitor(context.Api, context.Time).RunAsync(id, view, seen => last = seen, linkedCts.Token);
+            last = await new DeploymentMonitor(context.Api, context.Time).RunAsync(
+                id,
+                view,
+                seen => last = seen,
+                linkedCts.Token
+            );
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
             view.Finish();
-            context.Printer.WriteNote($"The {GetNoun(last)} continues. Follow it with: gantry deployment watch {id.Value.Shown}");
+            context.Printer.WriteNote(
+                $"The {GetNoun(last)} continues. Follow it with: gantry deployment watch {id.Value.Shown}"
+            );
             return ExitCode.Interrupted;
         }
         catch (OperationCanceledException)
@@ -102,24 +130,29 @@ internal sealed class ChangeSubmitter(CommandContext context)
     {
         foreach (var warning in last?.EngineWarnings ?? [])
             context.Printer.WriteWarning(warning);
-        foreach (var service in last?.Services.Where(s => s is { State: DeploymentState.Succeeded, Blocked: not null }) ?? [])
+        foreach (
+            var service in last?.Services.Where(s => s is { State: DeploymentState.Succeeded, Blocked: not null }) ?? []
+        )
             context.Printer.WriteWarning($"{last!.Stack}_{service.Service}: {service.Blocked}");
     }
 
-    private int ToExitCode(Deployment deployment) => deployment.State switch
-    {
-        DeploymentState.Succeeded => ExitCode.Ok,
-        DeploymentState.Superseded => throw new CliException(
-            ExitCode.Conflict,
-            deployment.Reason ?? $"Superseded by a later deployment of {deployment.Stack}.",
-            $"List the deployments of the stack with: gantry deployment ls --filter stack={deployment.Stack}"),
-        DeploymentState.Failed => throw CreateFailureError(deployment),
-        DeploymentState.Running or DeploymentState.Unrecognized => throw new CliException(
-            ExitCode.Error,
-            $"The server closed the event stream of deployment {deployment.Id.Value.Shown} before the deployment finished.",
-            $"Follow the deployment again with: gantry deployment watch {deployment.Id.Value.Shown}"),
-        _ => throw new InvalidOperationException($"Unexpected deployment state: {deployment.State}."),
-    };
+    private int ToExitCode(Deployment deployment) =>
+        deployment.State switch
+        {
+            DeploymentState.Succeeded => ExitCode.Ok,
+            DeploymentState.Superseded => throw new CliException(
+                ExitCode.Conflict,
+                deployment.Reason ?? $"Superseded by a later deployment of {deployment.Stack}.",
+                $"List the deployments of the stack with: gantry deployment ls --filter stack={deployment.Stack}"
+            ),
+            DeploymentState.Failed => throw CreateFailureError(deployment),
+            DeploymentState.Running or DeploymentState.Unrecognized => throw new CliException(
+                ExitCode.Error,
+                $"The server closed the event stream of deployment {deployment.Id.Value.Shown} before the deployment finished.",
+                $"Follow the deployment again with: gantry deployment watch {deployment.Id.Value.Shown}"
+            ),
+            _ => throw new InvalidOperationException($"Unexpected deployment state: {deployment.State}."),
+        };
 
     // The reason is the last line: that is what the end of a pipeline's log shows.
     private CliException CreateFailureError(Deployment deployment)
@@ -131,18 +164,23 @@ internal sealed class ChangeSubmitter(CommandContext context)
         // The output is often more useful than the exit code, and the container may be gone when the user checks.
         if (deployment.Failures.FirstOrDefault(f => f.Output is not null) is { Output: { } output } failure)
         {
-            context.Printer.WriteNote($"Last output of {failure.Task}{(failure.Node is { } node ? $" on node {node}" : "")}:");
+            context.Printer.WriteNote(
+                $"Last output of {failure.Task}{(failure.Node is { } node ? $" on node {node}" : "")}:"
+            );
             foreach (var line in output.Split('\n'))
                 context.Printer.WriteNote($"  {line}");
         }
 
         PrintKeptChanges(deployment);
         if ((services.Find(s => IsCause(deployment, s)) ?? services.FirstOrDefault()) is { } cause)
-            context.Printer.WriteHint($"Run gantry explain {deployment.Stack}_{cause.Service} to see why, and gantry deployment inspect {deployment.Id.Value.Shown} for every failed task.");
+            context.Printer.WriteHint(
+                $"Run gantry explain {deployment.Stack}_{cause.Service} to see why, and gantry deployment inspect {deployment.Id.Value.Shown} for every failed task."
+            );
         var noun = DeploymentStateFormatter.GetNoun(deployment.Kind);
         return new CliException(
             ExitCode.DeploymentFailed,
-            $"{char.ToUpperInvariant(noun[0])}{noun[1..]} of {DeploymentStateFormatter.FormatSubject(deployment)} failed: {deployment.Reason ?? $"see 'gantry deployment inspect {deployment.Id.Value.Shown}'."}");
+            $"{char.ToUpperInvariant(noun[0])}{noun[1..]} of {DeploymentStateFormatter.FormatSubject(deployment)} failed: {deployment.Reason ?? $"see 'gantry deployment inspect {deployment.Id.Value.Shown}'."}"
+        );
     }
 
     private static bool IsCause(Deployment deployment, ServiceDeploymentProgress service) =>
@@ -157,31 +195,51 @@ internal sealed class ChangeSubmitter(CommandContext context)
     }
 
     private async Task<CliException> CreateTimeoutErrorAsync(
-        DeploymentId id, string stack, Deployment? last, TimeSpan limit, CancellationToken ct)
+        DeploymentId id,
+        string stack,
+        Deployment? last,
+        TimeSpan limit,
+        CancellationToken ct
+    )
     {
         var unplaced = await FetchUnplacedTasksAsync(stack, ct);
-        var waiting = unplaced.Count > 0
-            ? unplaced.Select(t => $"{t.Name}: {t.Observed.Message}")
-            : last?.Services.Where(s => s.Blocked is not null).Select(s => $"{stack}_{s.Service}: {s.Blocked}") ?? [];
+        var waiting =
+            unplaced.Count > 0
+                ? unplaced.Select(t => $"{t.Name}: {t.Observed.Message}")
+                : last?.Services.Where(s => s.Blocked is not null).Select(s => $"{stack}_{s.Service}: {s.Blocked}")
+                    ?? [];
         return new CliException(
             unplaced.Count > 0 ? ExitCode.PlacementBlocked : ExitCode.TimedOut,
             $"Timed out after {AgeFormatter.FormatShort(limit)}: the {GetNoun(last)} of {(last is null ? stack : DeploymentStateFormatter.FormatSubject(last))} has not finished yet. It continues in the background.",
-            $"Follow it with: gantry deployment watch {id.Value.Shown}")
+            $"Follow it with: gantry deployment watch {id.Value.Shown}"
+        )
         {
             Details = [.. waiting],
         };
     }
 
     // Null until the first event has arrived.
-    private static string GetNoun(Deployment? deployment) => DeploymentStateFormatter.GetNoun(deployment?.Kind ?? DeploymentTrigger.Deploy);
+    private static string GetNoun(Deployment? deployment) =>
+        DeploymentStateFormatter.GetNoun(deployment?.Kind ?? DeploymentTrigger.Deploy);
 
     private async Task<IReadOnlyList<TaskItem>> FetchUnplacedTasksAsync(string stack, CancellationToken ct)
     {
         try
         {
             var tasks = await context.Api.GetAsync(
-                ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("stack", stack)), ApiJsonContext.Default.ListResponseTaskItem, ct);
-            return [.. tasks.Items.Where(t => t.Observed.State == TaskState.Pending && t.Node is null && t.RestartsAt is null && t.Observed.Message is { Length: > 0 } and not TaskStatusMessages.NoNodeYet)];
+                ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("stack", stack)),
+                ApiJsonContext.Default.ListResponseTaskItem,
+                ct
+            );
+            return
+            [
+                .. tasks.Items.Where(t =>
+                    t.Observed.State == TaskState.Pending
+                    && t.Node is null
+                    && t.RestartsAt is null
+                    && t.Observed.Message is { Length: > 0 } and not TaskStatusMessages.NoNodeYet
+                ),
+            ];
         }
         catch (CliException)
         {

@@ -9,45 +9,89 @@ namespace Gantry.Cli.Commands.Deployments;
 internal static class DeploymentCommands
 {
     public static Command Create(SharedArguments shared) =>
-        new Command("deployment", "List and control deployments. Every change of a stack or service creates one, for example a deploy, update, scaling or restart").With(CreateLs(shared), CreateInspect(shared), CreateWatch(shared),
-            CreateAction(shared, "pause", "Pause a deployment, so that no more tasks are replaced", id => $"Paused. Resume it with: gantry deployment resume {id}"),
-            CreateAction(shared, "resume", "Resume a paused deployment", id => $"The deployment continues. Follow it with: gantry deployment watch {id}"),
-            CreateAction(shared, "promote", "Promote a canary: let the deployment continue with its next step", id => $"The deployment continues. Follow it with: gantry deployment watch {id}"),
-            CreateAction(shared, "abort", "Abort a deployment and restore the previous version", id => $"Restoring the previous version. Follow it with: gantry deployment watch {id}"));
+        new Command(
+            "deployment",
+            "List and control deployments. Every change of a stack or service creates one, for example a deploy, update, scaling or restart"
+        ).With(
+            CreateLs(shared),
+            CreateInspect(shared),
+            CreateWatch(shared),
+            CreateAction(shared, "pause", "Pause a deployment, so that no more tasks are replaced", id =>
+                $"Paused. Resume it with: gantry deployment resume {id}"
+            ),
+            CreateAction(shared, "resume", "Resume a paused deployment", id =>
+                $"The deployment continues. Follow it with: gantry deployment watch {id}"
+            ),
+            CreateAction(shared, "promote", "Promote a canary: let the deployment continue with its next step", id =>
+                $"The deployment continues. Follow it with: gantry deployment watch {id}"
+            ),
+            CreateAction(shared, "abort", "Abort a deployment and restore the previous version", id =>
+                $"Restoring the previous version. Follow it with: gantry deployment watch {id}"
+            )
+        );
 
     private static Command CreateLs(SharedArguments shared)
     {
         var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Only show deployments of this stack");
-        return SharedArguments.CreateListCommand("List deployments").With(stack).WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Build("deployments"), ("stack", context.Get(stack))),
-            DefineList,
-            ct));
+        return SharedArguments
+            .CreateListCommand("List deployments")
+            .With(stack)
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(
+                    ApiPathBuilder.With(ApiPathBuilder.Build("deployments"), ("stack", context.Get(stack))),
+                    DefineList,
+                    ct
+                )
+            );
     }
 
     private static ListCommandDefinition<Model.Deployments.Deployment> DefineList() =>
-        new(DeploymentTableDefinition.Create(), ApiJsonContext.Default.ListResponseDeployment, ApiJsonContext.Default.WatchEventDeployment);
+        new(
+            DeploymentTableDefinition.Create(),
+            ApiJsonContext.Default.ListResponseDeployment,
+            ApiJsonContext.Default.WatchEventDeployment
+        );
 
     private static Command CreateInspect(SharedArguments shared)
     {
         var deployments = SharedArguments.ToVariadic(shared.CreateDeploymentArgument());
-        return new Command("inspect", "Show details of one or more deployments").With(deployments).WithInspectOptions(shared)
-            .WithAction(shared, (context, ct) => context.InspectAsync(
-                "deployments",
-                context.Get(deployments),
-                DefineList,
-                ApiJsonContext.Default.Deployment,
-                ct));
+        return new Command("inspect", "Show details of one or more deployments")
+            .With(deployments)
+            .WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) =>
+                context.InspectAsync(
+                    "deployments",
+                    context.Get(deployments),
+                    DefineList,
+                    ApiJsonContext.Default.Deployment,
+                    ct
+                )
+            );
     }
 
-    private static Command CreateAction(SharedArguments shared, string verb, string description, Func<string, string> done)
+    private static Command CreateAction(
+        SharedArguments shared,
+        string verb,
+        string description,
+        Func<string, string> done
+    )
     {
         var deployment = shared.CreateDeploymentArgument();
-        return new Command(verb, description).With(deployment, shared.Common.DryRun)
+        return new Command(verb, description)
+            .With(deployment, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var path = ApiPathBuilder.With(ApiPathBuilder.Build("deployments", context.Get(deployment), verb), ("dryRun", ApiPathBuilder.FormatFlag(context.IsDryRun)));
+                var path = ApiPathBuilder.With(
+                    ApiPathBuilder.Build("deployments", context.Get(deployment), verb),
+                    ("dryRun", ApiPathBuilder.FormatFlag(context.IsDryRun))
+                );
                 var changed = await context.Api.CallAsync(ApiRequest.Post(path), ApiJsonContext.Default.Deployment, ct);
-                context.Printer.WriteLine(context.IsDryRun ? $"Would {verb} deployment {changed.Id.Value.Shown} of {changed.Stack}." : $"{changed.Stack}: {done(changed.Id.Value.Shown)}");
+                context.Printer.WriteLine(
+                    context.IsDryRun
+                        ? $"Would {verb} deployment {changed.Id.Value.Shown} of {changed.Stack}."
+                        : $"{changed.Stack}: {done(changed.Id.Value.Shown)}"
+                );
                 return ExitCode.Ok;
             });
     }
@@ -55,7 +99,10 @@ internal static class DeploymentCommands
     private static Command CreateWatch(SharedArguments shared)
     {
         var deployment = shared.CreateDeploymentArgument();
-        return new Command("watch", "Follow a deployment until it finishes, and exit with the same code as 'gantry deploy'")
+        return new Command(
+            "watch",
+            "Follow a deployment until it finishes, and exit with the same code as 'gantry deploy'"
+        )
             .With(deployment, shared.Common.Timeout.Option, shared.Common.Progress, shared.Common.Quiet)
             .WithAction(shared, async (context, ct) =>
             {

@@ -15,12 +15,19 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
 
     /// <param name="onSeen">Called with every state, so that a caller who cancels knows the last one.</param>
     /// <returns>The last state: finished, unless the server ended the stream early.</returns>
-    public async Task<Deployment> RunAsync(DeploymentId id, IProgressView view, Action<Deployment> onSeen, CancellationToken ct)
+    public async Task<Deployment> RunAsync(
+        DeploymentId id,
+        IProgressView view,
+        Action<Deployment> onSeen,
+        CancellationToken ct
+    )
     {
         Deployment? last = null;
         var path = ApiPathBuilder.Build("deployments", id.ToString());
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var events = new ServerSentEventReader(api, time).ReadAsync(path, reading.Token).GetAsyncEnumerator(reading.Token);
+        var events = new ServerSentEventReader(api, time)
+            .ReadAsync(path, reading.Token)
+            .GetAsyncEnumerator(reading.Token);
         var step = events.MoveNextAsync().AsTask();
         try
         {
@@ -43,7 +50,12 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
             await reading.CancelAsync();
 
             // The iterator cannot be disposed while it is still reading.
-            await step.ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+            await step.ContinueWith(
+                static _ => { },
+                CancellationToken.None,
+                TaskContinuationOptions.None,
+                TaskScheduler.Default
+            );
             await events.DisposeAsync();
         }
 
@@ -54,7 +66,9 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
     {
         try
         {
-            return type == "change" ? JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventDeployment)?.Item : null;
+            return type == "change"
+                ? JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventDeployment)?.Item
+                : null;
         }
         catch (JsonException ex)
         {

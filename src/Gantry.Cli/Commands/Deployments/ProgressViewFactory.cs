@@ -13,7 +13,8 @@ internal static class ProgressViewFactory
             form = "none";
         return form switch
         {
-            "auto" when context.Printer.IsTerminal && context.Environment.Variable("TERM") != "dumb" => new TerminalProgress(context.Printer),
+            "auto" when context.Printer.IsTerminal && context.Environment.Variable("TERM") != "dumb" =>
+                new TerminalProgress(context.Printer),
             "auto" or "plain" => new LineProgress(context.Printer),
             "json" => new JsonProgress(context.Printer),
             "none" or "quiet" => new SilentProgress(),

@@ -17,12 +17,28 @@ internal static class EventsCommand
 
     public static Command Create(SharedArguments shared)
     {
-        var since = new Option<string?>("--since") { Description = "Only show events since this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago", HelpName = "TIME" };
-        var until = new Option<string?>("--until") { Description = "Only show events before this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago", HelpName = "TIME" };
+        var since = new Option<string?>("--since")
+        {
+            Description =
+                "Only show events since this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago",
+            HelpName = "TIME",
+        };
+        var until = new Option<string?>("--until")
+        {
+            Description =
+                "Only show events before this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago",
+            HelpName = "TIME",
+        };
         var stack = shared.CreateStackFilter("Only show events of this stack");
-        var limit = new Option<int?>("--limit", "-n") { Description = "Only show the newest events, up to this number (default 100)", HelpName = "N" };
+        var limit = new Option<int?>("--limit", "-n")
+        {
+            Description = "Only show the newest events, up to this number (default 100)",
+            HelpName = "N",
+        };
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep running and show new events" };
-        return new Command("events", "Show cluster events") { Aliases = { "event" } }.With(since, until, stack, limit, follow, EventLogIntegrityCommand.Create(shared)).WithListOptions(shared, canWatch: true, filter: shared.Common.LongFilter)
+        return new Command("events", "Show cluster events") { Aliases = { "event" } }
+            .With(since, until, stack, limit, follow, EventLogIntegrityCommand.Create(shared))
+            .WithListOptions(shared, canWatch: true, filter: shared.Common.LongFilter)
             .WithAction(shared, (context, ct) =>
             {
                 var now = context.Time.GetUtcNow();
@@ -32,7 +48,8 @@ internal static class EventsCommand
                     ("until", TimeOptionParser.ParsePointInTime("--until", context.Get(until), now)),
                     ("stack", context.Get(stack)),
                     ("type", GetTypeFilter(context)),
-                    ("limit", GetLimit(context, context.Get(limit))));
+                    ("limit", GetLimit(context, context.Get(limit)))
+                );
                 return context.Get(follow) || context.Get(context.Common.Watch)
                     ? FollowAsync(context, path, context.Get(limit), ct)
                     : ListAsync(context, path, context.Get(limit), ct);
@@ -42,7 +59,15 @@ internal static class EventsCommand
     private static async Task<int> ListAsync(CommandContext context, string path, int? limit, CancellationToken ct)
     {
         if (context.Filters.Count == 0)
-            return await context.ListAsync(path, static () => new ListCommandDefinition<EventItem>(EventTableDefinition.Create(), ApiJsonContext.Default.ListResponseEventItem), ct);
+            return await context.ListAsync(
+                path,
+                static () =>
+                    new ListCommandDefinition<EventItem>(
+                        EventTableDefinition.Create(),
+                        ApiJsonContext.Default.ListResponseEventItem
+                    ),
+                ct
+            );
 
         var names = CreateNameResolver(context);
         var listPrinter = context.CreateListPrinter(EventTableDefinition.Create(names));
@@ -56,32 +81,49 @@ internal static class EventsCommand
     /// <summary>Joins the types with commas. The server matches them as prefixes.</summary>
     private static string? GetTypeFilter(CommandContext context)
     {
-        var types = context.Filters.Where(f => f.StartsWith(TypeFilter, StringComparison.Ordinal)).Select(f => f[TypeFilter.Length..]).ToList();
+        var types = context
+            .Filters.Where(f => f.StartsWith(TypeFilter, StringComparison.Ordinal))
+            .Select(f => f[TypeFilter.Length..])
+            .ToList();
         return types.Count == 0 || types.Contains("") ? null : string.Join(',', types);
     }
 
-    // The server cannot filter by other keys: request the maximum number of events, filter them here, and then apply the limit.
+    // The server cannot filter by other keys: request the maximum number of events, filter them here, and then apply
+    // the limit.
     private static string? GetLimit(CommandContext context, int? limit) =>
-        context.Filters.Any(f => !f.StartsWith(TypeFilter, StringComparison.Ordinal)) ? MaxBatchSize : limit?.ToString();
+        context.Filters.Any(f => !f.StartsWith(TypeFilter, StringComparison.Ordinal))
+            ? MaxBatchSize
+            : limit?.ToString();
 
     /// <returns>Null if no filter needs names, because fetching them takes two more calls.</returns>
     private static EventObjectNameResolver? CreateNameResolver(CommandContext context) =>
-        context.Filters.Any(f => f.StartsWith("node=", StringComparison.Ordinal) || f.StartsWith("task=", StringComparison.Ordinal))
+        context.Filters.Any(f =>
+            f.StartsWith("node=", StringComparison.Ordinal) || f.StartsWith("task=", StringComparison.Ordinal)
+        )
             ? new EventObjectNameResolver(context.Api)
             : null;
 
-    private static ListResponse<EventItem> TakeNewest(ListPrinter<EventItem> listPrinter, ListResponse<EventItem> list, int? limit) =>
-        list with { Items = [.. list.Items.Where(listPrinter.IsVisible).TakeLast(limit ?? DefaultLimit)] };
+    private static ListResponse<EventItem> TakeNewest(
+        ListPrinter<EventItem> listPrinter,
+        ListResponse<EventItem> list,
+        int? limit
+    ) => list with { Items = [.. list.Items.Where(listPrinter.IsVisible).TakeLast(limit ?? DefaultLimit)] };
 
     // Events are only ever added, so print one row each, on a terminal too.
     private static async Task<int> FollowAsync(CommandContext context, string path, int? limit, CancellationToken ct)
     {
         var names = CreateNameResolver(context);
-        var listPrinter = context.CreateListPrinter(EventTableDefinition.Create(names), new OutputFormat.Table(IsWide: false));
+        var listPrinter = context.CreateListPrinter(
+            EventTableDefinition.Create(names),
+            new OutputFormat.Table(IsWide: false)
+        );
         var isJson = context.GetOutputFormat() is OutputFormat.Json;
         await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(path, ct))
         {
-            if (item.EventType == "list" && JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.ListResponseEventItem) is { } all)
+            if (
+                item.EventType == "list"
+                && JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.ListResponseEventItem) is { } all
+            )
             {
                 if (names is not null)
                     await names.LoadNamesAsync(all.Items, ct);
@@ -91,8 +133,10 @@ internal static class EventsCommand
                 else
                     list.Items.ToList().ForEach(e => PrintJson(context, e));
             }
-            else if (item.EventType == "change" &&
-                JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.WatchEventEventItem)?.Item is { } added)
+            else if (
+                item.EventType == "change"
+                && JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.WatchEventEventItem)?.Item is { } added
+            )
             {
                 if (names is not null)
                     await names.LoadNamesAsync([added], ct);

@@ -8,47 +8,86 @@ namespace Gantry.Cli.Commands.Images;
 /// <summary><c>gantry image …</c></summary>
 internal static class ImageCommands
 {
-    public static Command Create(SharedArguments shared) => new Command("image", "Manage images").With(CreateLs(shared), CreatePush(shared), ImagePruneCommand.Create(shared));
+    public static Command Create(SharedArguments shared) =>
+        new Command("image", "Manage images").With(
+            CreateLs(shared),
+            CreatePush(shared),
+            ImagePruneCommand.Create(shared)
+        );
 
-    private static ListCommandDefinition<ImageItem> DefineList() => new(
-        new TableDefinition<ImageItem>(
-            ApiJsonContext.Default.ImageItem,
-            image => image.Identity ?? image.Reference,
-            image => image.Reference,
-            [
-                new("IMAGE", (image, _) => image.Reference),
-                new("DIGEST", (image, _) => image.Identity ?? ""),
-                new("SIZE", (image, _) => image.Bytes == 0 ? "-" : ByteSizeFormatter.Format(image.Bytes)),
-                new("NODES", (image, _) => string.Join(", ", image.Nodes)),
-                new("USED BY", (image, _) => string.Join(", ", image.UsedBy)),
-            ],
-            new Dictionary<string, FilterKeyDefinition<ImageItem>>
-            {
-                ["reference"] = new(image => [image.Reference]),
-                ["node"] = new(image => image.Nodes),
-            }),
-        ApiJsonContext.Default.ListResponseImageItem,
-        ApiJsonContext.Default.WatchEventImageItem);
+    private static ListCommandDefinition<ImageItem> DefineList() =>
+        new(
+            new TableDefinition<ImageItem>(
+                ApiJsonContext.Default.ImageItem,
+                image => image.Identity ?? image.Reference,
+                image => image.Reference,
+                [
+                    new("IMAGE", (image, _) => image.Reference),
+                    new("DIGEST", (image, _) => image.Identity ?? ""),
+                    new("SIZE", (image, _) => image.Bytes == 0 ? "-" : ByteSizeFormatter.Format(image.Bytes)),
+                    new("NODES", (image, _) => string.Join(", ", image.Nodes)),
+                    new("USED BY", (image, _) => string.Join(", ", image.UsedBy)),
+                ],
+                new Dictionary<string, FilterKeyDefinition<ImageItem>>
+                {
+                    ["reference"] = new(image => [image.Reference]),
+                    ["node"] = new(image => image.Nodes),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseImageItem,
+            ApiJsonContext.Default.WatchEventImageItem
+        );
 
     private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List the images on the nodes").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("images"), DefineList, ct));
+        return SharedArguments
+            .CreateListCommand("List the images on the nodes")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("images"), DefineList, ct));
     }
 
     private static Command CreatePush(SharedArguments shared)
     {
-        var images = new Argument<string[]>("IMAGE") { Description = "Name or ID of an image in Docker on this machine", Arity = ArgumentArity.OneOrMore };
-        var node = shared.CreateNodeFilter("Node that receives the images (default: the one with the most free disk space)");
-        return new Command("push", "Send images from this machine to a node, without a registry. Other nodes copy them from that node when they need them").With(images, node, shared.Common.Quiet)
-            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(images), async name =>
-            {
-                if (await LocalImageUploader.FindAsync([name], ct) is not [var image, ..])
-                    throw new CliException(ExitCode.NotFound, $"Image '{name}' not found in Docker on this machine.", "List the local images with 'docker image ls'.");
-                var result = await new LocalImageUploader(context.Api).PushAsync(image, Model.Services.ImageReferenceParser.IsId(name) ? null : name, context.Get(node), ct);
-                if (result.Warning is { } warning)
-                    context.Printer.WriteWarning(warning);
-                context.Printer.WriteLine(context.IsQuiet ? result.Id : $"{(result.Warning is null ? name : result.Id)} is now on node {result.Node}.");
-                return ExitCode.Ok;
-            }, ct));
+        var images = new Argument<string[]>("IMAGE")
+        {
+            Description = "Name or ID of an image in Docker on this machine",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var node = shared.CreateNodeFilter(
+            "Node that receives the images (default: the one with the most free disk space)"
+        );
+        return new Command(
+            "push",
+            "Send images from this machine to a node, without a registry. Other nodes copy them from that node when they need them"
+        )
+            .With(images, node, shared.Common.Quiet)
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
+                    context,
+                    context.Get(images),
+                    async name =>
+                    {
+                        if (await LocalImageUploader.FindAsync([name], ct) is not [var image, ..])
+                            throw new CliException(
+                                ExitCode.NotFound,
+                                $"Image '{name}' not found in Docker on this machine.",
+                                "List the local images with 'docker image ls'."
+                            );
+                        var result = await new LocalImageUploader(context.Api).PushAsync(
+                            image,
+                            Model.Services.ImageReferenceParser.IsId(name) ? null : name,
+                            context.Get(node),
+                            ct
+                        );
+                        if (result.Warning is { } warning)
+                            context.Printer.WriteWarning(warning);
+                        context.Printer.WriteLine(
+                            context.IsQuiet
+                                ? result.Id
+                                : $"{(result.Warning is null ? name : result.Id)} is now on node {result.Node}."
+                        );
+                        return ExitCode.Ok;
+                    },
+                    ct
+                ));
     }
 }

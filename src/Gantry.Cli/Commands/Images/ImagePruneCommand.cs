@@ -20,7 +20,10 @@ internal static class ImagePruneCommand
             return Print(context, preview, "Would remove");
 
         var question = $"Remove {string.Join("; ", preview.Items.Select(Format))}?";
-        if (!context.Get(context.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct))
+        if (
+            !context.Get(context.Common.Yes)
+            && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct)
+        )
             return ExitCode.Error;
         return Print(context, await PruneAsync(context, isDryRun: false, ct), "Removed");
     }
@@ -30,17 +33,29 @@ internal static class ImagePruneCommand
         foreach (var image in response.Items)
             context.Printer.WriteLine($"{verb} {Format(image)}.");
         if (response.Items.Count == 0)
-            context.Printer.WriteNote("Nothing to remove: every image is in use, kept for a rollback, or was not put there by Gantry.");
+            context.Printer.WriteNote(
+                "Nothing to remove: every image is in use, kept for a rollback, or was not put there by Gantry."
+            );
         if (response.Missing.Count > 0)
-            context.Printer.WriteWarning($"No response from {string.Join(", ", response.Missing)}: images on these nodes are not included.");
+            context.Printer.WriteWarning(
+                $"No response from {string.Join(", ", response.Missing)}: images on these nodes are not included."
+            );
         return ExitCode.Ok;
     }
 
-    private static string Format(PrunedImage image) => $"{image.Name} ({ByteSizeFormatter.Format(image.Bytes)}) from {image.Node}";
+    private static string Format(PrunedImage image) =>
+        $"{image.Name} ({ByteSizeFormatter.Format(image.Bytes)}) from {image.Node}";
 
     private static Task<ImagePruneResponse> PruneAsync(CommandContext context, bool isDryRun, CancellationToken ct) =>
         context.Api.CallAsync(
-            new ApiRequest("POST", ApiPathBuilder.With(ApiPathBuilder.Build("images", "prune"), ("dryRun", ApiPathBuilder.FormatFlag(isDryRun)))),
+            new ApiRequest(
+                "POST",
+                ApiPathBuilder.With(
+                    ApiPathBuilder.Build("images", "prune"),
+                    ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
+                )
+            ),
             ApiJsonContext.Default.ImagePruneResponse,
-            ct);
+            ct
+        );
 }

@@ -9,76 +9,163 @@ namespace Gantry.Cli.Commands.Ingress;
 internal static class CertificateCommands
 {
     public static Command Create(SharedArguments shared) =>
-        new Command("certificate", "Manage the TLS certificates of the ingress").With(CreateStore(shared, isNew: true), CreateStore(shared, isNew: false), CreateLs(shared, "ls"), CreateInspect(shared), CreateRm(shared));
+        new Command("certificate", "Manage the TLS certificates of the ingress").With(
+            CreateStore(shared, isNew: true),
+            CreateStore(shared, isNew: false),
+            CreateLs(shared, "ls"),
+            CreateInspect(shared),
+            CreateRm(shared)
+        );
 
     /// <param name="name">The same list is also <c>gantry ingress certs</c>.</param>
     public static Command CreateLs(SharedArguments shared, string name)
     {
         const string Description = "List certificates with their expiry dates and problems";
-        return (name == "ls" ? SharedArguments.CreateListCommand(Description) : new Command(name, Description)).WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("certificates"), DefineList, ct));
+        return (name == "ls" ? SharedArguments.CreateListCommand(Description) : new Command(name, Description))
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(ApiPathBuilder.Build("certificates"), DefineList, ct)
+            );
     }
 
     private static Command CreateStore(SharedArguments shared, bool isNew)
     {
         var name = shared.CreateCertificateArgument();
-        var chain = new Option<string>("--cert") { Description = "PEM file with the certificate, followed by its intermediate certificates", HelpName = "FILE", Required = true };
-        var key = new Option<string>("--key") { Description = "PEM file with the private key", HelpName = "FILE", Required = true };
-        var command = isNew
-            ? new Command("create", "Store a TLS certificate for the ingress. Compose files refer to it with 'tls: NAME'")
-            : new Command("update", "Replace a stored TLS certificate, for example after its renewal");
-        return command.With(name, chain, key, shared.Common.DryRun).WithAction(shared, async (context, ct) =>
+        var chain = new Option<string>("--cert")
         {
-            var request = new PutCertificateRequest(await ReadAsync("certificate", chain), await ReadAsync("key", key));
-            var item = await context.Api.CallAsync(
-                ApiRequest.Put(context.BuildChangePath("certificates", context.Get(name)), request, ApiJsonContext.Default.PutCertificateRequest).Expect(isNew), ApiJsonContext.Default.IngressCertificateItem, ct);
-            context.Printer.WriteLine($"{item.Name} {(context.IsDryRun ? "would be" : "is")} stored for {(item.Hosts.Count == 0 ? "no host name" : string.Join(", ", (IEnumerable<string?>)item.Hosts))}, valid until {item.ValidUntil:yyyy-MM-dd}.");
-            return ExitCode.Ok;
+            Description = "PEM file with the certificate, followed by its intermediate certificates",
+            HelpName = "FILE",
+            Required = true,
+        };
+        var key = new Option<string>("--key")
+        {
+            Description = "PEM file with the private key",
+            HelpName = "FILE",
+            Required = true,
+        };
+        var command = isNew
+            ? new Command(
+                "create",
+                "Store a TLS certificate for the ingress. Compose files refer to it with 'tls: NAME'"
+            )
+            : new Command("update", "Replace a stored TLS certificate, for example after its renewal");
+        return command
+            .With(name, chain, key, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var request = new PutCertificateRequest(
+                    await ReadAsync("certificate", chain),
+                    await ReadAsync("key", key)
+                );
+                var item = await context.Api.CallAsync(
+                    ApiRequest
+                        .Put(
+                            context.BuildChangePath("certificates", context.Get(name)),
+                            request,
+                            ApiJsonContext.Default.PutCertificateRequest
+                        )
+                        .Expect(isNew),
+                    ApiJsonContext.Default.IngressCertificateItem,
+                    ct
+                );
+                context.Printer.WriteLine(
+                    $"{item.Name} {(context.IsDryRun ? "would be" : "is")} stored for {(item.Hosts.Count == 0 ? "no host name" : string.Join(", ", (IEnumerable<string?>)item.Hosts))}, valid until {item.ValidUntil:yyyy-MM-dd}."
+                );
+                return ExitCode.Ok;
 
-            async Task<string> ReadAsync(string description, Option<string> file) => System.Text.Encoding.UTF8.GetString(
-                await ComposeProjectFileReader.ReadBytesAsync(description, context.Get(file)!, Path.GetFullPath(context.Get(file)!, context.Environment.WorkingDirectory), ct));
-        });
+                async Task<string> ReadAsync(string description, Option<string> file) =>
+                    System.Text.Encoding.UTF8.GetString(
+                        await ComposeProjectFileReader.ReadBytesAsync(
+                            description,
+                            context.Get(file)!,
+                            Path.GetFullPath(context.Get(file)!, context.Environment.WorkingDirectory),
+                            ct
+                        )
+                    );
+            });
     }
 
     private static Command CreateInspect(SharedArguments shared)
     {
         var names = SharedArguments.ToVariadic(shared.CreateCertificateArgument());
-        var pem = new Option<bool>("--pem") { Description = "Only print the certificate and its intermediate certificates, in PEM format" };
-        return new Command("inspect", "Show details of one or more certificates, without their private keys").With(names, pem).WithInspectOptions(shared)
+        var pem = new Option<bool>("--pem")
+        {
+            Description = "Only print the certificate and its intermediate certificates, in PEM format",
+        };
+        return new Command("inspect", "Show details of one or more certificates, without their private keys")
+            .With(names, pem)
+            .WithInspectOptions(shared)
             .WithAction(shared, (context, ct) => context.Get(pem)
-                ? PerObjectCommandRunner.RunAsync(context, context.Get(names), async name =>
-                {
-                    context.Printer.WriteLine((await context.Api.GetAsync(ApiPathBuilder.Build("certificates", name), ApiJsonContext.Default.IngressCertificateItem, ct)).Chain.TrimEnd());
-                    return ExitCode.Ok;
-                }, ct)
-                : context.InspectAsync("certificates", context.Get(names), DefineList, ApiJsonContext.Default.IngressCertificateItem, ct));
+                    ? PerObjectCommandRunner.RunAsync(
+                        context,
+                        context.Get(names),
+                        async name =>
+                        {
+                            context.Printer.WriteLine(
+                                (
+                                    await context.Api.GetAsync(
+                                        ApiPathBuilder.Build("certificates", name),
+                                        ApiJsonContext.Default.IngressCertificateItem,
+                                        ct
+                                    )
+                                ).Chain.TrimEnd()
+                            );
+                            return ExitCode.Ok;
+                        },
+                        ct
+                    )
+                    : context.InspectAsync(
+                        "certificates",
+                        context.Get(names),
+                        DefineList,
+                        ApiJsonContext.Default.IngressCertificateItem,
+                        ct
+                    ));
     }
 
     private static Command CreateRm(SharedArguments shared)
     {
         var names = SharedArguments.ToVariadic(shared.CreateCertificateArgument());
-        return new Command("rm", "Remove one or more certificates. They must not be used by any route").With(names, shared.Common.DryRun)
-            .WithAction(shared, (context, ct) => PerObjectCommandRunner.DeleteAsync(context, "certificates", context.Get(names), name => $"Would remove {name}.", ct));
+        return new Command("rm", "Remove one or more certificates. They must not be used by any route")
+            .With(names, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) =>
+                PerObjectCommandRunner.DeleteAsync(
+                    context,
+                    "certificates",
+                    context.Get(names),
+                    name => $"Would remove {name}.",
+                    ct
+                )
+            );
     }
 
-    private static ListCommandDefinition<IngressCertificateItem> DefineList() => new(
-        new TableDefinition<IngressCertificateItem>(
-            ApiJsonContext.Default.IngressCertificateItem,
-            certificate => certificate.Name,
-            certificate => certificate.Name,
-            [
-                new("NAME", (certificate, _) => certificate.Name),
-                new("SOURCE", (certificate, _) => $"{certificate.Source}".ToLowerInvariant()),
-                new("HOSTS", (certificate, cell) => cell.Truncate(string.Join(", ", certificate.Hosts), 60)),
-                new("VALID UNTIL", (certificate, _) => certificate.ValidUntil is { } until ? $"{until:yyyy-MM-dd}" : ""),
-                new("RETRY", (certificate, cell) => certificate.RetryAt is { } timestamp && timestamp > cell.Now ? $"in {AgeFormatter.Format(timestamp - cell.Now)}".ToLowerInvariant() : ""),
-                new("PROBLEM", (certificate, cell) => cell.Truncate(certificate.Problem ?? "", 100)),
-            ],
-            new Dictionary<string, FilterKeyDefinition<IngressCertificateItem>>
-            {
-                ["name"] = new(certificate => [certificate.Name]),
-                ["host"] = new(certificate => certificate.Hosts),
-            }),
-        ApiJsonContext.Default.ListResponseIngressCertificateItem,
-        ApiJsonContext.Default.WatchEventIngressCertificateItem);
+    private static ListCommandDefinition<IngressCertificateItem> DefineList() =>
+        new(
+            new TableDefinition<IngressCertificateItem>(
+                ApiJsonContext.Default.IngressCertificateItem,
+                certificate => certificate.Name,
+                certificate => certificate.Name,
+                [
+                    new("NAME", (certificate, _) => certificate.Name),
+                    new("SOURCE", (certificate, _) => $"{certificate.Source}".ToLowerInvariant()),
+                    new("HOSTS", (certificate, cell) => cell.Truncate(string.Join(", ", certificate.Hosts), 60)),
+                    new("VALID UNTIL", (certificate, _) =>
+                        certificate.ValidUntil is { } until ? $"{until:yyyy-MM-dd}" : ""
+                    ),
+                    new("RETRY", (certificate, cell) =>
+                        certificate.RetryAt is { } timestamp && timestamp > cell.Now
+                            ? $"in {AgeFormatter.Format(timestamp - cell.Now)}".ToLowerInvariant()
+                            : ""
+                    ),
+                    new("PROBLEM", (certificate, cell) => cell.Truncate(certificate.Problem ?? "", 100)),
+                ],
+                new Dictionary<string, FilterKeyDefinition<IngressCertificateItem>>
+                {
+                    ["name"] = new(certificate => [certificate.Name]),
+                    ["host"] = new(certificate => certificate.Hosts),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseIngressCertificateItem,
+            ApiJsonContext.Default.WatchEventIngressCertificateItem
+        );
 }

@@ -8,65 +8,132 @@ namespace Gantry.Cli.Commands.Ingress;
 /// <summary><c>gantry ingress …</c></summary>
 internal static class IngressCommands
 {
-    public static Command Create(SharedArguments shared) => new Command("ingress", "Manage the ingress, which routes external HTTP requests to services").With(
-        CreateLs(shared),
-        CreateRoutes(shared),
-        CertificateCommands.CreateLs(shared, "certs"),
-        CreatePause(shared, "pause", "Pause the ingress of one or more services, for example during a migration. Requests wait up to 30 s for 'resume', then fail with status 503"),
-        CreatePause(shared, "resume", "Forward requests to one or more services again, after 'gantry ingress pause'"),
-        new Command("export", "Export the routes for another reverse proxy").With(CreateCaddyfile(shared)));
+    public static Command Create(SharedArguments shared) =>
+        new Command("ingress", "Manage the ingress, which routes external HTTP requests to services").With(
+            CreateLs(shared),
+            CreateRoutes(shared),
+            CertificateCommands.CreateLs(shared, "certs"),
+            CreatePause(
+                shared,
+                "pause",
+                "Pause the ingress of one or more services, for example during a migration. Requests wait up to 30 s for 'resume', then fail with status 503"
+            ),
+            CreatePause(
+                shared,
+                "resume",
+                "Forward requests to one or more services again, after 'gantry ingress pause'"
+            ),
+            new Command("export", "Export the routes for another reverse proxy").With(CreateCaddyfile(shared))
+        );
 
     private static Command CreateLs(SharedArguments shared) =>
-        SharedArguments.CreateListCommand("Show the status of the ingress proxy on each node").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
-            ApiPathBuilder.Build("nodes"), static () => new ListCommandDefinition<NodeItem>(DefineNodeTable(), ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem), ct));
+        SharedArguments
+            .CreateListCommand("Show the status of the ingress proxy on each node")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(
+                    ApiPathBuilder.Build("nodes"),
+                    static () =>
+                        new ListCommandDefinition<NodeItem>(
+                            DefineNodeTable(),
+                            ApiJsonContext.Default.ListResponseNodeItem,
+                            ApiJsonContext.Default.WatchEventNodeItem
+                        ),
+                    ct
+                )
+            );
 
-    private static TableDefinition<NodeItem> DefineNodeTable() => new(
-        ApiJsonContext.Default.NodeItem,
-        node => node.Id.ToString(),
-        node => node.Name,
-        [
-            new("NODE", (node, _) => node.Name),
-            new("ADDRESS", (node, _) => node.Address),
-            new("INGRESS", (node, cell) => node.Labels.GetValueOrDefault("gantry.ingress") == "false" ? "off" : node.IngressProblem is { } problem ? cell.Truncate(problem, 100) : "ready"),
-        ],
-        new Dictionary<string, FilterKeyDefinition<NodeItem>> { ["node"] = new(node => [node.Name]) });
+    private static TableDefinition<NodeItem> DefineNodeTable() =>
+        new(
+            ApiJsonContext.Default.NodeItem,
+            node => node.Id.ToString(),
+            node => node.Name,
+            [
+                new("NODE", (node, _) => node.Name),
+                new("ADDRESS", (node, _) => node.Address),
+                new("INGRESS", (node, cell) => node.Labels.GetValueOrDefault("gantry.ingress") == "false" ? "off"
+                    : node.IngressProblem is { } problem ? cell.Truncate(problem, 100)
+                    : "ready"),
+            ],
+            new Dictionary<string, FilterKeyDefinition<NodeItem>> { ["node"] = new(node => [node.Name]) }
+        );
 
     private static Command CreateRoutes(SharedArguments shared) =>
-        new Command("routes", "List the hosts and paths of the ingress, with the services that receive their requests").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("ingress-routes"), DefineRouteList, ct));
+        new Command("routes", "List the hosts and paths of the ingress, with the services that receive their requests")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(ApiPathBuilder.Build("ingress-routes"), DefineRouteList, ct)
+            );
 
-    private static ListCommandDefinition<IngressRouteItem> DefineRouteList() => new(
-        new TableDefinition<IngressRouteItem>(
-            ApiJsonContext.Default.IngressRouteItem,
-            route => route.Route,
-            route => route.Route,
-            [
-                new("ROUTE", (route, _) => route.Route),
-                new("SERVICE", (route, _) => route.Service),
-                new("PORT", (route, _) => $"{route.Options.Port}"),
-                new("TLS", (route, _) => route.Options.Tls ?? ""),
-                new("READY", (route, _) => $"{route.Backends.Count}"),
-                new("STATE", (route, _) => route.IsPaused ? "paused" : route.Options.Maintenance is not null ? "maintenance" : route.Backends.Count == 0 ? "no ready task" : "answering"),
-            ],
-            new Dictionary<string, FilterKeyDefinition<IngressRouteItem>> { ["service"] = new(route => [route.Service]) }),
-        ApiJsonContext.Default.ListResponseIngressRouteItem,
-        ApiJsonContext.Default.WatchEventIngressRouteItem);
+    private static ListCommandDefinition<IngressRouteItem> DefineRouteList() =>
+        new(
+            new TableDefinition<IngressRouteItem>(
+                ApiJsonContext.Default.IngressRouteItem,
+                route => route.Route,
+                route => route.Route,
+                [
+                    new("ROUTE", (route, _) => route.Route),
+                    new("SERVICE", (route, _) => route.Service),
+                    new("PORT", (route, _) => $"{route.Options.Port}"),
+                    new("TLS", (route, _) => route.Options.Tls ?? ""),
+                    new("READY", (route, _) => $"{route.Backends.Count}"),
+                    new("STATE", (route, _) => route.IsPaused ? "paused"
+                        : route.Options.Maintenance is not null ? "maintenance"
+                        : route.Backends.Count == 0 ? "no ready task"
+                        : "answering"),
+                ],
+                new Dictionary<string, FilterKeyDefinition<IngressRouteItem>>
+                {
+                    ["service"] = new(route => [route.Service]),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseIngressRouteItem,
+            ApiJsonContext.Default.WatchEventIngressRouteItem
+        );
 
     private static Command CreatePause(SharedArguments shared, string verb, string description)
     {
         var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
-        return new Command(verb, description).With(services, shared.Common.DryRun)
-            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(services), async name =>
-            {
-                var service = await context.Api.CallAsync(ApiRequest.Post(context.BuildChangePath("services", name, "ingress", verb)), ApiJsonContext.Default.ServiceItem, ct);
-                context.Printer.WriteLine(context.IsDryRun ? $"Would {verb} {service.FullName}." : service.FullName);
-                return ExitCode.Ok;
-            }, ct));
+        return new Command(verb, description)
+            .With(services, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
+                    context,
+                    context.Get(services),
+                    async name =>
+                    {
+                        var service = await context.Api.CallAsync(
+                            ApiRequest.Post(context.BuildChangePath("services", name, "ingress", verb)),
+                            ApiJsonContext.Default.ServiceItem,
+                            ct
+                        );
+                        context.Printer.WriteLine(
+                            context.IsDryRun ? $"Would {verb} {service.FullName}." : service.FullName
+                        );
+                        return ExitCode.Ok;
+                    },
+                    ct
+                ));
     }
 
     private static Command CreateCaddyfile(SharedArguments shared) =>
-        new Command("caddyfile", "Print a Caddyfile that routes requests to the tasks that are currently ready").WithAction(shared, async (context, ct) =>
+        new Command(
+            "caddyfile",
+            "Print a Caddyfile that routes requests to the tasks that are currently ready"
+        ).WithAction(shared, async (context, ct) =>
         {
-            context.Printer.WriteLine(CaddyfileWriter.Write((await context.Api.GetAsync(ApiPathBuilder.Build("ingress-routes"), ApiJsonContext.Default.ListResponseIngressRouteItem, ct)).Items).TrimEnd());
+            context.Printer.WriteLine(
+                CaddyfileWriter
+                    .Write(
+                        (
+                            await context.Api.GetAsync(
+                                ApiPathBuilder.Build("ingress-routes"),
+                                ApiJsonContext.Default.ListResponseIngressRouteItem,
+                                ct
+                            )
+                        ).Items
+                    )
+                    .TrimEnd()
+            );
             return ExitCode.Ok;
         });
 }

@@ -12,7 +12,9 @@ internal sealed class JobRunMonitor(CommandContext context)
     public async Task<int> FollowAsync(JobRun run, CancellationToken ct)
     {
         var timeout = context.Common.Timeout.GetTimeout(context);
-        using var timeoutCts = timeout is { } limit ? new CancellationTokenSource(limit, context.Time) : new CancellationTokenSource();
+        using var timeoutCts = timeout is { } limit
+            ? new CancellationTokenSource(limit, context.Time)
+            : new CancellationTokenSource();
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         var service = $"{run.Stack}_{run.Service}";
         try
@@ -21,19 +23,30 @@ internal sealed class JobRunMonitor(CommandContext context)
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            context.Printer.WriteNote($"The run continues in the background. Cancel it with: gantry job cancel {service}");
+            context.Printer.WriteNote(
+                $"The run continues in the background. Cancel it with: gantry job cancel {service}"
+            );
             return ExitCode.Interrupted;
         }
         catch (OperationCanceledException)
         {
-            throw new CliException(ExitCode.TimedOut, $"Timed out after {AgeFormatter.FormatShort(timeout ?? TimeSpan.Zero)}: {run.Name} has not finished yet. It continues in the background.", $"Check its state with: gantry job history {service}");
+            throw new CliException(
+                ExitCode.TimedOut,
+                $"Timed out after {AgeFormatter.FormatShort(timeout ?? TimeSpan.Zero)}: {run.Name} has not finished yet. It continues in the background.",
+                $"Check its state with: gantry job history {service}"
+            );
         }
     }
 
     private async Task<JobRun> WaitForCompletionAsync(JobRun run, CancellationToken ct)
     {
         var message = run.Reason;
-        await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(ApiPathBuilder.Build("services", run.ServiceId.ToString(), "runs"), ct))
+        await foreach (
+            var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(
+                ApiPathBuilder.Build("services", run.ServiceId.ToString(), "runs"),
+                ct
+            )
+        )
         {
             if (Read(item.EventType, item.Data).FirstOrDefault(r => r.Number == run.Number) is not { } now)
                 continue;
@@ -44,21 +57,35 @@ internal sealed class JobRunMonitor(CommandContext context)
             message = now.Reason;
         }
 
-        throw new CliException(ExitCode.Error, $"The server closed the event stream before {run.Name} finished.", $"Check its state with: gantry job history {run.Stack}_{run.Service}");
+        throw new CliException(
+            ExitCode.Error,
+            $"The server closed the event stream before {run.Name} finished.",
+            $"Check its state with: gantry job history {run.Stack}_{run.Service}"
+        );
     }
 
-    private static IReadOnlyList<JobRun> Read(string type, string json) => type switch
-    {
-        "list" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.ListResponseJobRun)?.Items ?? [],
-        "change" when JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventJobRun)?.Item is { } run => [run],
-        _ => [],
-    };
+    private static IReadOnlyList<JobRun> Read(string type, string json) =>
+        type switch
+        {
+            "list" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.ListResponseJobRun)?.Items ?? [],
+            "change" when JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventJobRun)?.Item is { } run =>
+            [
+                run,
+            ],
+            _ => [],
+        };
 
     private int ToExitCode(JobRun run, string service)
     {
         if (run.State != JobRunState.Succeeded)
-            throw new CliException(ExitCode.DeploymentFailed, $"{run.Name} {run.State.ToString().ToLowerInvariant()}: {run.Reason}", $"See its logs with: gantry job logs {service} --run {run.Number}");
-        context.Printer.WriteLine($"{run.Name} succeeded{(run is { StartedAt: { } from, FinishedAt: { } to } ? $" in {AgeFormatter.FormatShort(to - from)}" : "")}.");
+            throw new CliException(
+                ExitCode.DeploymentFailed,
+                $"{run.Name} {run.State.ToString().ToLowerInvariant()}: {run.Reason}",
+                $"See its logs with: gantry job logs {service} --run {run.Number}"
+            );
+        context.Printer.WriteLine(
+            $"{run.Name} succeeded{(run is { StartedAt: { } from, FinishedAt: { } to } ? $" in {AgeFormatter.FormatShort(to - from)}" : "")}."
+        );
         return ExitCode.Ok;
     }
 }

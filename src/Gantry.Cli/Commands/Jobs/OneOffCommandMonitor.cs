@@ -11,7 +11,9 @@ namespace Gantry.Cli.Commands.Jobs;
 /// <summary>Shows the output of a one-off command until it ends.</summary>
 internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
 {
-    /// <param name="exec">The command, for a container that waits for it; null when the container runs it itself.</param>
+    /// <param name="exec">
+    /// The command, for a container that waits for it; null when the container runs it itself.
+    /// </param>
     /// <returns>The exit code of the command.</returns>
     public async Task<int> FollowAsync(ExecRequest? exec, CancellationToken ct)
     {
@@ -21,9 +23,14 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
             if (exec is not null)
                 return await new ExecSession(context.Api, context.Environment, exec).RunAsync($"{task.Id}", ct);
 
-            await (task.Observed.State == TaskState.Ready
-                ? new ExecSession(context.Api, context.Environment, new ExecRequest([]) { Attach = true }).RunAsync($"{task.Id}", ct)
-                : ReadLogAsync(task, ct));
+            await (
+                task.Observed.State == TaskState.Ready
+                    ? new ExecSession(context.Api, context.Environment, new ExecRequest([]) { Attach = true }).RunAsync(
+                        $"{task.Id}",
+                        ct
+                    )
+                    : ReadLogAsync(task, ct)
+            );
             var ended = await WaitUntilAsync(t => t.State.IsTerminal(), ct);
             return ended.Observed.ExitCode ?? throw CreateFailureError(ended);
         }
@@ -38,9 +45,15 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
     // A worker of an earlier release does not wait for us, and no worker waits for long.
     private Task<int> ReadLogAsync(TaskItem task, CancellationToken ct)
     {
-        context.Printer.WriteWarning("The container started before this command could attach to it. Its output is read from its log, which keeps only text.");
+        context.Printer.WriteWarning(
+            "The container started before this command could attach to it. Its output is read from its log, which keeps only text."
+        );
         var style = new LogOutputOptions(ShowsTime: false, ShowsTask: false, IsRaw: false, IsJson: false);
-        return new LogReader(context, new LogQuery(Follow: true, null, null, null), style).RunAsync($"{task.Id}", isOfTask: true, ct);
+        return new LogReader(context, new LogQuery(Follow: true, null, null, null), style).RunAsync(
+            $"{task.Id}",
+            isOfTask: true,
+            ct
+        );
     }
 
     /// <exception cref="CliException">The task has ended without having started.</exception>
@@ -60,24 +73,37 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
                 context.Printer.WriteNote($"{task.Name}: {reported = message}");
         }
 
-        throw new CliException(ExitCode.ExecFailed, $"The server closed the event stream before {run.Name} ended.", $"Check its state with: gantry job history {run.Stack}_{run.Service}");
+        throw new CliException(
+            ExitCode.ExecFailed,
+            $"The server closed the event stream before {run.Name} ended.",
+            $"Check its state with: gantry job history {run.Stack}_{run.Service}"
+        );
     }
 
-    private static CliException CreateFailureError(TaskItem task) => new(ExitCode.ExecFailed, $"{task.Name} failed: {task.Observed.Reason}");
+    private static CliException CreateFailureError(TaskItem task) =>
+        new(ExitCode.ExecFailed, $"{task.Name} failed: {task.Observed.Reason}");
 
-    private static TaskItem? Read(string type, string json) => type switch
-    {
-        "list" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.ListResponseTaskItem)?.Items is [.., var task] ? task : null,
-        "change" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventTaskItem)?.Item,
-        _ => null,
-    };
+    private static TaskItem? Read(string type, string json) =>
+        type switch
+        {
+            "list" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.ListResponseTaskItem)?.Items
+                is [.., var task]
+                ? task
+                : null,
+            "change" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventTaskItem)?.Item,
+            _ => null,
+        };
 
     private async Task CancelAsync()
     {
         try
         {
             var path = ApiPathBuilder.Build("services", run.ServiceId.ToString(), "runs", "cancel");
-            await context.Api.CallAsync(ApiRequest.Post(path, new CancelJobRunsRequest(), ApiJsonContext.Default.CancelJobRunsRequest), ApiJsonContext.Default.JobItem, CancellationToken.None);
+            await context.Api.CallAsync(
+                ApiRequest.Post(path, new CancelJobRunsRequest(), ApiJsonContext.Default.CancelJobRunsRequest),
+                ApiJsonContext.Default.JobItem,
+                CancellationToken.None
+            );
         }
         catch (CliException ex) when (ex.ExitCode != ExitCode.Unreachable)
         {

@@ -9,38 +9,60 @@ namespace Gantry.Cli.Commands.Networks;
 internal static class NetworkCommands
 {
     public static Command Create(SharedArguments shared) =>
-        new Command("network", "Manage networks").With(CreateLs(shared), CreateInspect(shared), NetworkStatusCommands.CreateMesh(shared), NetworkStatusCommands.CreateCheck(shared), NetworkDnsExportCommand.Create(shared));
+        new Command("network", "Manage networks").With(
+            CreateLs(shared),
+            CreateInspect(shared),
+            NetworkStatusCommands.CreateMesh(shared),
+            NetworkStatusCommands.CreateCheck(shared),
+            NetworkDnsExportCommand.Create(shared)
+        );
 
-    private static ListCommandDefinition<NetworkItem> DefineList() => new(
-        new TableDefinition<NetworkItem>(
-            ApiJsonContext.Default.NetworkItem,
-            network => network.Name,
-            network => network.Name,
-            [
-                new("NAME", (network, _) => network.Name),
-                new("DRIVER", (network, _) => network.Driver),
-                new("STACK", (network, _) => network.Stack ?? ""),
-                new("SUBNETS", (network, _) => string.Join(", ", network.Subnets.Values)),
-                new("PROBLEM", (network, _) => network.Problems.Values.FirstOrDefault() ?? ""),
-            ],
-            new Dictionary<string, FilterKeyDefinition<NetworkItem>>
-            {
-                ["name"] = new(network => [network.Name]),
-                ["driver"] = new(network => [network.Driver]),
-                ["stack"] = new(network => [network.Stack ?? ""]),
-            }),
-        ApiJsonContext.Default.ListResponseNetworkItem,
-        ApiJsonContext.Default.WatchEventNetworkItem);
+    private static ListCommandDefinition<NetworkItem> DefineList() =>
+        new(
+            new TableDefinition<NetworkItem>(
+                ApiJsonContext.Default.NetworkItem,
+                network => network.Name,
+                network => network.Name,
+                [
+                    new("NAME", (network, _) => network.Name),
+                    new("DRIVER", (network, _) => network.Driver),
+                    new("STACK", (network, _) => network.Stack ?? ""),
+                    new("SUBNETS", (network, _) => string.Join(", ", network.Subnets.Values)),
+                    new("PROBLEM", (network, _) => network.Problems.Values.FirstOrDefault() ?? ""),
+                ],
+                new Dictionary<string, FilterKeyDefinition<NetworkItem>>
+                {
+                    ["name"] = new(network => [network.Name]),
+                    ["driver"] = new(network => [network.Driver]),
+                    ["stack"] = new(network => [network.Stack ?? ""]),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseNetworkItem,
+            ApiJsonContext.Default.WatchEventNetworkItem
+        );
 
     private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List networks").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("networks"), DefineList, ct));
+        return SharedArguments
+            .CreateListCommand("List networks")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("networks"), DefineList, ct));
     }
 
     private static Command CreateInspect(SharedArguments shared)
     {
         var networks = SharedArguments.ToVariadic(shared.CreateNetworkArgument());
-        return new Command("inspect", "Show details of one or more networks").With(networks).WithInspectOptions(shared)
-            .WithAction(shared, (context, ct) => context.InspectAsync("networks", context.Get(networks), DefineList, ApiJsonContext.Default.NetworkItem, ct));
+        return new Command("inspect", "Show details of one or more networks")
+            .With(networks)
+            .WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) =>
+                context.InspectAsync(
+                    "networks",
+                    context.Get(networks),
+                    DefineList,
+                    ApiJsonContext.Default.NetworkItem,
+                    ct
+                )
+            );
     }
 }

@@ -12,44 +12,85 @@ internal static class NetworkStatusCommands
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(30);
 
     public static Command CreateMesh(SharedArguments shared) =>
-        new Command("mesh", "Show the network connections between nodes").With(shared.Common.Output, shared.Common.Format).WithAction(shared, async (context, ct) =>
-        {
-            var format = context.GetDocumentFormat();
-            var status = await FetchStatusAsync(context, service: null, ct);
-            context.PrintDocument(format, status, "mesh", static () => ApiJsonContext.Default.ClusterNetworkStatus, s => Print(context, s));
-            return ExitCode.Ok;
-        });
+        new Command("mesh", "Show the network connections between nodes")
+            .With(shared.Common.Output, shared.Common.Format)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var format = context.GetDocumentFormat();
+                var status = await FetchStatusAsync(context, service: null, ct);
+                context.PrintDocument(
+                    format,
+                    status,
+                    "mesh",
+                    static () => ApiJsonContext.Default.ClusterNetworkStatus,
+                    s => Print(context, s)
+                );
+                return ExitCode.Ok;
+            });
 
     public static Command CreateCheck(SharedArguments shared)
     {
         var service = SharedArguments.ToOptional(shared.CreateServiceArgument(), "Only check this service");
-        return new Command("check", "Check on every node that DNS names, virtual IPs and the ingress point to the running containers, and report problems").With(service, shared.Common.Output, shared.Common.Format).WithAction(shared, async (context, ct) =>
-        {
-            var format = context.GetDocumentFormat();
-            var name = context.Get(service) is { } specified ? (await context.Api.GetAsync(ApiPathBuilder.Build("services", specified), ApiJsonContext.Default.ServiceItem, ct)).FullName : null;
-            var status = await FetchStatusAsync(context, name, ct);
-            context.PrintDocument(format, status, "check", static () => ApiJsonContext.Default.ClusterNetworkStatus, s =>
+        return new Command(
+            "check",
+            "Check on every node that DNS names, virtual IPs and the ingress point to the running containers, and report problems"
+        )
+            .With(service, shared.Common.Output, shared.Common.Format)
+            .WithAction(shared, async (context, ct) =>
             {
-                foreach (var finding in s.Findings)
-                    context.Printer.WriteLine(finding.Text);
-                if (s.Findings.Count == 0)
-                    context.Printer.WriteLine($"{name ?? "All services"}: DNS names and virtual IPs point to the running replicas on {DescribeCheckedNodes(s)}.");
+                var format = context.GetDocumentFormat();
+                var name = context.Get(service) is { } specified
+                    ? (
+                        await context.Api.GetAsync(
+                            ApiPathBuilder.Build("services", specified),
+                            ApiJsonContext.Default.ServiceItem,
+                            ct
+                        )
+                    ).FullName
+                    : null;
+                var status = await FetchStatusAsync(context, name, ct);
+                context.PrintDocument(
+                    format,
+                    status,
+                    "check",
+                    static () => ApiJsonContext.Default.ClusterNetworkStatus,
+                    s =>
+                    {
+                        foreach (var finding in s.Findings)
+                            context.Printer.WriteLine(finding.Text);
+                        if (s.Findings.Count == 0)
+                            context.Printer.WriteLine(
+                                $"{name ?? "All services"}: DNS names and virtual IPs point to the running replicas on {DescribeCheckedNodes(s)}."
+                            );
+                    }
+                );
+                return status.Findings.Count > 0 ? ExitCode.Error
+                    : status.Missing.Count > 0 ? ExitCode.Partial
+                    : ExitCode.Ok;
             });
-            return status.Findings.Count > 0 ? ExitCode.Error : status.Missing.Count > 0 ? ExitCode.Partial : ExitCode.Ok;
-        });
 
-        static string DescribeCheckedNodes(ClusterNetworkStatus status) => (status.Nodes.Count, status.Missing.Count) switch
-        {
-            (1, 0) => "the node",
-            (var all, 0) => $"all {all} nodes",
-            var (answered, missing) => $"{answered} of {answered + missing} nodes",
-        };
+        static string DescribeCheckedNodes(ClusterNetworkStatus status) =>
+            (status.Nodes.Count, status.Missing.Count) switch
+            {
+                (1, 0) => "the node",
+                (var all, 0) => $"all {all} nodes",
+                var (answered, missing) => $"{answered} of {answered + missing} nodes",
+            };
     }
 
     /// <param name="service">Full name; null for all.</param>
-    public static async Task<ClusterNetworkStatus> FetchStatusAsync(CommandContext context, string? service, CancellationToken ct)
+    public static async Task<ClusterNetworkStatus> FetchStatusAsync(
+        CommandContext context,
+        string? service,
+        CancellationToken ct
+    )
     {
-        var status = await context.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("network-status"), ("service", service)), ApiJsonContext.Default.ClusterNetworkStatus, QueryTimeout, ct);
+        var status = await context.Api.GetAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Build("network-status"), ("service", service)),
+            ApiJsonContext.Default.ClusterNetworkStatus,
+            QueryTimeout,
+            ct
+        );
         if (status.Missing.Count > 0)
             context.Printer.WriteWarning($"No response from {string.Join(", ", status.Missing)}.");
         return status;
@@ -62,15 +103,18 @@ internal static class NetworkStatusCommands
         {
             foreach (var peer in node.Peers)
             {
-                table.Add(
-                [
+                table.Add([
                     node.Node,
                     peer.Node,
                     peer.Endpoint ?? "unencrypted",
-                    peer.LastHandshake is { } timestamp ? AgeFormatter.FormatAgo(context.Time.GetUtcNow(), timestamp) : "-",
+                    peer.LastHandshake is { } timestamp
+                        ? AgeFormatter.FormatAgo(context.Time.GetUtcNow(), timestamp)
+                        : "-",
                     ByteSizeFormatter.Format(peer.ReceivedBytes),
                     ByteSizeFormatter.Format(peer.SentBytes),
-                    peer.RoundTripMilliseconds is { } milliseconds ? string.Create(CultureInfo.InvariantCulture, $"{milliseconds:0.0} ms") : "no answer",
+                    peer.RoundTripMilliseconds is { } milliseconds
+                        ? string.Create(CultureInfo.InvariantCulture, $"{milliseconds:0.0} ms")
+                        : "no answer",
                     $"{peer.Mtu}",
                 ]);
             }

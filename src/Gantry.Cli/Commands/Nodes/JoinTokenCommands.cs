@@ -14,18 +14,48 @@ internal static class JoinTokenCommands
 
     private static Command CreateCreate(SharedArguments shared)
     {
-        var role = new Option<string?>("--role") { Description = "Role of the machines. Only worker is supported", HelpName = "ROLE", CompletionSources = { "worker" } };
-        var ttl = new Option<string?>("--ttl") { Description = "Lifetime of the token, 1m to 365d (default 1h)", HelpName = "DURATION" };
-        var uses = new Option<int>("--uses") { Description = "Number of machines that can join with this token", HelpName = "N", DefaultValueFactory = _ => 1 };
-        return new Command("create", "Create a join token and print the command to run on the new machine; with -q print only the token")
+        var role = new Option<string?>("--role")
+        {
+            Description = "Role of the machines. Only worker is supported",
+            HelpName = "ROLE",
+            CompletionSources = { "worker" },
+        };
+        var ttl = new Option<string?>("--ttl")
+        {
+            Description = "Lifetime of the token, 1m to 365d (default 1h)",
+            HelpName = "DURATION",
+        };
+        var uses = new Option<int>("--uses")
+        {
+            Description = "Number of machines that can join with this token",
+            HelpName = "N",
+            DefaultValueFactory = _ => 1,
+        };
+        return new Command(
+            "create",
+            "Create a join token and print the command to run on the new machine; with -q print only the token"
+        )
             .With(role, ttl, uses, shared.Common.Quiet, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var request = new CreateJoinTokenRequest(ParseRole(context.Get(role) ?? "worker"), ParseSeconds(context.Get(ttl) ?? "1h"), context.Get(uses));
+                var request = new CreateJoinTokenRequest(
+                    ParseRole(context.Get(role) ?? "worker"),
+                    ParseSeconds(context.Get(ttl) ?? "1h"),
+                    context.Get(uses)
+                );
                 var created = await context.Api.CallAsync(
-                    ApiRequest.Post(context.BuildChangePath("join-tokens"), request, ApiJsonContext.Default.CreateJoinTokenRequest), ApiJsonContext.Default.NewJoinToken, ct);
+                    ApiRequest.Post(
+                        context.BuildChangePath("join-tokens"),
+                        request,
+                        ApiJsonContext.Default.CreateJoinTokenRequest
+                    ),
+                    ApiJsonContext.Default.NewJoinToken,
+                    ct
+                );
                 if (context.IsDryRun)
-                    context.Printer.WriteLine($"Would create a token for {created.Token.UsesLeft} {(created.Token.UsesLeft == 1 ? "machine" : "machines")}, valid until {created.Token.ExpiresAt:u}.");
+                    context.Printer.WriteLine(
+                        $"Would create a token for {created.Token.UsesLeft} {(created.Token.UsesLeft == 1 ? "machine" : "machines")}, valid until {created.Token.ExpiresAt:u}."
+                    );
                 else if (context.IsQuiet)
                     context.Printer.WriteLine(created.Text);
                 else
@@ -36,33 +66,63 @@ internal static class JoinTokenCommands
 
     private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List join tokens").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
-            ApiPathBuilder.Build("join-tokens"),
-            static () => new ListCommandDefinition<JoinTokenItem>(JoinTokenTableDefinition.Create(), ApiJsonContext.Default.ListResponseJoinTokenItem, ApiJsonContext.Default.WatchEventJoinTokenItem),
-            ct));
+        return SharedArguments
+            .CreateListCommand("List join tokens")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(
+                    ApiPathBuilder.Build("join-tokens"),
+                    static () =>
+                        new ListCommandDefinition<JoinTokenItem>(
+                            JoinTokenTableDefinition.Create(),
+                            ApiJsonContext.Default.ListResponseJoinTokenItem,
+                            ApiJsonContext.Default.WatchEventJoinTokenItem
+                        ),
+                    ct
+                )
+            );
     }
 
     private static Command CreateRevoke(SharedArguments shared)
     {
-        var tokens = new Argument<string[]>("TOKEN") { Description = "IDs of the join tokens, or unique prefixes of them", Arity = ArgumentArity.OneOrMore };
-        var command = new Command("revoke", "Revoke join tokens. Machines that have already joined stay in the cluster").With(tokens, shared.Common.DryRun);
+        var tokens = new Argument<string[]>("TOKEN")
+        {
+            Description = "IDs of the join tokens, or unique prefixes of them",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var command = new Command(
+            "revoke",
+            "Revoke join tokens. Machines that have already joined stay in the cluster"
+        ).With(tokens, shared.Common.DryRun);
         command.Aliases.Add("rm");
-        return command.WithAction(shared, (context, ct) => PerObjectCommandRunner.DeleteAsync(context, "join-tokens", context.Get(tokens), token => $"Would revoke {token}.", ct));
+        return command.WithAction(shared, (context, ct) =>
+            PerObjectCommandRunner.DeleteAsync(
+                context,
+                "join-tokens",
+                context.Get(tokens),
+                token => $"Would revoke {token}.",
+                ct
+            )
+        );
     }
 
     private static void Explain(CommandContext context, NewJoinToken created)
     {
-        context.Printer.WriteLine($"To add a machine to the cluster, run this command on it as root within {AgeFormatter.FormatShort(created.Token.ExpiresAt - created.Token.CreatedAt)}:");
+        context.Printer.WriteLine(
+            $"To add a machine to the cluster, run this command on it as root within {AgeFormatter.FormatShort(created.Token.ExpiresAt - created.Token.CreatedAt)}:"
+        );
         context.Printer.WriteLine();
         context.Printer.WriteLine($"  gantry worker --join {created.Managers[0]} --token {created.Text}");
     }
 
-    private static NodeRole ParseRole(string text) => text switch
-    {
-        "worker" => NodeRole.Worker,
-        "manager" => NodeRole.Manager,
-        _ => throw CliException.CreateUsageError($"--role {text}: must be worker."),
-    };
+    private static NodeRole ParseRole(string text) =>
+        text switch
+        {
+            "worker" => NodeRole.Worker,
+            "manager" => NodeRole.Manager,
+            _ => throw CliException.CreateUsageError($"--role {text}: must be worker."),
+        };
 
-    private static int ParseSeconds(string text) => (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds);
+    private static int ParseSeconds(string text) =>
+        (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds);
 }

@@ -24,34 +24,62 @@ internal static class NodeCommands
             NodeDrainCommand.Create(shared),
             NodeRemovalCommands.CreateDeclareLost(shared),
             NodeRemovalCommands.CreateRm(shared),
-            JoinTokenCommands.Create(shared));
+            JoinTokenCommands.Create(shared)
+        );
 
-    public static ListCommandDefinition<NodeItem> DefineList() => new(NodeTableDefinition.Create(), ApiJsonContext.Default.ListResponseNodeItem, ApiJsonContext.Default.WatchEventNodeItem);
+    public static ListCommandDefinition<NodeItem> DefineList() =>
+        new(
+            NodeTableDefinition.Create(),
+            ApiJsonContext.Default.ListResponseNodeItem,
+            ApiJsonContext.Default.WatchEventNodeItem
+        );
 
     /// <summary>Sends a user's changes to a node.</summary>
-    public static async Task<NodeItem> UpdateAsync(CommandContext context, string node, NodeUpdateRequest request, CancellationToken ct)
+    public static async Task<NodeItem> UpdateAsync(
+        CommandContext context,
+        string node,
+        NodeUpdateRequest request,
+        CancellationToken ct
+    )
     {
         var named = await NodeNameResolver.ResolveAsync(context, node, ct);
         return await context.Api.CallAsync(
-            ApiRequest.Post(context.BuildChangePath("nodes", named, "update"), request, ApiJsonContext.Default.NodeUpdateRequest), ApiJsonContext.Default.NodeItem, ct);
+            ApiRequest.Post(
+                context.BuildChangePath("nodes", named, "update"),
+                request,
+                ApiJsonContext.Default.NodeUpdateRequest
+            ),
+            ApiJsonContext.Default.NodeItem,
+            ct
+        );
     }
 
     public static void Print(CommandContext context, NodeItem item) =>
-        context.Printer.WriteLine(context.IsQuiet ? item.Id.ToString() : $"{item.Name} {(context.IsDryRun ? "would be" : "is")} {DescribeSettings(item)}.");
+        context.Printer.WriteLine(
+            context.IsQuiet
+                ? item.Id.ToString()
+                : $"{item.Name} {(context.IsDryRun ? "would be" : "is")} {DescribeSettings(item)}."
+        );
 
     private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List nodes").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
-            ApiPathBuilder.Build("nodes"), DefineList, ct));
+        return SharedArguments
+            .CreateListCommand("List nodes")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("nodes"), DefineList, ct));
     }
 
     private static Command CreateInspect(SharedArguments shared)
     {
         var nodes = SharedArguments.ToVariadic(shared.CreateNodeArgument());
-        return new Command("inspect", "Show details of one or more nodes").With(nodes).WithInspectOptions(shared)
+        return new Command("inspect", "Show details of one or more nodes")
+            .With(nodes)
+            .WithInspectOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {
-                var names = await Task.WhenAll(context.Get(nodes).Select(name => NodeNameResolver.ResolveAsync(context, name, ct)));
+                var names = await Task.WhenAll(
+                    context.Get(nodes).Select(name => NodeNameResolver.ResolveAsync(context, name, ct))
+                );
                 return await context.InspectAsync("nodes", names, DefineList, ApiJsonContext.Default.NodeItem, ct);
             });
     }
@@ -61,21 +89,31 @@ internal static class NodeCommands
         var node = shared.CreateNodeArgument();
         var availability = new Option<string?>("--availability")
         {
-            Description = "active: accept new tasks; pause: accept no new tasks; drain: also move the running tasks to other nodes",
+            Description =
+                "active: accept new tasks; pause: accept no new tasks; drain: also move the running tasks to other nodes",
             HelpName = "WHAT",
             CompletionSources = { "active", "pause", "drain" },
         };
-        var labelAdd = new Option<string[]>("--label-add") { Description = "Add or update a label", HelpName = "KEY=VALUE" };
+        var labelAdd = new Option<string[]>("--label-add")
+        {
+            Description = "Add or update a label",
+            HelpName = "KEY=VALUE",
+        };
         var labelRemove = new Option<string[]>("--label-rm") { Description = "Remove a label", HelpName = "KEY" };
-        return new Command("update", "Update the availability and labels of a node").With(node, availability, labelAdd, labelRemove, shared.Common.DryRun, shared.Common.Quiet)
+        return new Command("update", "Update the availability and labels of a node")
+            .With(node, availability, labelAdd, labelRemove, shared.Common.DryRun, shared.Common.Quiet)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new NodeUpdateRequest(
                     ParseAvailability(context.Get(availability)),
                     ParseLabels(context.GetAll(labelAdd)),
-                    context.GetAll(labelRemove) is { Count: > 0 } removed ? removed : null);
+                    context.GetAll(labelRemove) is { Count: > 0 } removed ? removed : null
+                );
                 if (request == new NodeUpdateRequest())
-                    throw CliException.CreateUsageError("No changes given.", "Use --availability, --label-add or --label-rm.");
+                    throw CliException.CreateUsageError(
+                        "No changes given.",
+                        "Use --availability, --label-add or --label-rm."
+                    );
                 Print(context, await UpdateAsync(context, context.Get(node), request, ct));
                 return ExitCode.Ok;
             });
@@ -90,19 +128,26 @@ internal static class NodeCommands
             NodeAvailability.Active or NodeAvailability.Unrecognized => node.Availability.ToString().ToLowerInvariant(),
             _ => throw new InvalidOperationException($"Unknown availability: {node.Availability}."),
         };
-        return node.Labels.Count == 0 ? availability : $"{availability}, labels {string.Join(", ", LabelFormatter.Format(node.Labels))}";
+        return node.Labels.Count == 0
+            ? availability
+            : $"{availability}, labels {string.Join(", ", LabelFormatter.Format(node.Labels))}";
     }
 
-    private static NodeAvailability? ParseAvailability(string? text) => text switch
-    {
-        null => null,
-        "active" => NodeAvailability.Active,
-        "pause" => NodeAvailability.Pause,
-        "drain" => NodeAvailability.Drain,
-        _ => throw CliException.CreateUsageError($"--availability {text}: must be active, pause or drain."),
-    };
+    private static NodeAvailability? ParseAvailability(string? text) =>
+        text switch
+        {
+            null => null,
+            "active" => NodeAvailability.Active,
+            "pause" => NodeAvailability.Pause,
+            "drain" => NodeAvailability.Drain,
+            _ => throw CliException.CreateUsageError($"--availability {text}: must be active, pause or drain."),
+        };
 
-    private static Dictionary<string, string>? ParseLabels(IReadOnlyList<string> pairs) => pairs.Count == 0
-        ? null
-        : pairs.Select(p => p.Split('=', 2)).GroupBy(p => p[0]).ToDictionary(g => g.Key, g => g.Last() is [_, var value] ? value : "");
+    private static Dictionary<string, string>? ParseLabels(IReadOnlyList<string> pairs) =>
+        pairs.Count == 0
+            ? null
+            : pairs
+                .Select(p => p.Split('=', 2))
+                .GroupBy(p => p[0])
+                .ToDictionary(g => g.Key, g => g.Last() is [_, var value] ? value : "");
 }

@@ -14,19 +14,43 @@ internal static class NodeDrainCommand
     {
         var node = shared.CreateNodeArgument();
         var timeout = new TimeoutOption("The drain", minutes: 5);
-        var moveVolumes = new Option<bool>("--move-volumes") { Description = "First move the volumes that services need to other nodes, like 'gantry volume move'" };
-        var force = new Option<bool>("--force") { Description = "Drain the node even if services stop because their volumes are on it" };
-        return new Command("drain", "Move all tasks off a node, and wait until none is left. The node gets no new tasks until 'gantry node uncordon'")
-            .With(node, moveVolumes, force, timeout.Option, shared.Common.Detach, shared.Common.DryRun, shared.Common.Quiet)
+        var moveVolumes = new Option<bool>("--move-volumes")
+        {
+            Description = "First move the volumes that services need to other nodes, like 'gantry volume move'",
+        };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Drain the node even if services stop because their volumes are on it",
+        };
+        return new Command(
+            "drain",
+            "Move all tasks off a node, and wait until none is left. The node gets no new tasks until 'gantry node uncordon'"
+        )
+            .With(
+                node,
+                moveVolumes,
+                force,
+                timeout.Option,
+                shared.Common.Detach,
+                shared.Common.DryRun,
+                shared.Common.Quiet
+            )
             .WithAction(shared, async (context, ct) =>
             {
                 var limit = timeout.GetTimeout(context);
                 var name = await NodeNameResolver.ResolveAsync(context, context.Get(node), ct);
-                if (await PrepareAsync(context, name, context.Get(moveVolumes), context.Get(force), ct) is not ExitCode.Ok and var exitCode)
+                if (
+                    await PrepareAsync(context, name, context.Get(moveVolumes), context.Get(force), ct)
+                    is not ExitCode.Ok
+                        and var exitCode
+                )
                     return exitCode;
 
                 // In a dry run the volumes have not moved.
-                var request = new NodeUpdateRequest(NodeAvailability.Drain) { Force = context.Get(force) || (context.IsDryRun && context.Get(moveVolumes)) };
+                var request = new NodeUpdateRequest(NodeAvailability.Drain)
+                {
+                    Force = context.Get(force) || (context.IsDryRun && context.Get(moveVolumes)),
+                };
                 var item = await NodeCommands.UpdateAsync(context, name, request, ct);
                 if (context.IsDryRun || context.Get(context.Common.Detach))
                 {
@@ -43,25 +67,61 @@ internal static class NodeDrainCommand
     /// volumes behind.
     /// </summary>
     /// <returns>The exit code of the moves.</returns>
-    private static async Task<int> PrepareAsync(CommandContext context, string node, bool movesVolumes, bool isForced, CancellationToken ct)
+    private static async Task<int> PrepareAsync(
+        CommandContext context,
+        string node,
+        bool movesVolumes,
+        bool isForced,
+        CancellationToken ct
+    )
     {
         var plan = await GetPlanAsync(context, node, ct);
         foreach (var task in plan.Tasks)
             context.Printer.WriteWarning(task);
         var staying = plan.Volumes.Where(v => !movesVolumes || v.Target is null).ToList();
         if (isForced)
-            staying.ForEach(v => context.Printer.WriteWarning($"{string.Join(", ", v.Services)} cannot run while {node} is drained: the data of volume {v.Name} stays there."));
+            staying.ForEach(v =>
+                context.Printer.WriteWarning(
+                    $"{string.Join(", ", v.Services)} cannot run while {node} is drained: the data of volume {v.Name} stays there."
+                )
+            );
         else if (movesVolumes && staying.Count > 0)
-            throw new CliException(ExitCode.Error, $"Not all volumes can be moved off {node}. Nothing was changed.", "Add --force to move the others and stop these services.") { Details = staying.ConvertAll(v => v.Describe()) };
+            throw new CliException(
+                ExitCode.Error,
+                $"Not all volumes can be moved off {node}. Nothing was changed.",
+                "Add --force to move the others and stop these services."
+            )
+            {
+                Details = staying.ConvertAll(v => v.Describe()),
+            };
         return movesVolumes ? await MoveVolumesAsync(context, node, plan, ct) : ExitCode.Ok;
     }
 
     // The node stays active meanwhile: if a move fails, its services keep running there.
-    private static async Task<int> MoveVolumesAsync(CommandContext context, string node, DrainPlan plan, CancellationToken ct)
+    private static async Task<int> MoveVolumesAsync(
+        CommandContext context,
+        string node,
+        DrainPlan plan,
+        CancellationToken ct
+    )
     {
-        for (var done = new HashSet<string>(); plan.Volumes.FirstOrDefault(v => v.Target is not null && done.Add(v.Name)) is { Target: { } target } volume;)
+        for (
+            var done = new HashSet<string>();
+            plan.Volumes.FirstOrDefault(v => v.Target is not null && done.Add(v.Name)) is { Target: { } target } volume;
+
+        )
         {
-            if (await VolumeMoveCommand.MoveAsync(context, volume.Name, new VolumeMoveRequest(target, node), isDetached: false, ct) is not ExitCode.Ok and var exitCode)
+            if (
+                await VolumeMoveCommand.MoveAsync(
+                    context,
+                    volume.Name,
+                    new VolumeMoveRequest(target, node),
+                    isDetached: false,
+                    ct
+                )
+                is not ExitCode.Ok
+                    and var exitCode
+            )
                 return exitCode;
             plan = await GetPlanAsync(context, node, ct);
         }
@@ -72,9 +132,16 @@ internal static class NodeDrainCommand
     private static Task<DrainPlan> GetPlanAsync(CommandContext context, string node, CancellationToken ct) =>
         context.Api.GetAsync(ApiPathBuilder.Build("nodes", node, "drain-plan"), ApiJsonContext.Default.DrainPlan, ct);
 
-    private static async Task<int> WaitAsync(CommandContext context, NodeItem node, TimeSpan? limit, CancellationToken ct)
+    private static async Task<int> WaitAsync(
+        CommandContext context,
+        NodeItem node,
+        TimeSpan? limit,
+        CancellationToken ct
+    )
     {
-        using var timeoutCts = limit is { } max ? new CancellationTokenSource(max, context.Time) : new CancellationTokenSource();
+        using var timeoutCts = limit is { } max
+            ? new CancellationTokenSource(max, context.Time)
+            : new CancellationTokenSource();
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         var monitor = new NodeDrainMonitor(context, node);
         try
@@ -83,7 +150,9 @@ internal static class NodeDrainCommand
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            context.Printer.WriteNote($"The drain continues in the background. Follow it with: gantry node drain {node.Name}");
+            context.Printer.WriteNote(
+                $"The drain continues in the background. Follow it with: gantry node drain {node.Name}"
+            );
             return ExitCode.Interrupted;
         }
         catch (OperationCanceledException)
@@ -98,11 +167,17 @@ internal static class NodeDrainCommand
         return ExitCode.Ok;
     }
 
-    private static CliException CreateTimeoutError(NodeItem node, IReadOnlyList<DrainBlockingTask> remaining, TimeSpan limit) => new(
-        remaining.Any(t => t.HasNoPlace) ? ExitCode.PlacementBlocked : ExitCode.TimedOut,
-        $"Timed out after {AgeFormatter.FormatShort(limit)}: {node.Name} still has tasks. The drain continues in the background.",
-        $"Follow it with: gantry node drain {node.Name}; cancel it with: gantry node uncordon {node.Name}")
-    {
-        Details = [.. remaining.Select(t => $"{t.Task}: {t.Why}")],
-    };
+    private static CliException CreateTimeoutError(
+        NodeItem node,
+        IReadOnlyList<DrainBlockingTask> remaining,
+        TimeSpan limit
+    ) =>
+        new(
+            remaining.Any(t => t.HasNoPlace) ? ExitCode.PlacementBlocked : ExitCode.TimedOut,
+            $"Timed out after {AgeFormatter.FormatShort(limit)}: {node.Name} still has tasks. The drain continues in the background.",
+            $"Follow it with: gantry node drain {node.Name}; cancel it with: gantry node uncordon {node.Name}"
+        )
+        {
+            Details = [.. remaining.Select(t => $"{t.Task}: {t.Why}")],
+        };
 }

@@ -6,7 +6,9 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Nodes;
 
-/// <summary>Follows the drain of a node until no task is left on it, and prints once for each task what it is waiting for.</summary>
+/// <summary>
+/// Follows the drain of a node until no task is left on it, and prints once for each task what it is waiting for.
+/// </summary>
 internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
 {
     private readonly string _path = ApiPathBuilder.Build("nodes", node.Id.ToString(), "leaving");
@@ -14,7 +16,8 @@ internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
     private readonly Dictionary<string, string> _reported = [];
 
     /// <summary>The tasks still on the node, then those that have left it but have no new node yet.</summary>
-    public IReadOnlyList<DrainBlockingTask> Left => [.. _remaining.Values.OrderBy(t => t.IsGone).ThenBy(t => t.Task, StringComparer.Ordinal)];
+    public IReadOnlyList<DrainBlockingTask> Left =>
+        [.. _remaining.Values.OrderBy(t => t.IsGone).ThenBy(t => t.Task, StringComparer.Ordinal)];
 
     /// <returns>Completes when the node is empty.</returns>
     public async Task RunAsync(CancellationToken ct)
@@ -32,7 +35,11 @@ internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
                 return;
         }
 
-        throw new CliException(ExitCode.Error, $"The server closed the event stream of node {node.Name} before the node was empty.", $"Follow the drain again with: gantry node drain {node.Name}");
+        throw new CliException(
+            ExitCode.Error,
+            $"The server closed the event stream of node {node.Name} before the node was empty.",
+            $"Follow the drain again with: gantry node drain {node.Name}"
+        );
     }
 
     /// <summary>Fetches the remaining tasks; returns the last known ones if the server cannot be reached.</summary>
@@ -51,7 +58,8 @@ internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
     }
 
     private static T Read<T>(string json, JsonTypeInfo<T> type) =>
-        JsonSerializer.Deserialize(json, type) ?? throw new CliException(ExitCode.Error, "The server sent an event without data.");
+        JsonSerializer.Deserialize(json, type)
+        ?? throw new CliException(ExitCode.Error, "The server sent an event without data.");
 
     private void Apply(ListResponse<DrainBlockingTask> list)
     {

@@ -4,17 +4,27 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Nodes;
 
-/// <summary><c>gantry node label</c>, with kubectl's syntax: <c>zone=eu</c> sets a label, <c>zone-</c> removes it.</summary>
+/// <summary>
+/// <c>gantry node label</c>, with kubectl's syntax: <c>zone=eu</c> sets a label, <c>zone-</c> removes it.
+/// </summary>
 internal static class NodeLabelCommand
 {
     public static Command Create(SharedArguments shared)
     {
         var node = shared.CreateNodeArgument();
-        var labels = new Argument<string[]>("LABEL") { Description = "KEY=VALUE sets a label, KEY- removes it", Arity = ArgumentArity.OneOrMore };
-        return new Command("label", "Set or remove labels of a node").With(node, labels, shared.Common.DryRun, shared.Common.Quiet)
+        var labels = new Argument<string[]>("LABEL")
+        {
+            Description = "KEY=VALUE sets a label, KEY- removes it",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        return new Command("label", "Set or remove labels of a node")
+            .With(node, labels, shared.Common.DryRun, shared.Common.Quiet)
             .WithAction(shared, async (context, ct) =>
             {
-                NodeCommands.Print(context, await NodeCommands.UpdateAsync(context, context.Get(node), ParseRequest(context.Get(labels)), ct));
+                NodeCommands.Print(
+                    context,
+                    await NodeCommands.UpdateAsync(context, context.Get(node), ParseRequest(context.Get(labels)), ct)
+                );
                 return ExitCode.Ok;
             });
     }
@@ -31,11 +41,20 @@ internal static class NodeLabelCommand
             else if (text is [.. { Length: > 0 } gone, '-'] && !text.Contains('='))
                 removed.Add(gone);
             else
-                throw CliException.CreateUsageError($"Invalid label '{text}'.", "Use KEY=VALUE to set a label, or KEY- to remove it.");
+                throw CliException.CreateUsageError(
+                    $"Invalid label '{text}'.",
+                    "Use KEY=VALUE to set a label, or KEY- to remove it."
+                );
         }
 
         return set.Keys.FirstOrDefault(removed.Contains) is { } both
-            ? throw CliException.CreateUsageError($"The label '{both}' is both set and removed.", "Use only one of them.")
-            : new NodeUpdateRequest(LabelAdd: set.Count > 0 ? set : null, LabelRemove: removed.Count > 0 ? [.. removed] : null);
+            ? throw CliException.CreateUsageError(
+                $"The label '{both}' is both set and removed.",
+                "Use only one of them."
+            )
+            : new NodeUpdateRequest(
+                LabelAdd: set.Count > 0 ? set : null,
+                LabelRemove: removed.Count > 0 ? [.. removed] : null
+            );
     }
 }

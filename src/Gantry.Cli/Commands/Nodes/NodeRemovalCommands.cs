@@ -13,36 +13,67 @@ internal static class NodeRemovalCommands
         var nodes = SharedArguments.ToVariadic(shared.CreateNodeArgument());
         var force = new Option<bool>("--force", "-f")
         {
-            Description = "Remove the nodes even if they run tasks or have the only copy of a volume's data. Tasks that need such a volume wait until you restore or reset it",
+            Description =
+                "Remove the nodes even if they run tasks or have the only copy of a volume's data. Tasks that need such a volume wait until you restore or reset it",
         };
-        var command = new Command("rm", "Remove one or more nodes and revoke their certificates. The nodes must be down, or drained and without tasks")
-            .With(nodes, force, shared.Common.DryRun, shared.Common.Quiet);
+        var command = new Command(
+            "rm",
+            "Remove one or more nodes and revoke their certificates. The nodes must be down, or drained and without tasks"
+        ).With(nodes, force, shared.Common.DryRun, shared.Common.Quiet);
         command.Aliases.Add("remove");
-        return command.WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(nodes), async name =>
-        {
-            var node = await NodeNameResolver.ResolveAsync(context, name, ct);
-            var path = ApiPathBuilder.With(
-                ApiPathBuilder.Build("nodes", node), ("force", ApiPathBuilder.FormatFlag(context.Get(force))), ("dryRun", ApiPathBuilder.FormatFlag(context.IsDryRun)));
-            var removed = await context.Api.CallAsync(ApiRequest.Delete(path), ApiJsonContext.Default.NodeItem, ct);
-            Print(context, removed, "removed");
-            return ExitCode.Ok;
-        }, ct));
+        return command.WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
+                context,
+                context.Get(nodes),
+                async name =>
+                {
+                    var node = await NodeNameResolver.ResolveAsync(context, name, ct);
+                    var path = ApiPathBuilder.With(
+                        ApiPathBuilder.Build("nodes", node),
+                        ("force", ApiPathBuilder.FormatFlag(context.Get(force))),
+                        ("dryRun", ApiPathBuilder.FormatFlag(context.IsDryRun))
+                    );
+                    var removed = await context.Api.CallAsync(
+                        ApiRequest.Delete(path),
+                        ApiJsonContext.Default.NodeItem,
+                        ct
+                    );
+                    Print(context, removed, "removed");
+                    return ExitCode.Ok;
+                },
+                ct
+            ));
     }
 
     public static Command CreateDeclareLost(SharedArguments shared)
     {
         var nodes = SharedArguments.ToVariadic(shared.CreateNodeArgument());
-        return new Command("declare-lost", "Mark one or more unreachable nodes as down immediately, so that their tasks are replaced on other nodes")
+        return new Command(
+            "declare-lost",
+            "Mark one or more unreachable nodes as down immediately, so that their tasks are replaced on other nodes"
+        )
             .With(nodes, shared.Common.DryRun, shared.Common.Quiet)
-            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(nodes), async name =>
-            {
-                var node = await NodeNameResolver.ResolveAsync(context, name, ct);
-                var lost = await context.Api.CallAsync(ApiRequest.Post(context.BuildChangePath("nodes", node, "declare-lost")), ApiJsonContext.Default.NodeItem, ct);
-                Print(context, lost, "down");
-                return ExitCode.Ok;
-            }, ct));
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
+                    context,
+                    context.Get(nodes),
+                    async name =>
+                    {
+                        var node = await NodeNameResolver.ResolveAsync(context, name, ct);
+                        var lost = await context.Api.CallAsync(
+                            ApiRequest.Post(context.BuildChangePath("nodes", node, "declare-lost")),
+                            ApiJsonContext.Default.NodeItem,
+                            ct
+                        );
+                        Print(context, lost, "down");
+                        return ExitCode.Ok;
+                    },
+                    ct
+                ));
     }
 
     private static void Print(CommandContext context, NodeItem node, string description) =>
-        context.Printer.WriteLine(context.IsQuiet ? node.Id.ToString() : $"{node.Name} {(context.IsDryRun ? "would be" : "is")} {description}.");
+        context.Printer.WriteLine(
+            context.IsQuiet
+                ? node.Id.ToString()
+                : $"{node.Name} {(context.IsDryRun ? "would be" : "is")} {description}."
+        );
 }

@@ -7,9 +7,13 @@ namespace Gantry.Cli.Commands.Nodes;
 internal static class NodeTopCommand
 {
     public static Command Create(SharedArguments shared) =>
-        new Command("top", "Show the resource usage and reservations of nodes").WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => context.ListAsync(
-                ApiPathBuilder.Build("nodes"),
-                static () => NodeCommands.DefineList() with { Shape = NodeLoadTableDefinition.Create() },
-                ct));
+        new Command("top", "Show the resource usage and reservations of nodes")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(
+                    ApiPathBuilder.Build("nodes"),
+                    static () => NodeCommands.DefineList() with { Shape = NodeLoadTableDefinition.Create() },
+                    ct
+                )
+            );
 }

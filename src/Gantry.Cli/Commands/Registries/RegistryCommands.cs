@@ -9,17 +9,26 @@ namespace Gantry.Cli.Commands.Registries;
 internal static class RegistryCommands
 {
     public static Command Create(SharedArguments shared) =>
-        new Command("registry", "Manage logins for private registries").With(CreateLogin(shared), CreateLs(shared), CreateRm(shared));
+        new Command("registry", "Manage logins for private registries").With(
+            CreateLogin(shared),
+            CreateLs(shared),
+            CreateRm(shared)
+        );
 
     private static Command CreateLogin(SharedArguments shared)
     {
         var host = new Argument<string>("HOST") { Description = "Registry as HOST[:PORT], for example ghcr.io" };
         var username = new Option<string?>("--username", "-u") { Description = "Username", HelpName = "NAME" };
-        var passwordStdin = new Option<bool>("--password-stdin") { Description = "Read the password from standard input" };
-        return new Command("login", "Log in to a registry and store the login, encrypted, for the whole cluster").With(host, username, passwordStdin, shared.Common.DryRun)
+        var passwordStdin = new Option<bool>("--password-stdin")
+        {
+            Description = "Read the password from standard input",
+        };
+        return new Command("login", "Log in to a registry and store the login, encrypted, for the whole cluster")
+            .With(host, username, passwordStdin, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var name = context.Get(username) ?? await MissingArgumentPrompt.ReadTextAsync(context, "Username: ", "--username NAME", ct);
+                var name = context.Get(username)
+                    ?? await MissingArgumentPrompt.ReadTextAsync(context, "Username: ", "--username NAME", ct);
                 var password = context.Get(passwordStdin)
                     ? await context.Printer.ReadLineAsync(ct)
                     : await MissingArgumentPrompt.ReadSecretAsync(context, "Password: ", "--password-stdin", ct);
@@ -29,29 +38,55 @@ internal static class RegistryCommands
                     ApiRequest.Put(
                         context.BuildChangePath("registries", context.Get(host)),
                         new RegistryLoginRequest(name, password),
-                        ApiJsonContext.Default.RegistryLoginRequest),
+                        ApiJsonContext.Default.RegistryLoginRequest
+                    ),
                     ApiJsonContext.Default.RegistryItem,
-                    ct);
-                context.Printer.WriteLine(context.IsDryRun
-                    ? $"Would log in to {item.Host} as {item.Username}; the login was not checked."
-                    : $"Logged in to {item.Host} as {item.Username}.");
+                    ct
+                );
+                context.Printer.WriteLine(
+                    context.IsDryRun
+                        ? $"Would log in to {item.Host} as {item.Username}; the login was not checked."
+                        : $"Logged in to {item.Host} as {item.Username}."
+                );
                 return ExitCode.Ok;
             });
     }
 
     private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List the registries for which a login is stored").WithListOptions(shared, canWatch: true, canTruncate: false).WithAction(shared, (context, ct) => context.ListAsync(
-            ApiPathBuilder.Build("registries"),
-            static () => new ListCommandDefinition<RegistryItem>(RegistryTableDefinition.Create(), ApiJsonContext.Default.ListResponseRegistryItem, ApiJsonContext.Default.WatchEventRegistryItem),
-            ct));
+        return SharedArguments
+            .CreateListCommand("List the registries for which a login is stored")
+            .WithListOptions(shared, canWatch: true, canTruncate: false)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(
+                    ApiPathBuilder.Build("registries"),
+                    static () =>
+                        new ListCommandDefinition<RegistryItem>(
+                            RegistryTableDefinition.Create(),
+                            ApiJsonContext.Default.ListResponseRegistryItem,
+                            ApiJsonContext.Default.WatchEventRegistryItem
+                        ),
+                    ct
+                )
+            );
     }
 
     private static Command CreateRm(SharedArguments shared)
     {
         var hosts = SharedArguments.ToVariadic(shared.CreateRegistryArgument());
-        var command = new Command("rm", "Remove the stored logins for one or more registries").With(hosts, shared.Common.DryRun);
+        var command = new Command("rm", "Remove the stored logins for one or more registries").With(
+            hosts,
+            shared.Common.DryRun
+        );
         command.Aliases.Add("logout");
-        return command.WithAction(shared, (context, ct) => PerObjectCommandRunner.DeleteAsync(context, "registries", context.Get(hosts), host => $"Would remove the login for {host}.", ct));
+        return command.WithAction(shared, (context, ct) =>
+            PerObjectCommandRunner.DeleteAsync(
+                context,
+                "registries",
+                context.Get(hosts),
+                host => $"Would remove the login for {host}.",
+                ct
+            )
+        );
     }
 }

@@ -6,14 +6,16 @@ namespace Gantry.Cli.Commands.Registries;
 /// <summary>Defines the table that lists registry logins.</summary>
 internal static class RegistryTableDefinition
 {
-    public static TableDefinition<RegistryItem> Create() => new(
-        ApiJsonContext.Default.RegistryItem,
-        registry => registry.Host,
-        registry => registry.Host,
-        [
-            new("HOST", (registry, _) => registry.Host),
-            new("USERNAME", (registry, _) => registry.Username),
-            new("UPDATED", (registry, cell) => AgeFormatter.FormatAgo(cell.Now, registry.UpdatedAt)),
-        ],
-        new Dictionary<string, FilterKeyDefinition<RegistryItem>> { ["host"] = new(registry => [registry.Host]) });
+    public static TableDefinition<RegistryItem> Create() =>
+        new(
+            ApiJsonContext.Default.RegistryItem,
+            registry => registry.Host,
+            registry => registry.Host,
+            [
+                new("HOST", (registry, _) => registry.Host),
+                new("USERNAME", (registry, _) => registry.Username),
+                new("UPDATED", (registry, cell) => AgeFormatter.FormatAgo(cell.Now, registry.UpdatedAt)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<RegistryItem>> { ["host"] = new(registry => [registry.Host]) }
+        );
 }

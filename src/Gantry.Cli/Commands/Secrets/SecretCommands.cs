@@ -11,44 +11,70 @@ namespace Gantry.Cli.Commands.Secrets;
 internal static class SecretCommands
 {
     public static Command Create(SharedArguments shared) =>
-        new Command("secret", "Manage secrets").With([.. CreateSubcommands(shared, SecretKind.Secret), CreateRotateKey(shared)]);
+        new Command("secret", "Manage secrets").With([
+            .. CreateSubcommands(shared, SecretKind.Secret),
+            CreateRotateKey(shared),
+        ]);
 
     public static Command CreateConfig(SharedArguments shared) =>
-        new Command("config", "Manage configs. To print the merged compose files, use 'gantry stack config'").With(CreateSubcommands(shared, SecretKind.Config));
+        new Command("config", "Manage configs. To print the merged compose files, use 'gantry stack config'").With(
+            CreateSubcommands(shared, SecretKind.Config)
+        );
 
     /// <summary>The commands that secrets and configs share.</summary>
     private static Command[] CreateSubcommands(SharedArguments shared, SecretKind kind) =>
-        [CreateSet(shared, kind, isNew: true), CreateSet(shared, kind, isNew: false), CreateLs(shared, kind), CreateInspect(shared, kind), CreateRm(shared, kind), .. SecretHistoryCommands.Create(shared, kind)];
+        [
+            CreateSet(shared, kind, isNew: true),
+            CreateSet(shared, kind, isNew: false),
+            CreateLs(shared, kind),
+            CreateInspect(shared, kind),
+            CreateRm(shared, kind),
+            .. SecretHistoryCommands.Create(shared, kind),
+        ];
 
-    private static ListCommandDefinition<SecretItem> DefineList() => new(
-        new TableDefinition<SecretItem>(
-            ApiJsonContext.Default.SecretItem,
-            secret => secret.Name,
-            secret => secret.Name,
-            [
-                new("NAME", (secret, _) => secret.Name),
-                new("VERSION", (secret, _) => $"{secret.Version}"),
-                new("STACK", (secret, _) => secret.Stack ?? ""),
-                new("UPDATED", (secret, cell) => AgeFormatter.FormatAgo(cell.Now, secret.UpdatedAt)),
-                new("USED BY", (secret, _) => string.Join(", ", secret.UsedBy)),
-            ],
-            new Dictionary<string, FilterKeyDefinition<SecretItem>>
-            {
-                ["name"] = new(secret => [secret.Name]),
-                ["stack"] = new(secret => [secret.Stack ?? ""]),
-            }),
-        ApiJsonContext.Default.ListResponseSecretItem,
-        ApiJsonContext.Default.WatchEventSecretItem);
+    private static ListCommandDefinition<SecretItem> DefineList() =>
+        new(
+            new TableDefinition<SecretItem>(
+                ApiJsonContext.Default.SecretItem,
+                secret => secret.Name,
+                secret => secret.Name,
+                [
+                    new("NAME", (secret, _) => secret.Name),
+                    new("VERSION", (secret, _) => $"{secret.Version}"),
+                    new("STACK", (secret, _) => secret.Stack ?? ""),
+                    new("UPDATED", (secret, cell) => AgeFormatter.FormatAgo(cell.Now, secret.UpdatedAt)),
+                    new("USED BY", (secret, _) => string.Join(", ", secret.UsedBy)),
+                ],
+                new Dictionary<string, FilterKeyDefinition<SecretItem>>
+                {
+                    ["name"] = new(secret => [secret.Name]),
+                    ["stack"] = new(secret => [secret.Stack ?? ""]),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseSecretItem,
+            ApiJsonContext.Default.WatchEventSecretItem
+        );
 
     private static Command CreateSet(SharedArguments shared, SecretKind kind, bool isNew)
     {
         var kindName = SecretKindNames.Format(kind);
         var name = new Argument<string>("NAME") { Description = $"Name of the {kindName}" };
-        var file = new Argument<string?>("FILE") { Description = "File with the value; - reads standard input (default)", Arity = ArgumentArity.ZeroOrOne };
-        var generate = new Option<int?>("--generate") { Description = "Generate a random value with this many letters and digits", HelpName = "LENGTH" };
+        var file = new Argument<string?>("FILE")
+        {
+            Description = "File with the value; - reads standard input (default)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var generate = new Option<int?>("--generate")
+        {
+            Description = "Generate a random value with this many letters and digits",
+            HelpName = "LENGTH",
+        };
         var command = isNew
             ? new Command("create", $"Create a {kindName}. Fails if it exists already")
-            : new Command("set", $"Create a {kindName}, or store a new version of an existing one. Services that use it are updated");
+            : new Command(
+                "set",
+                $"Create a {kindName}, or store a new version of an existing one. Services that use it are updated"
+            );
         command.With(name, file, shared.Common.DryRun);
         if (kind == SecretKind.Secret)
             command.Add(generate);
@@ -56,9 +82,19 @@ internal static class SecretCommands
         {
             var length = kind == SecretKind.Secret ? context.Get(generate) : null;
             var value = length is { } count ? GenerateValue(count) : await ReadAsync(context, context.Get(file), ct);
-            var request = ApiRequest.Put(context.BuildChangePath($"{kindName}s", context.Get(name)), new PutSecretRequest(value), ApiJsonContext.Default.PutSecretRequest);
-            var item = await context.Api.CallAsync(isNew ? request.Expect(isNew) : request, ApiJsonContext.Default.SecretItem, ct);
-            context.Printer.WriteLine($"{item.Name} {(context.IsDryRun ? "would be" : "is")} at version {item.Version}.{SecretHistoryCommands.DescribeConsumers(item)}");
+            var request = ApiRequest.Put(
+                context.BuildChangePath($"{kindName}s", context.Get(name)),
+                new PutSecretRequest(value),
+                ApiJsonContext.Default.PutSecretRequest
+            );
+            var item = await context.Api.CallAsync(
+                isNew ? request.Expect(isNew) : request,
+                ApiJsonContext.Default.SecretItem,
+                ct
+            );
+            context.Printer.WriteLine(
+                $"{item.Name} {(context.IsDryRun ? "would be" : "is")} at version {item.Version}.{SecretHistoryCommands.DescribeConsumers(item)}"
+            );
             SecretHistoryCommands.PrintRestartHint(context, item);
             SecretHistoryCommands.WarnAboutNextDeploy(context, item);
             return ExitCode.Ok;
@@ -67,46 +103,104 @@ internal static class SecretCommands
 
     private static Command CreateLs(SharedArguments shared, SecretKind kind)
     {
-        return SharedArguments.CreateListCommand($"List {SecretKindNames.Format(kind)}s").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build($"{SecretKindNames.Format(kind)}s"), DefineList, ct));
+        return SharedArguments
+            .CreateListCommand($"List {SecretKindNames.Format(kind)}s")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(ApiPathBuilder.Build($"{SecretKindNames.Format(kind)}s"), DefineList, ct)
+            );
     }
 
     private static Command CreateInspect(SharedArguments shared, SecretKind kind)
     {
         var names = CreateNamesArgument(kind);
-        var description = kind == SecretKind.Config ? "Show details of one or more configs, with their content" : "Show details of one or more secrets, without their values";
-        return new Command("inspect", description).With(names).WithInspectOptions(shared)
-            .WithAction(shared, (context, ct) => context.InspectAsync($"{SecretKindNames.Format(kind)}s", context.Get(names), DefineList, ApiJsonContext.Default.SecretItem, ct));
+        var description =
+            kind == SecretKind.Config
+                ? "Show details of one or more configs, with their content"
+                : "Show details of one or more secrets, without their values";
+        return new Command("inspect", description)
+            .With(names)
+            .WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) =>
+                context.InspectAsync(
+                    $"{SecretKindNames.Format(kind)}s",
+                    context.Get(names),
+                    DefineList,
+                    ApiJsonContext.Default.SecretItem,
+                    ct
+                )
+            );
     }
 
     private static Command CreateRm(SharedArguments shared, SecretKind kind)
     {
         var names = CreateNamesArgument(kind);
-        return new Command("rm", $"Remove one or more {SecretKindNames.Format(kind)}s. They must not be used by any service").With(names, shared.Common.DryRun)
-            .WithAction(shared, (context, ct) => PerObjectCommandRunner.DeleteAsync(context, $"{SecretKindNames.Format(kind)}s", context.Get(names), name => $"Would remove {name}.", ct));
+        return new Command(
+            "rm",
+            $"Remove one or more {SecretKindNames.Format(kind)}s. They must not be used by any service"
+        )
+            .With(names, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) =>
+                PerObjectCommandRunner.DeleteAsync(
+                    context,
+                    $"{SecretKindNames.Format(kind)}s",
+                    context.Get(names),
+                    name => $"Would remove {name}.",
+                    ct
+                )
+            );
     }
 
     private static Command CreateRotateKey(SharedArguments shared) =>
-        new Command("rotate-key", "Encrypt all secrets, configs, registry logins, certificate keys and access keys with a new key. Containers keep running").With(shared.Common.DryRun)
+        new Command(
+            "rotate-key",
+            "Encrypt all secrets, configs, registry logins, certificate keys and access keys with a new key. Containers keep running"
+        )
+            .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var rotation = await context.Api.CallAsync(ApiRequest.Post(context.BuildChangePath("data-key", "rotate")), ApiJsonContext.Default.ReencryptionResult, ct);
-                var description = $"{rotation.Values} values and the files of {rotation.StackRevisions} stack revisions";
-                context.Printer.WriteLine(context.IsDryRun ? $"Would encrypt {description} with a new key." : $"Key rotated: {description} are now encrypted with the new key.");
+                var rotation = await context.Api.CallAsync(
+                    ApiRequest.Post(context.BuildChangePath("data-key", "rotate")),
+                    ApiJsonContext.Default.ReencryptionResult,
+                    ct
+                );
+                var description =
+                    $"{rotation.Values} values and the files of {rotation.StackRevisions} stack revisions";
+                context.Printer.WriteLine(
+                    context.IsDryRun
+                        ? $"Would encrypt {description} with a new key."
+                        : $"Key rotated: {description} are now encrypted with the new key."
+                );
                 return ExitCode.Ok;
             });
 
-    private static Argument<string[]> CreateNamesArgument(SecretKind kind) => new("NAME") { Description = $"Name of the {SecretKindNames.Format(kind)}", Arity = ArgumentArity.OneOrMore };
+    private static Argument<string[]> CreateNamesArgument(SecretKind kind) =>
+        new("NAME") { Description = $"Name of the {SecretKindNames.Format(kind)}", Arity = ArgumentArity.OneOrMore };
 
-    private static byte[] GenerateValue(int length) => length is > 0 and <= 1_000
-        ? System.Text.Encoding.ASCII.GetBytes(RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789", length))
-        : throw CliException.CreateUsageError($"--generate {length}: must be between 1 and 1000.");
+    private static byte[] GenerateValue(int length) =>
+        length is > 0 and <= 1_000
+            ? System.Text.Encoding.ASCII.GetBytes(
+                RandomNumberGenerator.GetString(
+                    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789",
+                    length
+                )
+            )
+            : throw CliException.CreateUsageError($"--generate {length}: must be between 1 and 1000.");
 
     private static async Task<byte[]> ReadAsync(CommandContext context, string? file, CancellationToken ct)
     {
         if (file is not (null or "-"))
-            return await ComposeProjectFileReader.ReadBytesAsync("file", file, Path.GetFullPath(file, context.Environment.WorkingDirectory), ct);
+            return await ComposeProjectFileReader.ReadBytesAsync(
+                "file",
+                file,
+                Path.GetFullPath(file, context.Environment.WorkingDirectory),
+                ct
+            );
         if (context.Environment.InIsTerminal)
-            throw CliException.CreateUsageError("No value given.", "Specify a file, or pass the value on standard input.");
+            throw CliException.CreateUsageError(
+                "No value given.",
+                "Specify a file, or pass the value on standard input."
+            );
         using var value = new MemoryStream();
         await context.Environment.In.CopyToAsync(value, ct);
         return value.ToArray();

@@ -6,58 +6,101 @@ using Gantry.Model.Secrets;
 
 namespace Gantry.Cli.Commands.Secrets;
 
-/// <summary>The commands for the versions of secrets and configs: <c>versions</c>, <c>used-by</c>, <c>rollback</c> and <c>prune</c>.</summary>
+/// <summary>
+/// The commands for the versions of secrets and configs: <c>versions</c>, <c>used-by</c>, <c>rollback</c> and
+/// <c>prune</c>.
+/// </summary>
 internal static class SecretHistoryCommands
 {
     public static Command[] Create(SharedArguments shared, SecretKind kind) =>
-        [CreateVersions(shared, kind), CreateUsedBy(shared, kind), CreateRollback(shared, kind), CreatePrune(shared, kind)];
+        [
+            CreateVersions(shared, kind),
+            CreateUsedBy(shared, kind),
+            CreateRollback(shared, kind),
+            CreatePrune(shared, kind),
+        ];
 
     /// <summary>Warns that a value that was changed by hand is replaced by the one in the stack's files.</summary>
     public static void WarnAboutNextDeploy(CommandContext context, SecretItem item)
     {
         if (item.Stack is { } stack)
-            context.Printer.WriteNote($"The next deploy of stack {stack} replaces this value with the one from its files. To keep this value, also change it in these files.");
+            context.Printer.WriteNote(
+                $"The next deploy of stack {stack} replaces this value with the one from its files. To keep this value, also change it in these files."
+            );
     }
 
     /// <summary>Prints how to wait for the restarts, since the command does not.</summary>
     public static void PrintRestartHint(CommandContext context, SecretItem item)
     {
         foreach (var restart in item.Restarts)
-            context.Printer.WriteLine($"Restarting {restart.Service}. Follow it with: gantry deployment watch {restart.DeploymentId.Value.Shown}");
+            context.Printer.WriteLine(
+                $"Restarting {restart.Service}. Follow it with: gantry deployment watch {restart.DeploymentId.Value.Shown}"
+            );
     }
 
-    public static string DescribeConsumers(SecretItem item) => item.UsedBy.Count > 0 ? $" Services that use it: {string.Join(", ", item.UsedBy)}." : "";
+    public static string DescribeConsumers(SecretItem item) =>
+        item.UsedBy.Count > 0 ? $" Services that use it: {string.Join(", ", item.UsedBy)}." : "";
 
     private static Command CreateVersions(SharedArguments shared, SecretKind kind)
     {
         var kindName = SecretKindNames.Format(kind);
         var name = CreateNameArgument(kindName);
-        return new Command("versions", $"List the stored versions of a {kindName}").With(name).WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build($"{kindName}s", context.Get(name), "versions"), DefineVersionList, ct));
+        return new Command("versions", $"List the stored versions of a {kindName}")
+            .With(name)
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(
+                    ApiPathBuilder.Build($"{kindName}s", context.Get(name), "versions"),
+                    DefineVersionList,
+                    ct
+                )
+            );
     }
 
     private static Command CreateUsedBy(SharedArguments shared, SecretKind kind)
     {
         var kindName = SecretKindNames.Format(kind);
         var name = CreateNameArgument(kindName);
-        return new Command("used-by", $"List the services and tasks that use a {kindName}").With(name).WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build($"{kindName}s", context.Get(name), "uses"), DefineConsumerList, ct));
+        return new Command("used-by", $"List the services and tasks that use a {kindName}")
+            .With(name)
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(
+                    ApiPathBuilder.Build($"{kindName}s", context.Get(name), "uses"),
+                    DefineConsumerList,
+                    ct
+                )
+            );
     }
 
     private static Command CreateRollback(SharedArguments shared, SecretKind kind)
     {
         var kindName = SecretKindNames.Format(kind);
         var name = CreateNameArgument(kindName);
-        var version = new Argument<int?>("VERSION") { Description = "Version to restore (default: the newest one whose value differs from the current value)", Arity = ArgumentArity.ZeroOrOne };
-        return new Command("rollback", $"Restore an older version of a {kindName} as a new version, and update the services that use it")
+        var version = new Argument<int?>("VERSION")
+        {
+            Description = "Version to restore (default: the newest one whose value differs from the current value)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        return new Command(
+            "rollback",
+            $"Restore an older version of a {kindName} as a new version, and update the services that use it"
+        )
             .With(name, version, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var item = await context.Api.CallAsync(
-                    ApiRequest.Post(context.BuildChangePath($"{kindName}s", context.Get(name), "rollback"), new SecretRollbackRequest(context.Get(version)), ApiJsonContext.Default.SecretRollbackRequest),
+                    ApiRequest.Post(
+                        context.BuildChangePath($"{kindName}s", context.Get(name), "rollback"),
+                        new SecretRollbackRequest(context.Get(version)),
+                        ApiJsonContext.Default.SecretRollbackRequest
+                    ),
                     ApiJsonContext.Default.SecretItem,
-                    ct);
-                context.Printer.WriteLine($"{item.Name} {(context.IsDryRun ? "would be" : "is")} at version {item.Version}, with the value of version {item.RestoredVersion}.{DescribeConsumers(item)}");
+                    ct
+                );
+                context.Printer.WriteLine(
+                    $"{item.Name} {(context.IsDryRun ? "would be" : "is")} at version {item.Version}, with the value of version {item.RestoredVersion}.{DescribeConsumers(item)}"
+                );
                 PrintRestartHint(context, item);
                 WarnAboutNextDeploy(context, item);
                 return ExitCode.Ok;
@@ -67,66 +110,126 @@ internal static class SecretHistoryCommands
     private static Command CreatePrune(SharedArguments shared, SecretKind kind)
     {
         var kindName = SecretKindNames.Format(kind);
-        var names = new Argument<string[]>("NAME") { Description = $"Only remove old versions of these {kindName}s (default: of all)", Arity = ArgumentArity.ZeroOrMore };
+        var names = new Argument<string[]>("NAME")
+        {
+            Description = $"Only remove old versions of these {kindName}s (default: of all)",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         var all = new Option<bool>("--all", "-a") { Description = $"Also remove {kindName}s that no service uses" };
-        return new Command("prune", $"Remove old {kindName} versions that no task uses").With(names, all, shared.Common.Yes, shared.Common.DryRun)
+        return new Command("prune", $"Remove old {kindName} versions that no task uses")
+            .With(names, all, shared.Common.Yes, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 // The preview also finds mistyped names before anything is removed.
-                var desired = context.Get(names) is { Length: > 0 } specified ? specified : await FetchAllNamesAsync(context, kindName, ct);
+                var desired = context.Get(names) is { Length: > 0 } specified
+                    ? specified
+                    : await FetchAllNamesAsync(context, kindName, ct);
                 var preview = await PruneAsync(context, kindName, desired, context.Get(all), dryRun: true, ct);
                 if (preview.Count == 0)
-                    context.Printer.WriteNote("Nothing to remove: all old versions are used by tasks, or may be needed to roll back an update in progress.");
+                    context.Printer.WriteNote(
+                        "Nothing to remove: all old versions are used by tasks, or may be needed to roll back an update in progress."
+                    );
                 var question = $"Remove {string.Join("; ", preview.Select(p => DescribePruned(p, kindName)))}?";
-                if (preview.Count > 0 && !context.IsDryRun && !context.Get(context.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct))
+                if (
+                    preview.Count > 0
+                    && !context.IsDryRun
+                    && !context.Get(context.Common.Yes)
+                    && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct)
+                )
                     return ExitCode.Error;
 
-                var removed = context.IsDryRun ? preview : await PruneAsync(context, kindName, preview.Select(p => p.Name), context.Get(all), dryRun: false, ct);
+                var removed = context.IsDryRun
+                    ? preview
+                    : await PruneAsync(
+                        context,
+                        kindName,
+                        preview.Select(p => p.Name),
+                        context.Get(all),
+                        dryRun: false,
+                        ct
+                    );
                 foreach (var secret in removed)
-                    context.Printer.WriteLine($"{(context.IsDryRun ? "Would remove" : "Removed")} {DescribePruned(secret, kindName)}.");
+                    context.Printer.WriteLine(
+                        $"{(context.IsDryRun ? "Would remove" : "Removed")} {DescribePruned(secret, kindName)}."
+                    );
                 return ExitCode.Ok;
             });
     }
 
-    private static async Task<IEnumerable<string>> FetchAllNamesAsync(CommandContext context, string kindName, CancellationToken ct) =>
-        (await context.Api.GetAsync(ApiPathBuilder.Build($"{kindName}s"), ApiJsonContext.Default.ListResponseSecretItem, ct)).Items.Select(i => i.Name);
+    private static async Task<IEnumerable<string>> FetchAllNamesAsync(
+        CommandContext context,
+        string kindName,
+        CancellationToken ct
+    ) =>
+        (
+            await context.Api.GetAsync(
+                ApiPathBuilder.Build($"{kindName}s"),
+                ApiJsonContext.Default.ListResponseSecretItem,
+                ct
+            )
+        ).Items.Select(i => i.Name);
 
     /// <returns>Those of which something is removed.</returns>
-    private static async Task<IReadOnlyList<SecretPruneResult>> PruneAsync(CommandContext context, string kindName, IEnumerable<string> names, bool all, bool dryRun, CancellationToken ct)
+    private static async Task<IReadOnlyList<SecretPruneResult>> PruneAsync(
+        CommandContext context,
+        string kindName,
+        IEnumerable<string> names,
+        bool all,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         var pruned = new List<SecretPruneResult>();
         foreach (var name in names.Distinct())
         {
-            pruned.Add(await context.Api.CallAsync(
-                ApiRequest.Post(ApiPathBuilder.With(ApiPathBuilder.Build($"{kindName}s", name, "prune"), ("dryRun", ApiPathBuilder.FormatFlag(dryRun))), new SecretPruneRequest(all), ApiJsonContext.Default.SecretPruneRequest),
-                ApiJsonContext.Default.SecretPruneResult,
-                ct));
+            pruned.Add(
+                await context.Api.CallAsync(
+                    ApiRequest.Post(
+                        ApiPathBuilder.With(
+                            ApiPathBuilder.Build($"{kindName}s", name, "prune"),
+                            ("dryRun", ApiPathBuilder.FormatFlag(dryRun))
+                        ),
+                        new SecretPruneRequest(all),
+                        ApiJsonContext.Default.SecretPruneRequest
+                    ),
+                    ApiJsonContext.Default.SecretPruneResult,
+                    ct
+                )
+            );
         }
 
         return [.. pruned.Where(p => p.Versions.Count > 0)];
     }
 
-    private static string DescribePruned(SecretPruneResult removed, string kindName) => removed.IsRemoved
-        ? $"{kindName} {removed.Name}"
-        : $"version{(removed.Versions.Count > 1 ? "s" : "")} {string.Join(", ", removed.Versions)} of {removed.Name}";
+    private static string DescribePruned(SecretPruneResult removed, string kindName) =>
+        removed.IsRemoved
+            ? $"{kindName} {removed.Name}"
+            : $"version{(removed.Versions.Count > 1 ? "s" : "")} {string.Join(", ", removed.Versions)} of {removed.Name}";
 
-    private static Argument<string> CreateNameArgument(string kindName) => new("NAME") { Description = $"Name of the {kindName}" };
+    private static Argument<string> CreateNameArgument(string kindName) =>
+        new("NAME") { Description = $"Name of the {kindName}" };
 
-    private static ListCommandDefinition<SecretVersionItem> DefineVersionList() => new(
-        new TableDefinition<SecretVersionItem>(
-            ApiJsonContext.Default.SecretVersionItem,
-            item => $"{item.Version}",
-            item => $"{item.Version}",
-            [
-                new("VERSION", (item, _) => $"{item.Version}"),
-                new("CREATED", (item, cell) => AgeFormatter.FormatAgo(cell.Now, item.CreatedAt)),
-                new("BY", (item, _) => item.CreatedBy),
-                new("USED BY", (item, _) => string.Join(", ", item.UsedBy)),
-                new("STATUS", (item, _) => string.Join(", ", GetStatus(item))),
-            ],
-            new Dictionary<string, FilterKeyDefinition<SecretVersionItem>> { ["service"] = new(item => item.UsedBy) }),
-        ApiJsonContext.Default.ListResponseSecretVersionItem,
-        ApiJsonContext.Default.WatchEventSecretVersionItem);
+    private static ListCommandDefinition<SecretVersionItem> DefineVersionList() =>
+        new(
+            new TableDefinition<SecretVersionItem>(
+                ApiJsonContext.Default.SecretVersionItem,
+                item => $"{item.Version}",
+                item => $"{item.Version}",
+                [
+                    new("VERSION", (item, _) => $"{item.Version}"),
+                    new("CREATED", (item, cell) => AgeFormatter.FormatAgo(cell.Now, item.CreatedAt)),
+                    new("BY", (item, _) => item.CreatedBy),
+                    new("USED BY", (item, _) => string.Join(", ", item.UsedBy)),
+                    new("STATUS", (item, _) => string.Join(", ", GetStatus(item))),
+                ],
+                new Dictionary<string, FilterKeyDefinition<SecretVersionItem>>
+                {
+                    ["service"] = new(item => item.UsedBy),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseSecretVersionItem,
+            ApiJsonContext.Default.WatchEventSecretVersionItem
+        );
 
     private static IEnumerable<string> GetStatus(SecretVersionItem item)
     {
@@ -136,27 +239,30 @@ internal static class SecretHistoryCommands
             yield return $"restored from version {restored}";
     }
 
-    private static ListCommandDefinition<SecretConsumerItem> DefineConsumerList() => new(
-        new TableDefinition<SecretConsumerItem>(
-            ApiJsonContext.Default.SecretConsumerItem,
-            use => use.Task ?? use.Service,
-            use => use.Task ?? use.Service,
-            [
-                new("SERVICE", (use, _) => use.Service),
-                new("VERSION", (use, _) => $"{use.Version}"),
-                new("TASK", (use, _) => use.Task ?? ""),
-                new("NODE", (use, _) => use.Node ?? ""),
-                new("STATE", (use, _) => use.State ?? ""),
-            ],
-            new Dictionary<string, FilterKeyDefinition<SecretConsumerItem>>
+    private static ListCommandDefinition<SecretConsumerItem> DefineConsumerList() =>
+        new(
+            new TableDefinition<SecretConsumerItem>(
+                ApiJsonContext.Default.SecretConsumerItem,
+                use => use.Task ?? use.Service,
+                use => use.Task ?? use.Service,
+                [
+                    new("SERVICE", (use, _) => use.Service),
+                    new("VERSION", (use, _) => $"{use.Version}"),
+                    new("TASK", (use, _) => use.Task ?? ""),
+                    new("NODE", (use, _) => use.Node ?? ""),
+                    new("STATE", (use, _) => use.State ?? ""),
+                ],
+                new Dictionary<string, FilterKeyDefinition<SecretConsumerItem>>
+                {
+                    ["service"] = new(use => [use.Service]),
+                    ["node"] = new(use => [use.Node ?? ""]),
+                    ["version"] = new(use => [$"{use.Version}"]),
+                }
+            )
             {
-                ["service"] = new(use => [use.Service]),
-                ["node"] = new(use => [use.Node ?? ""]),
-                ["version"] = new(use => [$"{use.Version}"]),
-            })
-        {
-            Key = use => use.Key,
-        },
-        ApiJsonContext.Default.ListResponseSecretConsumerItem,
-        ApiJsonContext.Default.WatchEventSecretConsumerItem);
+                Key = use => use.Key,
+            },
+            ApiJsonContext.Default.ListResponseSecretConsumerItem,
+            ApiJsonContext.Default.WatchEventSecretConsumerItem
+        );
 }

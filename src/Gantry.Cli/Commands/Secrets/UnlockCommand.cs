@@ -11,18 +11,31 @@ internal static class UnlockCommand
     public static Command Create(SharedArguments shared)
     {
         var stdin = new Option<bool>("--passphrase-stdin") { Description = "Read the passphrase from standard input" };
-        var remove = new Option<bool>("--remove-passphrase") { Description = "Also remove the passphrase, so that the server can start without it" };
-        return new Command("unlock", "Unlock the secrets after the server was started without their passphrase").With(stdin, remove, shared.Common.DryRun)
+        var remove = new Option<bool>("--remove-passphrase")
+        {
+            Description = "Also remove the passphrase, so that the server can start without it",
+        };
+        return new Command("unlock", "Unlock the secrets after the server was started without their passphrase")
+            .With(stdin, remove, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var passphrase = context.Get(stdin)
                     ? await context.Printer.ReadLineAsync(ct) ?? ""
                     : await MissingArgumentPrompt.ReadSecretAsync(context, "Passphrase: ", "--passphrase-stdin", ct);
                 var state = await context.Api.CallAsync(
-                    ApiRequest.Post(context.BuildChangePath("unlock"), new UnlockSecretsRequest(passphrase, context.Get(remove)), ApiJsonContext.Default.UnlockSecretsRequest), ApiJsonContext.Default.SecretsLockStatus, ct);
-                context.Printer.WriteLine(context.IsDryRun
-                    ? "The passphrase is correct."
-                    : state.HasPassphrase ? "The secrets are unlocked until the server restarts." : "The secrets are unlocked, and not protected by a passphrase.");
+                    ApiRequest.Post(
+                        context.BuildChangePath("unlock"),
+                        new UnlockSecretsRequest(passphrase, context.Get(remove)),
+                        ApiJsonContext.Default.UnlockSecretsRequest
+                    ),
+                    ApiJsonContext.Default.SecretsLockStatus,
+                    ct
+                );
+                context.Printer.WriteLine(
+                    context.IsDryRun ? "The passphrase is correct."
+                    : state.HasPassphrase ? "The secrets are unlocked until the server restarts."
+                    : "The secrets are unlocked, and not protected by a passphrase."
+                );
                 return ExitCode.Ok;
             });
     }

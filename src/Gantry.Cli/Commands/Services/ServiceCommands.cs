@@ -10,53 +10,102 @@ namespace Gantry.Cli.Commands.Services;
 /// <summary><c>gantry service …</c></summary>
 internal static class ServiceCommands
 {
-    public static Command Create(SharedArguments shared) => new Command("service", "Manage services").With(
-        CreateLs(shared),
-        CreateInspect(shared),
-        TaskListCommands.CreateServicePs(shared),
-        LogsCommand.Create(shared, isOfTask: false),
-        CreateScale(shared),
-        ServiceUpdateCommand.Create(shared),
-        CreateReplacement(shared, "restart", "Restart one or more services by replacing their tasks, one at a time unless update_config.parallelism is set"),
-        CreateReplacement(shared, "rollback", "Roll one or more services back to the last version that worked. The next deploy uses the compose file again"),
-        CreateRm(shared));
+    public static Command Create(SharedArguments shared) =>
+        new Command("service", "Manage services").With(
+            CreateLs(shared),
+            CreateInspect(shared),
+            TaskListCommands.CreateServicePs(shared),
+            LogsCommand.Create(shared, isOfTask: false),
+            CreateScale(shared),
+            ServiceUpdateCommand.Create(shared),
+            CreateReplacement(
+                shared,
+                "restart",
+                "Restart one or more services by replacing their tasks, one at a time unless update_config.parallelism is set"
+            ),
+            CreateReplacement(
+                shared,
+                "rollback",
+                "Roll one or more services back to the last version that worked. The next deploy uses the compose file again"
+            ),
+            CreateRm(shared)
+        );
 
     public static ListCommandDefinition<ServiceItem> DefineList() =>
-        new(ServiceTableDefinition.Create(), ApiJsonContext.Default.ListResponseServiceItem, ApiJsonContext.Default.WatchEventServiceItem);
+        new(
+            ServiceTableDefinition.Create(),
+            ApiJsonContext.Default.ListResponseServiceItem,
+            ApiJsonContext.Default.WatchEventServiceItem
+        );
 
     private static Command CreateLs(SharedArguments shared)
     {
         var stack = shared.CreateStackFilter("Only show services of this stack");
-        return SharedArguments.CreateListCommand("List services").With(stack).WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Build("services"), ("stack", context.Get(stack))),
-            DefineList,
-            ct));
+        return SharedArguments
+            .CreateListCommand("List services")
+            .With(stack)
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(
+                    ApiPathBuilder.With(ApiPathBuilder.Build("services"), ("stack", context.Get(stack))),
+                    DefineList,
+                    ct
+                )
+            );
     }
 
     private static Command CreateInspect(SharedArguments shared)
     {
         var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
-        return new Command("inspect", "Show details of one or more services").With(services).WithInspectOptions(shared)
-            .WithAction(shared, (context, ct) => context.InspectAsync(
-                "services", context.Get(services), DefineList, ApiJsonContext.Default.ServiceItem, ct));
+        return new Command("inspect", "Show details of one or more services")
+            .With(services)
+            .WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) =>
+                context.InspectAsync(
+                    "services",
+                    context.Get(services),
+                    DefineList,
+                    ApiJsonContext.Default.ServiceItem,
+                    ct
+                )
+            );
     }
 
     private static Command CreateScale(SharedArguments shared)
     {
-        var targets = shared.CreateServiceReplicasArgument("Service and its new number of replicas, for example shop_web=3");
-        return new Command("scale", "Set the number of replicas of one or more services. The next deploy resets it to the value in the compose file").With(targets).WithChangeOptions(shared)
+        var targets = shared.CreateServiceReplicasArgument(
+            "Service and its new number of replicas, for example shop_web=3"
+        );
+        return new Command(
+            "scale",
+            "Set the number of replicas of one or more services. The next deploy resets it to the value in the compose file"
+        )
+            .With(targets)
+            .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
             {
                 // Parse all before the first change. If a service is given twice, the last value counts.
                 var replicas = new Dictionary<string, int>(StringComparer.Ordinal);
                 foreach (var (service, count) in context.Get(targets).Select(ParseScale))
                     replicas[service] = count;
-                return PerObjectCommandRunner.RunAsync(context, [.. replicas.Keys], service => new ChangeSubmitter(context).RunAsync(
-                    dryRun => ApiRequest.Post(
-                        ApiPathBuilder.With(ApiPathBuilder.Build("services", service, "scale"), ("dryRun", dryRun)),
-                        new ScaleRequest(replicas[service]),
-                        ApiJsonContext.Default.ScaleRequest),
-                    ct), ct);
+                return PerObjectCommandRunner.RunAsync(
+                    context,
+                    [.. replicas.Keys],
+                    service =>
+                        new ChangeSubmitter(context).RunAsync(
+                            dryRun =>
+                                ApiRequest.Post(
+                                    ApiPathBuilder.With(
+                                        ApiPathBuilder.Build("services", service, "scale"),
+                                        ("dryRun", dryRun)
+                                    ),
+                                    new ScaleRequest(replicas[service]),
+                                    ApiJsonContext.Default.ScaleRequest
+                                ),
+                            ct
+                        ),
+                    ct
+                );
             });
     }
 
@@ -65,30 +114,75 @@ internal static class ServiceCommands
         var equals = text.LastIndexOf('=');
         return equals > 0 && int.TryParse(text.AsSpan(equals + 1), out var replicas) && replicas >= 0
             ? (text[..equals], replicas)
-            : throw CliException.CreateUsageError($"Invalid argument '{text}': expected SERVICE=REPLICAS.", "For example: gantry service scale shop_web=3");
+            : throw CliException.CreateUsageError(
+                $"Invalid argument '{text}': expected SERVICE=REPLICAS.",
+                "For example: gantry service scale shop_web=3"
+            );
     }
 
     private static Command CreateReplacement(SharedArguments shared, string verb, string description)
     {
         var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
-        return new Command(verb, description).With(services).WithChangeOptions(shared)
-            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(services), service => new ChangeSubmitter(context).RunAsync(
-                dryRun => ApiRequest.Post(ApiPathBuilder.With(ApiPathBuilder.Build("services", service, verb), ("dryRun", dryRun))), ct), ct));
+        return new Command(verb, description)
+            .With(services)
+            .WithChangeOptions(shared)
+            .WithAction(shared, (context, ct) =>
+                PerObjectCommandRunner.RunAsync(
+                    context,
+                    context.Get(services),
+                    service =>
+                        new ChangeSubmitter(context).RunAsync(
+                            dryRun =>
+                                ApiRequest.Post(
+                                    ApiPathBuilder.With(
+                                        ApiPathBuilder.Build("services", service, verb),
+                                        ("dryRun", dryRun)
+                                    )
+                                ),
+                            ct
+                        ),
+                    ct
+                )
+            );
     }
 
     private static Command CreateRm(SharedArguments shared)
     {
         var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
-        var command = new Command("rm", "Remove one or more services. The next deploy creates them again if they are still in the compose file").With(services, shared.Common.Yes).WithChangeOptions(shared);
+        var command = new Command(
+            "rm",
+            "Remove one or more services. The next deploy creates them again if they are still in the compose file"
+        )
+            .With(services, shared.Common.Yes)
+            .WithChangeOptions(shared);
         command.Aliases.Add("remove");
         return command.WithAction(shared, async (context, ct) =>
         {
             var names = context.Get(services);
             var needsAnswer = !context.IsDryRun && !context.Get(context.Common.Yes);
-            if (needsAnswer && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, $"Remove {string.Join(", ", names)}?", ct))
+            if (
+                needsAnswer
+                && !await ConfirmationPrompt.ConfirmAsync(
+                    context,
+                    preview: null,
+                    $"Remove {string.Join(", ", names)}?",
+                    ct
+                )
+            )
                 return ExitCode.Error;
-            return await PerObjectCommandRunner.RunAsync(context, names, service => new ChangeSubmitter(context).RunAsync(
-                dryRun => ApiRequest.Delete(ApiPathBuilder.With(ApiPathBuilder.Build("services", service), ("dryRun", dryRun))), ct), ct);
+            return await PerObjectCommandRunner.RunAsync(
+                context,
+                names,
+                service =>
+                    new ChangeSubmitter(context).RunAsync(
+                        dryRun =>
+                            ApiRequest.Delete(
+                                ApiPathBuilder.With(ApiPathBuilder.Build("services", service), ("dryRun", dryRun))
+                            ),
+                        ct
+                    ),
+                ct
+            );
         });
     }
 }

@@ -10,11 +10,24 @@ internal static class ComposeConfigCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(
+            shared.CreateStackArgument(),
+            "Stack name (default: `name:` in the compose file, or the directory name)"
+        );
         var files = new StackFileOptions();
         var options = new ComposeConfigOptions();
-        var command = new Command("config", "Print the merged compose files with all variables resolved. Works without a server");
-        return options.AddTo(files.AddTo(command)).With(stack, shared.Common.Silent)
-            .WithAction(shared, (context, ct) => new ComposeConfigPrinter(context, options).RunAsync(new OfflineComposeReader(context, files, context.Get(stack)), ct));
+        var command = new Command(
+            "config",
+            "Print the merged compose files with all variables resolved. Works without a server"
+        );
+        return options
+            .AddTo(files.AddTo(command))
+            .With(stack, shared.Common.Silent)
+            .WithAction(shared, (context, ct) =>
+                new ComposeConfigPrinter(context, options).RunAsync(
+                    new OfflineComposeReader(context, files, context.Get(stack)),
+                    ct
+                )
+            );
     }
 }

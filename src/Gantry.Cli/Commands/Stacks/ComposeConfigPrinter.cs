@@ -21,7 +21,9 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
         CheckOnePart();
 
         var gathered = await reader.GatherAsync(ct);
-        var text = context.Get(options.NoInterpolate) ? ReadProject(gathered, interpolates: false).Write(format) : FormatResolved(reader, gathered, format);
+        var text = context.Get(options.NoInterpolate)
+            ? ReadProject(gathered, interpolates: false).Write(format)
+            : FormatResolved(reader, gathered, format);
         if (context.Get(context.Common.Silent))
             return ExitCode.Ok;
         if (IsFile(_output))
@@ -39,7 +41,10 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
         if (_output is not null && !IsFile(_output))
         {
             if (form is not null && form != _output)
-                throw CliException.CreateUsageError($"-o {_output} and --format {form} are different formats.", "Use one of them.");
+                throw CliException.CreateUsageError(
+                    $"-o {_output} and --format {form} are different formats.",
+                    "Use one of them."
+                );
             form = _output;
         }
 
@@ -47,19 +52,39 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
         {
             null or "yaml" => ComposeOutputFormat.Yaml,
             "json" => ComposeOutputFormat.Json,
-            _ => throw CliException.CreateUsageError($"{form}: the configuration can be printed as yaml or json.", $"-o takes a format or a file. To write to a file named '{form}', use -o ./{form}."),
+            _ => throw CliException.CreateUsageError(
+                $"{form}: the configuration can be printed as yaml or json.",
+                $"-o takes a format or a file. To write to a file named '{form}', use -o ./{form}."
+            ),
         };
     }
 
     private void CheckOnePart()
     {
-        Option[] parts = [options.Services, options.Images, options.Volumes, options.Networks, options.Profiles, options.Environment, options.Hash, options.NoInterpolate];
+        Option[] parts =
+        [
+            options.Services,
+            options.Images,
+            options.Volumes,
+            options.Networks,
+            options.Profiles,
+            options.Environment,
+            options.Hash,
+            options.NoInterpolate,
+        ];
         var specified = parts.Where(context.IsGiven).Select(o => o.Name).ToList();
         if (specified.Count > 1)
-            throw CliException.CreateUsageError($"{string.Join(" and ", specified)} cannot be used together.", "Use one of them.");
+            throw CliException.CreateUsageError(
+                $"{string.Join(" and ", specified)} cannot be used together.",
+                "Use one of them."
+            );
     }
 
-    private string FormatResolved(OfflineComposeReader reader, GatheredComposeBundle gathered, ComposeOutputFormat format)
+    private string FormatResolved(
+        OfflineComposeReader reader,
+        GatheredComposeBundle gathered,
+        ComposeOutputFormat format
+    )
     {
         var stack = reader.GetValidStack(gathered).Stack;
         if (context.Get(options.Services))
@@ -74,32 +99,57 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
             return JoinSortedLines(ReadProject(gathered, interpolates: true).Profiles);
         if (context.Get(options.Environment))
             return JoinSortedLines(gathered.Bundle.Variables.Select(v => $"{v.Key}={v.Value}"));
-        return context.Get(options.Hash) is { } services ? FormatHashes(stack, services) : ComposeFileWriter.Write(stack, format);
+        return context.Get(options.Hash) is { } services
+            ? FormatHashes(stack, services)
+            : ComposeFileWriter.Write(stack, format);
     }
 
     private static MergedComposeProject ReadProject(GatheredComposeBundle gathered, bool interpolates) =>
-        MergedComposeProject.Read(gathered.StackName, gathered.Bundle, interpolates, out var problems) ?? throw ComposeProblemReporter.ToException(problems, gathered.Bundle);
+        MergedComposeProject.Read(gathered.StackName, gathered.Bundle, interpolates, out var problems)
+        ?? throw ComposeProblemReporter.ToException(problems, gathered.Bundle);
 
     private static string FormatHashes(StackSpec stack, string services)
     {
-        var names = services == "*" ? [.. stack.Services.Select(s => s.Name)] : services.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return JoinSortedLines(names.Select(n => stack.Services.FirstOrDefault(s => s.Name == n) is { } service
-            ? $"{n} {CanonicalJson.ComputeHash(service)}"
-            : throw new CliException(ExitCode.NotFound, $"Service '{n}' not found in the compose files.", $"Services: {string.Join(", ", stack.Services.Select(s => s.Name))}.")));
+        var names =
+            services == "*"
+                ? [.. stack.Services.Select(s => s.Name)]
+                : services.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return JoinSortedLines(
+            names.Select(n =>
+                stack.Services.FirstOrDefault(s => s.Name == n) is { } service
+                    ? $"{n} {CanonicalJson.ComputeHash(service)}"
+                    : throw new CliException(
+                        ExitCode.NotFound,
+                        $"Service '{n}' not found in the compose files.",
+                        $"Services: {string.Join(", ", stack.Services.Select(s => s.Name))}."
+                    )
+            )
+        );
     }
 
-    private static string JoinSortedLines(IEnumerable<string> lines) => string.Concat(lines.Order(StringComparer.Ordinal).Select(l => TerminalTextSanitizer.Sanitize(l) + "\n"));
+    private static string JoinSortedLines(IEnumerable<string> lines) =>
+        string.Concat(lines.Order(StringComparer.Ordinal).Select(l => TerminalTextSanitizer.Sanitize(l) + "\n"));
 
     private async Task WriteAsync(string file, string text, CancellationToken ct)
     {
         try
         {
             var path = Path.GetFullPath(file, context.Environment.WorkingDirectory);
-            await OutputFile.WriteAsync(path, mode: null, stream => stream.WriteAsync(Encoding.UTF8.GetBytes(text), ct).AsTask(), ct);
+            await OutputFile.WriteAsync(
+                path,
+                mode: null,
+                stream => stream.WriteAsync(Encoding.UTF8.GetBytes(text), ct).AsTask(),
+                ct
+            );
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot write {file}: {ex.Message}", "Check that its directory exists and that you have permission to write there.", ex);
+            throw new CliException(
+                ExitCode.Error,
+                $"Cannot write {file}: {ex.Message}",
+                "Check that its directory exists and that you have permission to write there.",
+                ex
+            );
         }
     }
 }

@@ -22,41 +22,72 @@ internal static class DeployCommand
 
     private static Command Create(SharedArguments shared, string name, bool isDocker)
     {
-        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(
+            shared.CreateStackArgument(),
+            "Stack name (default: `name:` in the compose file, or the directory name)"
+        );
         var files = new StackFileOptions();
         var prune = new Option<bool>("--prune")
         {
-            Description = "Remove services that are no longer in the compose file (default). Use --prune=false to keep them",
+            Description =
+                "Remove services that are no longer in the compose file (default). Use --prune=false to keep them",
             DefaultValueFactory = _ => true,
         };
         var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
         var resolve = ResolveImageOption.Create();
-        var build = new Option<bool>("--build") { Description = "Before the deploy, build the images of services that have `build:`, using Docker on this machine" };
-        var message = new Option<string?>("--message", "-m") { Description = "Description of this deployment, shown in 'gantry deployment ls'", HelpName = "TEXT" };
+        var build = new Option<bool>("--build")
+        {
+            Description =
+                "Before the deploy, build the images of services that have `build:`, using Docker on this machine",
+        };
+        var message = new Option<string?>("--message", "-m")
+        {
+            Description = "Description of this deployment, shown in 'gantry deployment ls'",
+            HelpName = "TEXT",
+        };
         var planOnly = new Option<bool>("--plan") { Description = "Show the plan without deploying, like gantry plan" };
         var allowEmpty = new Option<bool>("--allow-empty-volumes")
         {
             Description = "Deploy even if a service then starts without the data that it has in an anonymous volume",
         };
         var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
-        files.AddTo(command).With(stack, prune, strict, resolve, build, message, planOnly, allowEmpty, shared.Common.Yes).WithChangeOptions(shared);
+        files
+            .AddTo(command)
+            .With(stack, prune, strict, resolve, build, message, planOnly, allowEmpty, shared.Common.Yes)
+            .WithChangeOptions(shared);
         if (isDocker)
         {
-            var withAuth = new Option<bool>("--with-registry-auth") { Description = "Ignored, because registry logins are always sent. Exists for compatibility with docker" };
+            var withAuth = new Option<bool>("--with-registry-auth")
+            {
+                Description = "Ignored, because registry logins are always sent. Exists for compatibility with docker",
+            };
             command.Add(withAuth);
         }
 
         return command.WithAction(shared, (context, ct) =>
         {
             var request = new DeployRequestBuilder(
-                context, files, context.Get(stack), context.Get(prune), context.Get(strict), ResolveImageOption.Parse(context.Get(resolve)), context.Get(message), context.Get(build));
+                context,
+                files,
+                context.Get(stack),
+                context.Get(prune),
+                context.Get(strict),
+                ResolveImageOption.Parse(context.Get(resolve)),
+                context.Get(message),
+                context.Get(build)
+            );
             return context.Get(planOnly) || context.IsDryRun
                 ? PlanCommand.RunAsync(context, request, detailedExitCode: false, ct)
                 : RunAsync(context, request, context.Get(allowEmpty), ct);
         });
     }
 
-    private static async Task<int> RunAsync(CommandContext context, DeployRequestBuilder requestBuilder, bool allowsEmptyVolumes, CancellationToken ct)
+    private static async Task<int> RunAsync(
+        CommandContext context,
+        DeployRequestBuilder requestBuilder,
+        bool allowsEmptyVolumes,
+        CancellationToken ct
+    )
     {
         new ChangeSubmitter(context).CheckOptions();
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: false, ct);
@@ -65,11 +96,19 @@ internal static class DeployCommand
         List<(string, string)> headers = [("Idempotency-Key", RandomNumberGenerator.GetHexString(32, lowercase: true))];
         if (!context.Get(context.Common.Yes))
         {
-            var dryRun = ApiRequest.Put(ApiPathBuilder.With(path, ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest);
+            var dryRun = ApiRequest.Put(
+                ApiPathBuilder.With(path, ("dryRun", "true")),
+                request,
+                ApiJsonContext.Default.DeployRequest
+            );
             var preview = await context.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
 
             // Without a terminal, the server refuses the deploy and lists the copies.
-            if (context.Environment.InIsTerminal && context.Printer.IsTerminal && preview.Plan.Volumes.Any(v => v.Candidates.Count > 0))
+            if (
+                context.Environment.InIsTerminal
+                && context.Printer.IsTerminal
+                && preview.Plan.Volumes.Any(v => v.Candidates.Count > 0)
+            )
             {
                 if (!await VolumeHomeCommands.ChooseCopiesAsync(context, preview, ct))
                     return ExitCode.Error;
@@ -83,13 +122,25 @@ internal static class DeployCommand
             headers.Add(preview.Plan.FromTag is { } seen ? ("If-Match", $"\"{seen}\"") : ("If-None-Match", "*"));
         }
 
-        return await new ChangeSubmitter(context).DeployAsync(ApiRequest.Put(path, request, ApiJsonContext.Default.DeployRequest) with { Headers = headers }, ct);
+        return await new ChangeSubmitter(context).DeployAsync(
+            ApiRequest.Put(path, request, ApiJsonContext.Default.DeployRequest) with
+            {
+                Headers = headers,
+            },
+            ct
+        );
     }
 
-    private static async Task<bool> ConfirmAsync(CommandContext context, StackChangeResponse preview, CancellationToken ct)
+    private static async Task<bool> ConfirmAsync(
+        CommandContext context,
+        StackChangeResponse preview,
+        CancellationToken ct
+    )
     {
         var plan = preview.Plan;
-        var removed = plan.Services.Where(s => s.Kind == PlannedChangeType.Remove).Select(s => s.Service)
+        var removed = plan
+            .Services.Where(s => s.Kind == PlannedChangeType.Remove)
+            .Select(s => s.Service)
             .Concat(plan.Volumes.Where(v => v.Kind == PlannedChangeType.Remove).Select(v => v.Name))
             .ToList();
         var isInteractive = context.Environment.InIsTerminal && context.Printer.IsTerminal;
@@ -99,10 +150,12 @@ internal static class DeployCommand
                 ? true
                 : throw CliException.CreateUsageError(
                     $"This deploy removes {string.Join(", ", removed)}. Cannot ask for confirmation without a terminal.",
-                    "Confirm with --yes, or keep the services with --prune=false.");
+                    "Confirm with --yes, or keep the services with --prune=false."
+                );
         }
 
         var replaces = plan.Services.Any(s => s.Kind == PlannedChangeType.Replace);
-        return (removed.Count == 0 && !replaces) || await ConfirmationPrompt.ConfirmAsync(context, preview, $"Deploy {plan.Stack}?", ct);
+        return (removed.Count == 0 && !replaces)
+            || await ConfirmationPrompt.ConfirmAsync(context, preview, $"Deploy {plan.Stack}?", ct);
     }
 }

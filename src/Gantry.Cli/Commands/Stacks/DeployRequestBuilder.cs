@@ -15,23 +15,29 @@ internal sealed class DeployRequestBuilder(
     bool strict,
     ImageTagResolutionMode resolveImage = ImageTagResolutionMode.Changed,
     string? message = null,
-    bool builds = false)
+    bool builds = false
+)
 {
     private readonly LocalImageUploader _images = new(context.Api);
 
-    private ComposeFileOptions Source => new(
-        context.GetAll(options.Files),
-        context.GetAll(options.EnvFiles),
-        context.GetAll(options.Profiles),
-        stack ?? context.Get(options.ProjectName),
-        context.Get(options.ProjectDirectory),
-        context.Get(options.AllowOutside));
+    private ComposeFileOptions Source =>
+        new(
+            context.GetAll(options.Files),
+            context.GetAll(options.EnvFiles),
+            context.GetAll(options.Profiles),
+            stack ?? context.Get(options.ProjectName),
+            context.Get(options.ProjectDirectory),
+            context.Get(options.AllowOutside)
+        );
 
     /// <param name="isDryRun">Images are not sent to the cluster.</param>
     public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct)
     {
         var gathered = PrintNotes(await new ComposeBundleGatherer(context.Environment).GatherWholeAsync(Source, ct));
-        if (builds && gathered is { Reading: ComposeReadResult.ValidStack(var stack, _), Bundle.ProjectDirectory: { } folder })
+        if (
+            builds
+            && gathered is { Reading: ComposeReadResult.ValidStack(var stack, _), Bundle.ProjectDirectory: { } folder }
+        )
         {
             var images = await new ImageBuilder(context.Environment, context.IsQuiet).RunAsync(stack, folder, ct);
             gathered = gathered with { Bundle = gathered.Bundle with { BuiltImages = images } };
@@ -39,18 +45,31 @@ internal sealed class DeployRequestBuilder(
 
         if (gathered.Reading is ComposeReadResult.ValidStack read)
         {
-            var desired = read.Stack.Services.Where(s => gathered.Bundle.BuiltImages.ContainsKey(s.Name) || (resolveImage == ImageTagResolutionMode.Changed && MayBeLocal(s)));
+            var desired = read.Stack.Services.Where(s =>
+                gathered.Bundle.BuiltImages.ContainsKey(s.Name)
+                || (resolveImage == ImageTagResolutionMode.Changed && MayBeLocal(s))
+            );
             gathered = gathered with { Bundle = await _images.AddToAsync(gathered.Bundle, [.. desired], isDryRun, ct) };
         }
 
-        var name = gathered.StackName ?? throw ComposeProblemReporter.ToException((ComposeReadResult.ValidationFailure)gathered.Reading, gathered.Bundle);
+        var name = gathered.StackName
+            ?? throw ComposeProblemReporter.ToException(
+                (ComposeReadResult.ValidationFailure)gathered.Reading,
+                gathered.Bundle
+            );
         return (name, new DeployRequest(gathered.Bundle, prune, strict, message, resolveImage));
     }
 
     /// <inheritdoc cref="LocalImageUploader.WithUnsent"/>
-    public StackChangeResponse WithUnsentImages(StackChangeResponse plan) => plan with { Plan = _images.WithUnsent(plan.Plan) };
+    public StackChangeResponse WithUnsentImages(StackChangeResponse plan) =>
+        plan with
+        {
+            Plan = _images.WithUnsent(plan.Plan),
+        };
 
-    /// <summary>Like <see cref="GatherAsync"/>, but without registry logins, for commands that do not contact the server.</summary>
+    /// <summary>
+    /// Like <see cref="GatherAsync"/>, but without registry logins, for commands that do not contact the server.
+    /// </summary>
     public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct)
     {
         var gatherer = new ComposeBundleGatherer(context.Environment);
@@ -67,6 +86,8 @@ internal sealed class DeployRequestBuilder(
 
     /// <summary>Whether the client's docker may have the image that the file means.</summary>
     private static bool MayBeLocal(ServiceSpec service) =>
-        !ImageReferenceParser.HasDigest(service.Container.Image) && !ImageReferenceParser.IsId(service.Container.Image)
-        && service.Container.PullPolicy != PullPolicy.Always && service.Build is not { IsOnlySource: true };
+        !ImageReferenceParser.HasDigest(service.Container.Image)
+        && !ImageReferenceParser.IsId(service.Container.Image)
+        && service.Container.PullPolicy != PullPolicy.Always
+        && service.Build is not { IsOnlySource: true };
 }

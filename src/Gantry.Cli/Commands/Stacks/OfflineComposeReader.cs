@@ -14,14 +14,20 @@ internal sealed class OfflineComposeReader(CommandContext context, StackFileOpti
         var gathered = await GatherAsync(ct);
         if (isJson)
             return PrintReport(gathered, isStrict);
-        if (isStrict && gathered.Reading is ComposeReadResult.ValidStack read && read.Warnings.Any(w => w.Severity is ProblemSeverity.Warning))
+        if (
+            isStrict
+            && gathered.Reading is ComposeReadResult.ValidStack read
+            && read.Warnings.Any(w => w.Severity is ProblemSeverity.Warning)
+        )
             throw ComposeProblemReporter.ToException(read.Warnings, gathered.Bundle);
         var accepted = GetValidStack(gathered);
         var rejections = FindDeployProblems(accepted.Stack, gathered);
         foreach (var rejection in rejections)
             context.Printer.WriteNote($"A deploy would be rejected: {TerminalTextSanitizer.Sanitize(rejection)}");
         if (!context.Get(context.Common.Silent))
-            context.Printer.WriteLine($"Stack {accepted.Stack.Name}: {FormatCount(accepted.Stack.Services.Count(s => !PreDeployJob.Matches(s)), "service")}, {FormatVerdict(accepted, rejections.Count > 0)}.");
+            context.Printer.WriteLine(
+                $"Stack {accepted.Stack.Name}: {FormatCount(accepted.Stack.Services.Count(s => !PreDeployJob.Matches(s)), "service")}, {FormatVerdict(accepted, rejections.Count > 0)}."
+            );
         return ExitCode.Ok;
     }
 
@@ -43,14 +49,23 @@ internal sealed class OfflineComposeReader(CommandContext context, StackFileOpti
         {
             ComposeReadResult.ValidStack accepted => (accepted.Stack, accepted.Warnings),
             ComposeReadResult.ValidationFailure failure => (null, failure.Problems),
-            _ => throw new InvalidOperationException($"Unexpected result of reading the compose files: {gathered.Reading.GetType().Name}."),
+            _ => throw new InvalidOperationException(
+                $"Unexpected result of reading the compose files: {gathered.Reading.GetType().Name}."
+            ),
         };
-        var report = ComposeValidationReport.Create(gathered.StackName, stack, isStrict ? [.. found.Select(AsStrict)] : found, gathered.Bundle, FindDeployProblems(stack, gathered));
+        var report = ComposeValidationReport.Create(
+            gathered.StackName,
+            stack,
+            isStrict ? [.. found.Select(AsStrict)] : found,
+            gathered.Bundle,
+            FindDeployProblems(stack, gathered)
+        );
         context.Printer.WriteLine(JsonFormatter.Format(report, CliJsonContext.Default.ComposeValidationReport));
         return report.Valid ? ExitCode.Ok : ExitCode.Validation;
     }
 
-    private static ComposeProblem AsStrict(ComposeProblem problem) => problem.Severity is ProblemSeverity.Warning ? problem with { Severity = ProblemSeverity.Error } : problem;
+    private static ComposeProblem AsStrict(ComposeProblem problem) =>
+        problem.Severity is ProblemSeverity.Warning ? problem with { Severity = ProblemSeverity.Error } : problem;
 
     public Task<GatheredComposeBundle> GatherAsync(CancellationToken ct) =>
         new DeployRequestBuilder(context, options, stack, prune: true, strict: false).GatherOfflineAsync(ct);

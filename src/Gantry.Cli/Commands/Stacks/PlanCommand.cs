@@ -11,32 +11,73 @@ internal static class PlanCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(
+            shared.CreateStackArgument(),
+            "Stack name (default: `name:` in the compose file, or the directory name)"
+        );
         var files = new StackFileOptions();
         var prune = new Option<bool>("--prune")
         {
-            Description = "Include the removal of services that are no longer in the compose file (default). Use --prune=false to plan without it",
+            Description =
+                "Include the removal of services that are no longer in the compose file (default). Use --prune=false to plan without it",
             DefaultValueFactory = _ => true,
         };
         var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
         var resolve = ResolveImageOption.Create();
-        var detailed = new Option<bool>("--detailed-exitcode") { Description = "Exit with code 3 if the deploy would change anything" };
-        var command = new Command("plan", "Show which services and tasks a deploy would create, replace, update in place or remove, and on which nodes");
-        files.AddTo(command).With(stack, prune, strict, resolve, detailed, shared.Common.Output, shared.Common.Format, shared.Common.Quiet);
-        return command.WithAction(shared, (context, ct) => RunAsync(
-            context,
-            new DeployRequestBuilder(context, files, context.Get(stack), context.Get(prune), context.Get(strict), ResolveImageOption.Parse(context.Get(resolve))),
-            context.Get(detailed),
-            ct));
+        var detailed = new Option<bool>("--detailed-exitcode")
+        {
+            Description = "Exit with code 3 if the deploy would change anything",
+        };
+        var command = new Command(
+            "plan",
+            "Show which services and tasks a deploy would create, replace, update in place or remove, and on which nodes"
+        );
+        files
+            .AddTo(command)
+            .With(
+                stack,
+                prune,
+                strict,
+                resolve,
+                detailed,
+                shared.Common.Output,
+                shared.Common.Format,
+                shared.Common.Quiet
+            );
+        return command.WithAction(shared, (context, ct) =>
+            RunAsync(
+                context,
+                new DeployRequestBuilder(
+                    context,
+                    files,
+                    context.Get(stack),
+                    context.Get(prune),
+                    context.Get(strict),
+                    ResolveImageOption.Parse(context.Get(resolve))
+                ),
+                context.Get(detailed),
+                ct
+            )
+        );
     }
 
-    public static async Task<int> RunAsync(CommandContext context, DeployRequestBuilder requestBuilder, bool detailedExitCode, CancellationToken ct)
+    public static async Task<int> RunAsync(
+        CommandContext context,
+        DeployRequestBuilder requestBuilder,
+        bool detailedExitCode,
+        CancellationToken ct
+    )
     {
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: true, ct);
         var response = await context.Api.CallAsync(
-            ApiRequest.Put(ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack), ("dryRun", "true")), request, ApiJsonContext.Default.DeployRequest),
+            ApiRequest.Put(
+                ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack), ("dryRun", "true")),
+                request,
+                ApiJsonContext.Default.DeployRequest
+            ),
             ApiJsonContext.Default.StackChangeResponse,
-            ct);
+            ct
+        );
         StackChangePlanFormatter.PrintAs(context, requestBuilder.WithUnsentImages(response));
         return detailedExitCode && !response.Plan.IsEmpty ? ExitCode.PlanHasChanges : ExitCode.Ok;
     }

@@ -11,69 +11,131 @@ namespace Gantry.Cli.Commands.Stacks;
 /// <summary><c>gantry stack …</c></summary>
 internal static class StackCommands
 {
-    public static Command Create(SharedArguments shared) => new Command("stack", "Manage stacks").With(
-        DeployCommand.CreateAsStackDeploy(shared),
-        CreateLs(shared),
-        TaskListCommands.CreateStackPs(shared),
-        CreateServices(shared),
-        ComposeConfigCommand.Create(shared),
-        StackHistoryCommands.CreateHistory(shared),
-        StackHistoryCommands.CreateDiff(shared),
-        StackHistoryCommands.CreateRollback(shared),
-        CreateRm(shared),
-        CreateSwitch(shared, "stop", "Stop a stack's containers without removing the stack"),
-        CreateSwitch(shared, "start", "Start a stopped stack"),
-        CreateSwitch(shared, "redeploy", "Deploy a stack again, with the newest image that the registry has for each tag"));
+    public static Command Create(SharedArguments shared) =>
+        new Command("stack", "Manage stacks").With(
+            DeployCommand.CreateAsStackDeploy(shared),
+            CreateLs(shared),
+            TaskListCommands.CreateStackPs(shared),
+            CreateServices(shared),
+            ComposeConfigCommand.Create(shared),
+            StackHistoryCommands.CreateHistory(shared),
+            StackHistoryCommands.CreateDiff(shared),
+            StackHistoryCommands.CreateRollback(shared),
+            CreateRm(shared),
+            CreateSwitch(shared, "stop", "Stop a stack's containers without removing the stack"),
+            CreateSwitch(shared, "start", "Start a stopped stack"),
+            CreateSwitch(
+                shared,
+                "redeploy",
+                "Deploy a stack again, with the newest image that the registry has for each tag"
+            )
+        );
 
     private static Command CreateLs(SharedArguments shared)
     {
-        return SharedArguments.CreateListCommand("List stacks").WithListOptions(shared, canWatch: true).WithAction(shared, (context, ct) => context.ListAsync(
-            ApiPathBuilder.Build("stacks"), static () => new ListCommandDefinition<StackItem>(StackTableDefinition.Create(), ApiJsonContext.Default.ListResponseStackItem, ApiJsonContext.Default.WatchEventStackItem), ct));
+        return SharedArguments
+            .CreateListCommand("List stacks")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(
+                    ApiPathBuilder.Build("stacks"),
+                    static () =>
+                        new ListCommandDefinition<StackItem>(
+                            StackTableDefinition.Create(),
+                            ApiJsonContext.Default.ListResponseStackItem,
+                            ApiJsonContext.Default.WatchEventStackItem
+                        ),
+                    ct
+                )
+            );
     }
 
     private static Command CreateServices(SharedArguments shared)
     {
         var stack = shared.CreateStackArgument();
-        return new Command("services", "List the services of a stack").With(stack).WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => context.ListAsync(
-                ApiPathBuilder.Build("stacks", context.Get(stack), "services"),
-                ServiceCommands.DefineList,
-                ct));
+        return new Command("services", "List the services of a stack")
+            .With(stack)
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(
+                    ApiPathBuilder.Build("stacks", context.Get(stack), "services"),
+                    ServiceCommands.DefineList,
+                    ct
+                )
+            );
     }
 
     private static Command CreateRm(SharedArguments shared)
     {
         var stacks = SharedArguments.ToVariadic(shared.CreateStackArgument("Stack names"));
         var volumes = new Option<bool>("--volumes") { Description = "Also remove the stack's volumes and their data" };
-        var command = new Command("rm", "Remove one or more stacks and all their services, containers and networks, but not their volumes")
-            .With(stacks, volumes, shared.Common.Yes).WithChangeOptions(shared);
+        var command = new Command(
+            "rm",
+            "Remove one or more stacks and all their services, containers and networks, but not their volumes"
+        )
+            .With(stacks, volumes, shared.Common.Yes)
+            .WithChangeOptions(shared);
         command.Aliases.Add("remove");
         command.Aliases.Add("down");
-        return command.WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(stacks), stack => RemoveAsync(context, stack, context.Get(volumes), ct), ct));
+        return command.WithAction(shared, (context, ct) =>
+            PerObjectCommandRunner.RunAsync(
+                context,
+                context.Get(stacks),
+                stack => RemoveAsync(context, stack, context.Get(volumes), ct),
+                ct
+            )
+        );
     }
 
-    private static async Task<int> RemoveAsync(CommandContext context, string stack, bool withVolumes, CancellationToken ct)
+    private static async Task<int> RemoveAsync(
+        CommandContext context,
+        string stack,
+        bool withVolumes,
+        CancellationToken ct
+    )
     {
         var path = ApiPathBuilder.Build("stacks", stack);
         var withData = ApiPathBuilder.FormatFlag(withVolumes);
         if (!context.IsDryRun && !context.Get(context.Common.Yes))
         {
             var preview = await context.Api.CallAsync(
-                ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", "true"))), ApiJsonContext.Default.StackChangeResponse, ct);
-            var question = withVolumes ? $"Remove stack {stack} and the data in its volumes?" : $"Remove stack {stack}?";
+                ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", "true"))),
+                ApiJsonContext.Default.StackChangeResponse,
+                ct
+            );
+            var question = withVolumes
+                ? $"Remove stack {stack} and the data in its volumes?"
+                : $"Remove stack {stack}?";
             if (!await ConfirmationPrompt.ConfirmAsync(context, preview, question, ct))
                 return ExitCode.Error;
         }
 
         return await new ChangeSubmitter(context).RunAsync(
-            dryRun => ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", dryRun))), ct);
+            dryRun => ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", dryRun))),
+            ct
+        );
     }
 
     private static Command CreateSwitch(SharedArguments shared, string verb, string description)
     {
         var stacks = SharedArguments.ToVariadic(shared.CreateStackArgument("Stack names"));
-        return new Command(verb, description).With(stacks).WithChangeOptions(shared)
-            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(stacks), stack => new ChangeSubmitter(context).RunAsync(
-                dryRun => ApiRequest.Post(ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack, verb), ("dryRun", dryRun))), ct), ct));
+        return new Command(verb, description)
+            .With(stacks)
+            .WithChangeOptions(shared)
+            .WithAction(shared, (context, ct) =>
+                PerObjectCommandRunner.RunAsync(
+                    context,
+                    context.Get(stacks),
+                    stack =>
+                        new ChangeSubmitter(context).RunAsync(
+                            dryRun =>
+                                ApiRequest.Post(
+                                    ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack, verb), ("dryRun", dryRun))
+                                ),
+                            ct
+                        ),
+                    ct
+                )
+            );
     }
 }

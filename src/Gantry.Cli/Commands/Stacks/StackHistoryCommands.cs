@@ -12,24 +12,43 @@ internal static class StackHistoryCommands
     public static Command CreateHistory(SharedArguments shared)
     {
         var stack = shared.CreateStackArgument();
-        return new Command("history", "List the deployed revisions of a stack").With(stack).WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("stacks", context.Get(stack), "revisions"), DefineList, ct));
+        return new Command("history", "List the deployed revisions of a stack")
+            .With(stack)
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(ApiPathBuilder.Build("stacks", context.Get(stack), "revisions"), DefineList, ct)
+            );
     }
 
     public static Command CreateDiff(SharedArguments shared)
     {
         var stack = shared.CreateStackArgument();
-        var from = new Argument<int?>("FROM") { Description = "Number of the older revision (default: the one before TO)", Arity = ArgumentArity.ZeroOrOne };
-        var to = new Argument<int?>("TO") { Description = "Number of the newer revision (default: the current one)", Arity = ArgumentArity.ZeroOrOne };
-        return new Command("diff", "Show what changed between two revisions of a stack").With(stack, from, to)
+        var from = new Argument<int?>("FROM")
+        {
+            Description = "Number of the older revision (default: the one before TO)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var to = new Argument<int?>("TO")
+        {
+            Description = "Number of the newer revision (default: the current one)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        return new Command("diff", "Show what changed between two revisions of a stack")
+            .With(stack, from, to)
             .WithAction(shared, async (context, ct) =>
             {
-                var path = ApiPathBuilder.With(ApiPathBuilder.Build("stacks", context.Get(stack), "diff"), ("from", FormatRevision(context.Get(from))), ("to", FormatRevision(context.Get(to))));
+                var path = ApiPathBuilder.With(
+                    ApiPathBuilder.Build("stacks", context.Get(stack), "diff"),
+                    ("from", FormatRevision(context.Get(from))),
+                    ("to", FormatRevision(context.Get(to)))
+                );
                 var difference = await context.Api.GetAsync(path, ApiJsonContext.Default.StackRevisionDifference, ct);
                 foreach (var change in difference.Changes)
                     context.Printer.WriteLine(change);
                 if (difference.Changes.Count == 0)
-                    context.Printer.WriteNote($"Revisions {difference.From} and {difference.To} of {difference.Stack} do not differ.");
+                    context.Printer.WriteNote(
+                        $"Revisions {difference.From} and {difference.To} of {difference.Stack} do not differ."
+                    );
                 return ExitCode.Ok;
             });
     }
@@ -37,38 +56,60 @@ internal static class StackHistoryCommands
     public static Command CreateRollback(SharedArguments shared)
     {
         var stack = shared.CreateStackArgument();
-        var revision = new Argument<int?>("REVISION") { Description = "Number of the revision to roll back to (default: the last successfully deployed revision before the current one)", Arity = ArgumentArity.ZeroOrOne };
-        var runJobs = new Option<bool>("--run-jobs") { Description = "Also run the pre_deploy commands, migrations and other one-time jobs of that revision" };
-        return new Command("rollback", "Roll a stack back to an earlier revision, without canary steps or migrations").With(stack, revision, runJobs).WithChangeOptions(shared)
-            .WithAction(shared, (context, ct) => new ChangeSubmitter(context).RunAsync(
-                dryRun => ApiRequest.Post(ApiPathBuilder.With(
-                    ApiPathBuilder.Build("stacks", context.Get(stack), "rollback"),
-                    ("revision", FormatRevision(context.Get(revision))),
-                    ("runJobs", ApiPathBuilder.FormatFlag(context.Get(runJobs))),
-                    ("dryRun", dryRun))),
-                ct));
+        var revision = new Argument<int?>("REVISION")
+        {
+            Description =
+                "Number of the revision to roll back to (default: the last successfully deployed revision before the current one)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var runJobs = new Option<bool>("--run-jobs")
+        {
+            Description = "Also run the pre_deploy commands, migrations and other one-time jobs of that revision",
+        };
+        return new Command("rollback", "Roll a stack back to an earlier revision, without canary steps or migrations")
+            .With(stack, revision, runJobs)
+            .WithChangeOptions(shared)
+            .WithAction(shared, (context, ct) =>
+                new ChangeSubmitter(context).RunAsync(
+                    dryRun =>
+                        ApiRequest.Post(
+                            ApiPathBuilder.With(
+                                ApiPathBuilder.Build("stacks", context.Get(stack), "rollback"),
+                                ("revision", FormatRevision(context.Get(revision))),
+                                ("runJobs", ApiPathBuilder.FormatFlag(context.Get(runJobs))),
+                                ("dryRun", dryRun)
+                            )
+                        ),
+                    ct
+                )
+            );
     }
 
     private static string? FormatRevision(int? revision) => revision is { } number ? $"{number}" : null;
 
-    private static ListCommandDefinition<StackRevisionItem> DefineList() => new(
-        new TableDefinition<StackRevisionItem>(
-            ApiJsonContext.Default.StackRevisionItem,
-            revision => $"{revision.Revision}",
-            revision => $"{revision.Revision}",
-            [
-                new("REVISION", (revision, _) => revision.IsCurrent ? $"{revision.Revision} (current)" : $"{revision.Revision}"),
-                new("DEPLOYED", (revision, cell) => AgeFormatter.FormatAgo(cell.Now, revision.CreatedAt)),
-                new("BY", (revision, _) => revision.CreatedBy),
-                new("RESULT", (revision, _) => revision.State is { } state ? $"{state}".ToLowerInvariant() : ""),
-                new("MESSAGE", (revision, cell) => cell.Truncate(revision.Message ?? "", 60)),
-                new("REASON", (revision, cell) => cell.Truncate(revision.Reason ?? "", 60)),
-            ],
-            new Dictionary<string, FilterKeyDefinition<StackRevisionItem>>
-            {
-                ["by"] = new(revision => [revision.CreatedBy]),
-                ["result"] = new(revision => [$"{revision.State}"]),
-            }),
-        ApiJsonContext.Default.ListResponseStackRevisionItem,
-        ApiJsonContext.Default.WatchEventStackRevisionItem);
+    private static ListCommandDefinition<StackRevisionItem> DefineList() =>
+        new(
+            new TableDefinition<StackRevisionItem>(
+                ApiJsonContext.Default.StackRevisionItem,
+                revision => $"{revision.Revision}",
+                revision => $"{revision.Revision}",
+                [
+                    new("REVISION", (revision, _) =>
+                        revision.IsCurrent ? $"{revision.Revision} (current)" : $"{revision.Revision}"
+                    ),
+                    new("DEPLOYED", (revision, cell) => AgeFormatter.FormatAgo(cell.Now, revision.CreatedAt)),
+                    new("BY", (revision, _) => revision.CreatedBy),
+                    new("RESULT", (revision, _) => revision.State is { } state ? $"{state}".ToLowerInvariant() : ""),
+                    new("MESSAGE", (revision, cell) => cell.Truncate(revision.Message ?? "", 60)),
+                    new("REASON", (revision, cell) => cell.Truncate(revision.Reason ?? "", 60)),
+                ],
+                new Dictionary<string, FilterKeyDefinition<StackRevisionItem>>
+                {
+                    ["by"] = new(revision => [revision.CreatedBy]),
+                    ["result"] = new(revision => [$"{revision.State}"]),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseStackRevisionItem,
+            ApiJsonContext.Default.WatchEventStackRevisionItem
+        );
 }

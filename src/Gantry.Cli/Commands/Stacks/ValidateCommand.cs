@@ -8,7 +8,10 @@ internal static class ValidateCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Stack name (default: `name:` in the compose file, or the directory name)");
+        var stack = SharedArguments.ToOptional(
+            shared.CreateStackArgument(),
+            "Stack name (default: `name:` in the compose file, or the directory name)"
+        );
         var files = new StackFileOptions();
         var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
         var command = new Command("validate", "Check compose files for errors. Works without a server");
@@ -18,7 +21,9 @@ internal static class ValidateCommand
             HelpName = "FORM",
             CompletionSources = { "text", "json" },
         };
-        return files.AddTo(command).With(stack, strict, output, shared.Common.Silent)
+        return files
+            .AddTo(command)
+            .With(stack, strict, output, shared.Common.Silent)
             .WithAction(shared, (context, ct) =>
             {
                 context.RejectQuietWithOutput(output);
@@ -28,7 +33,11 @@ internal static class ValidateCommand
                     "json" => true,
                     var other => throw CliException.CreateUsageError($"-o {other}: must be text or json."),
                 };
-                return new OfflineComposeReader(context, files, context.Get(stack)).ValidateAsync(context.Get(strict), isJson, ct);
+                return new OfflineComposeReader(context, files, context.Get(stack)).ValidateAsync(
+                    context.Get(strict),
+                    isJson,
+                    ct
+                );
             });
     }
 }

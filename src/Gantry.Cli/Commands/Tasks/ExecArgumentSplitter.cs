@@ -1,13 +1,24 @@
 namespace Gantry.Cli.Commands.Tasks;
 
 /// <summary>
-/// Separates gantry's arguments from the command's, also for <c>run</c>. In <c>exec SERVICE cmd -it --help</c>, everything after the target
-/// belongs to the command in the container, as with docker.
+/// Separates gantry's arguments from the command's, also for <c>run</c>. In <c>exec SERVICE cmd -it --help</c>,
+/// everything after the target belongs to the command in the container, as with docker.
 /// </summary>
 internal static class ExecArgumentSplitter
 {
     private static readonly HashSet<string> OptionsWithValue =
-        ["--host", "-H", "--context", "--user", "-u", "--workdir", "-w", "--env", "-e", "--env-file"];
+    [
+        "--host",
+        "-H",
+        "--context",
+        "--user",
+        "-u",
+        "--workdir",
+        "-w",
+        "--env",
+        "-e",
+        "--env-file",
+    ];
 
     /// <summary>Inserts <c>--</c> before the command to run in the container.</summary>
     public static IReadOnlyList<string> InsertSeparator(IReadOnlyList<string> args)

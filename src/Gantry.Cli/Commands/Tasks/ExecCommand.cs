@@ -11,11 +11,25 @@ internal static class ExecCommand
 {
     public static Command Create(SharedArguments shared, bool isOfTask)
     {
-        var subject = isOfTask ? shared.CreateTaskArgument() : shared.CreateSubjectArgument("SERVICE|TASK", "Task in which to run the command. For a service, one of its running tasks is used");
-        var words = new Argument<string[]>("CMD") { Description = "Command and arguments", Arity = ArgumentArity.OneOrMore };
+        var subject = isOfTask
+            ? shared.CreateTaskArgument()
+            : shared.CreateSubjectArgument(
+                "SERVICE|TASK",
+                "Task in which to run the command. For a service, one of its running tasks is used"
+            );
+        var words = new Argument<string[]>("CMD")
+        {
+            Description = "Command and arguments",
+            Arity = ArgumentArity.OneOrMore,
+        };
         var options = new ExecOptions();
-        var command = new Command("exec", "Run a command in a running container, and exit with the exit code of the command");
-        return options.AddTo(command).With(subject, words)
+        var command = new Command(
+            "exec",
+            "Run a command in a running container, and exit with the exit code of the command"
+        );
+        return options
+            .AddTo(command)
+            .With(subject, words)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = await options.BuildRequestAsync(context, context.Get(words), ct);
@@ -24,28 +38,45 @@ internal static class ExecCommand
             });
     }
 
-    private static async Task<string> ResolveTaskAsync(CommandContext context, string subject, bool isOfTask, CancellationToken ct)
+    private static async Task<string> ResolveTaskAsync(
+        CommandContext context,
+        string subject,
+        bool isOfTask,
+        CancellationToken ct
+    )
     {
         if (isOfTask)
             return subject;
         ListResponse<TaskItem> tasks;
         try
         {
-            var service = await context.Api.GetAsync(ApiPathBuilder.Build("services", subject), ApiJsonContext.Default.ServiceItem, ct);
+            var service = await context.Api.GetAsync(
+                ApiPathBuilder.Build("services", subject),
+                ApiJsonContext.Default.ServiceItem,
+                ct
+            );
             tasks = await context.Api.GetAsync(
-                ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", service.Id.ToString())), ApiJsonContext.Default.ListResponseTaskItem, ct);
+                ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", service.Id.ToString())),
+                ApiJsonContext.Default.ListResponseTaskItem,
+                ct
+            );
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
             return subject;
         }
 
-        var running = tasks.Items.Where(t => t.Observed.State == TaskState.Running).OrderByDescending(t => t.InService).ThenBy(t => t.Slot).ToList();
+        var running = tasks
+            .Items.Where(t => t.Observed.State == TaskState.Running)
+            .OrderByDescending(t => t.InService)
+            .ThenBy(t => t.Slot)
+            .ToList();
         return running.Count > 0
             ? running[0].Id.ToString()
             : throw new CliException(
                 ExitCode.ExecFailed,
                 $"No running task found for {subject}.",
-                $"Run gantry explain {subject} to see why.");
+                $"Run gantry explain {subject} to see why."
+            );
     }
 }

@@ -7,12 +7,29 @@ namespace Gantry.Cli.Commands.Tasks;
 /// <summary>Options of <c>gantry exec</c>.</summary>
 internal sealed class ExecOptions
 {
-    private readonly Option<bool> _interactive = new("--interactive", "-i") { Description = "Pass standard input to the command (default: if it is a file or pipe)" };
+    private readonly Option<bool> _interactive = new("--interactive", "-i")
+    {
+        Description = "Pass standard input to the command (default: if it is a file or pipe)",
+    };
     private readonly Option<bool> _tty = new("--tty", "-t") { Description = "Allocate a terminal" };
-    private readonly Option<bool> _noTty = new("--no-tty", "-T") { Description = "Pass standard input without a terminal, as in docker compose exec" };
-    private readonly Option<bool> _detach = new("--detach", "-d") { Description = "Run in the background; output and exit code are discarded" };
-    private readonly Option<string?> _user = new("--user", "-u") { Description = "Run the command as this user: USER or USER:GROUP", HelpName = "USER" };
-    private readonly Option<string?> _workdir = new("--workdir", "-w") { Description = "Working directory in the container", HelpName = "FOLDER" };
+    private readonly Option<bool> _noTty = new("--no-tty", "-T")
+    {
+        Description = "Pass standard input without a terminal, as in docker compose exec",
+    };
+    private readonly Option<bool> _detach = new("--detach", "-d")
+    {
+        Description = "Run in the background; output and exit code are discarded",
+    };
+    private readonly Option<string?> _user = new("--user", "-u")
+    {
+        Description = "Run the command as this user: USER or USER:GROUP",
+        HelpName = "USER",
+    };
+    private readonly Option<string?> _workdir = new("--workdir", "-w")
+    {
+        Description = "Working directory in the container",
+        HelpName = "FOLDER",
+    };
 
     private readonly Option<string[]> _env = new("--env", "-e")
     {
@@ -20,12 +37,21 @@ internal sealed class ExecOptions
         HelpName = "NAME=VALUE",
     };
 
-    private readonly Option<string[]> _envFile = new("--env-file") { Description = "File with environment variables, one NAME=VALUE per line", HelpName = "FILE" };
+    private readonly Option<string[]> _envFile = new("--env-file")
+    {
+        Description = "File with environment variables, one NAME=VALUE per line",
+        HelpName = "FILE",
+    };
 
-    public Command AddTo(Command command) => command.With(_interactive, _tty, _noTty, _detach, _user, _workdir, _env, _envFile);
+    public Command AddTo(Command command) =>
+        command.With(_interactive, _tty, _noTty, _detach, _user, _workdir, _env, _envFile);
 
     /// <exception cref="CliException">Two options contradict each other, or a variable has no value.</exception>
-    public async Task<ExecRequest> BuildRequestAsync(CommandContext context, IReadOnlyList<string> words, CancellationToken ct)
+    public async Task<ExecRequest> BuildRequestAsync(
+        CommandContext context,
+        IReadOnlyList<string> words,
+        CancellationToken ct
+    )
     {
         CheckInput(context);
         var (isTerminal, isDetached) = (context.Get(_tty), context.Get(_detach));
@@ -40,13 +66,15 @@ internal sealed class ExecOptions
             context.Get(_user),
             context.Get(_workdir),
             variables.Count > 0 ? variables : null,
-            isDetached);
+            isDetached
+        );
     }
 
     // Without this, `exec db psql < dump.sql` would restore nothing and exit with 0.
-    private bool ShouldForwardInput(CommandContext context) => context.IsGiven(_interactive)
-        ? context.Get(_interactive)
-        : !context.Get(_detach) && !context.Get(_tty) && (context.Get(_noTty) || !context.Environment.InIsTerminal);
+    private bool ShouldForwardInput(CommandContext context) =>
+        context.IsGiven(_interactive)
+            ? context.Get(_interactive)
+            : !context.Get(_detach) && !context.Get(_tty) && (context.Get(_noTty) || !context.Environment.InIsTerminal);
 
     private void CheckInput(CommandContext context)
     {
@@ -55,7 +83,10 @@ internal sealed class ExecOptions
         if (!context.Get(_interactive))
             return;
         if (context.Get(_tty) && !context.Environment.InIsTerminal)
-            throw CliException.CreateUsageError("-t needs a terminal, but standard input is not a terminal.", "Remove -t.");
+            throw CliException.CreateUsageError(
+                "-t needs a terminal, but standard input is not a terminal.",
+                "Remove -t."
+            );
         if (context.Get(_detach))
             throw CliException.CreateUsageError("-d cannot be used with -i.", "Remove one of them.");
     }
@@ -70,7 +101,11 @@ internal sealed class ExecOptions
                 variables[name] = value;
         }
 
-        foreach (var (name, value) in context.GetAll(_env).Select(text => EnvironmentOptionParser.Parse(context, "--env", text)))
+        foreach (
+            var (name, value) in context
+                .GetAll(_env)
+                .Select(text => EnvironmentOptionParser.Parse(context, "--env", text))
+        )
             variables[name] = value;
         return [.. variables.Select(v => $"{v.Key}={v.Value}")];
     }

@@ -8,11 +8,14 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Tasks;
 
-/// <summary>Runs a command in a container, connected to this process's standard streams, and returns its exit code.</summary>
+/// <summary>
+/// Runs a command in a container, connected to this process's standard streams, and returns its exit code.
+/// </summary>
 internal sealed class ExecSession(ApiClient api, CliEnvironment environment, ExecRequest request)
 {
     private const int ChunkLength = 16 * 1024;
-    private const string UnknownEnd = "The command may still be running in the container. To check, run ps there with another 'gantry exec'.";
+    private const string UnknownEnd =
+        "The command may still be running in the container. To check, run ps there with another 'gantry exec'.";
     private const byte Stdin = 0;
     private const byte Stderr = 2;
 
@@ -27,7 +30,11 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
     {
         try
         {
-            return await api.ConnectWebSocketAsync(ApiPathBuilder.Build("tasks", task, "exec"), ApiClient.ExecProtocol, ct);
+            return await api.ConnectWebSocketAsync(
+                ApiPathBuilder.Build("tasks", task, "exec"),
+                ApiClient.ExecProtocol,
+                ct
+            );
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.Error)
         {
@@ -42,7 +49,9 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
         // A WebSocket accepts one message at a time, so one writer sends keys, terminal sizes and the end of input.
         var outgoing = Channel.CreateBounded<Message>(new BoundedChannelOptions(16) { SingleReader = true });
         await outgoing.Writer.WriteAsync(Message.FromControl(new ExecControlMessage(Start: request)), ct);
-        using var resized = request.Tty ? PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => SendSize(outgoing.Writer)) : null;
+        using var resized = request.Tty
+            ? PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => SendSize(outgoing.Writer))
+            : null;
 
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var sending = SendAsync(socket, outgoing.Reader, stopCts.Token);
@@ -54,7 +63,11 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
         catch (WebSocketException ex)
         {
             throw new CliException(
-                ExitCode.ExecFailed, $"Connection to the command lost: {ex.Message}", UnknownEnd, ex);
+                ExitCode.ExecFailed,
+                $"Connection to the command lost: {ex.Message}",
+                UnknownEnd,
+                ex
+            );
         }
         finally
         {
@@ -117,7 +130,11 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
         {
             var part = await socket.ReceiveAsync(buffer.AsMemory(), ct);
             if (part.MessageType == WebSocketMessageType.Close)
-                throw new CliException(ExitCode.ExecFailed, "The server closed the connection without an exit code.", UnknownEnd);
+                throw new CliException(
+                    ExitCode.ExecFailed,
+                    "The server closed the connection without an exit code.",
+                    UnknownEnd
+                );
             if (part.MessageType == WebSocketMessageType.Text)
             {
                 await text.WriteAsync(buffer.AsMemory(0, part.Count), ct);
@@ -150,12 +167,15 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
             : control?.ExitCode;
     }
 
-    private static string GetHint(int? exitCode) => exitCode switch
-    {
-        ExitCode.ExecNotFound => "Check that the command exists in the image, or use its full path. To find it, run: gantry exec … ls /bin /usr/bin",
-        ExitCode.ExecCannotInvoke => "Check that the user has permission to run the command (gantry exec … ls -l), or run it as another user with -u.",
-        _ => "Check the state of the task with gantry ps, or run gantry explain to see what is wrong.",
-    };
+    private static string GetHint(int? exitCode) =>
+        exitCode switch
+        {
+            ExitCode.ExecNotFound =>
+                "Check that the command exists in the image, or use its full path. To find it, run: gantry exec … ls /bin /usr/bin",
+            ExitCode.ExecCannotInvoke =>
+                "Check that the user has permission to run the command (gantry exec … ls -l), or run it as another user with -u.",
+            _ => "Check the state of the task with gantry ps, or run gantry explain to see what is wrong.",
+        };
 
     private static async Task WaitIgnoringDisconnectAsync(Task task)
     {
@@ -172,6 +192,9 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
     private readonly record struct Message(ReadOnlyMemory<byte> Bytes, WebSocketMessageType Type)
     {
         public static Message FromControl(ExecControlMessage control) =>
-            new(JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage), WebSocketMessageType.Text);
+            new(
+                JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage),
+                WebSocketMessageType.Text
+            );
     }
 }

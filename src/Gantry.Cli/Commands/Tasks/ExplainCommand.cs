@@ -11,13 +11,22 @@ internal static class ExplainCommand
     public static Command Create(SharedArguments shared)
     {
         var subject = shared.CreateSubjectArgument("SERVICE|TASK", "Name or ID of a service or task");
-        return new Command("explain", "Explain why a task or service is pending, restarting or unhealthy, and how to fix it")
+        return new Command(
+            "explain",
+            "Explain why a task or service is pending, restarting or unhealthy, and how to fix it"
+        )
             .With(subject, shared.Common.Output, shared.Common.Format)
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
                 var explanation = await FetchAsync(context, context.Get(subject), ct);
-                context.PrintDocument(format, explanation, explanation.Subject, static () => ApiJsonContext.Default.Explanation, e => ExplanationFormatter.Print(context.Printer, e));
+                context.PrintDocument(
+                    format,
+                    explanation,
+                    explanation.Subject,
+                    static () => ApiJsonContext.Default.Explanation,
+                    e => ExplanationFormatter.Print(context.Printer, e)
+                );
                 return ExitCode.Ok;
             });
     }
@@ -26,11 +35,19 @@ internal static class ExplainCommand
     {
         try
         {
-            return await context.Api.GetAsync(ApiPathBuilder.Build("services", subject, "explanation"), ApiJsonContext.Default.Explanation, ct);
+            return await context.Api.GetAsync(
+                ApiPathBuilder.Build("services", subject, "explanation"),
+                ApiJsonContext.Default.Explanation,
+                ct
+            );
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
-            return await context.Api.GetAsync(ApiPathBuilder.Build("tasks", subject, "explanation"), ApiJsonContext.Default.Explanation, ct);
+            return await context.Api.GetAsync(
+                ApiPathBuilder.Build("tasks", subject, "explanation"),
+                ApiJsonContext.Default.Explanation,
+                ct
+            );
         }
     }
 }

@@ -12,7 +12,14 @@ namespace Gantry.Cli.Commands.Tasks;
 /// </summary>
 internal sealed class LogReader(CommandContext context, LogQuery query, LogOutputOptions style)
 {
-    private static readonly Colour[] TaskColours = [Colour.Cyan, Colour.Yellow, Colour.Green, Colour.Magenta, Colour.Blue];
+    private static readonly Colour[] TaskColours =
+    [
+        Colour.Cyan,
+        Colour.Yellow,
+        Colour.Green,
+        Colour.Magenta,
+        Colour.Blue,
+    ];
 
     private readonly Dictionary<string, Colour> _colours = [];
     private int _prefixWidth;
@@ -47,11 +54,18 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
     private async Task<IReadOnlyList<LogSource>> ResolveSourcesAsync(string subject, CancellationToken ct)
     {
         // Names of stacks have no dot; those of services and tasks may. Tasks are tried last.
-        if (!subject.Contains('.') && await FindAsync(ApiPathBuilder.Build("stacks", subject, "services"), ct) is { Items.Count: > 0 } services)
+        if (
+            !subject.Contains('.')
+            && await FindAsync(ApiPathBuilder.Build("stacks", subject, "services"), ct) is { Items.Count: > 0 } services
+        )
             return [.. services.Items.Select(s => LogSource.FromService(s))];
         try
         {
-            var service = await context.Api.GetAsync(ApiPathBuilder.Build("services", subject), ApiJsonContext.Default.ServiceItem, ct);
+            var service = await context.Api.GetAsync(
+                ApiPathBuilder.Build("services", subject),
+                ApiJsonContext.Default.ServiceItem,
+                ct
+            );
             return [LogSource.FromService(service)];
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
@@ -79,7 +93,10 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
     /// Reads one of several sources. If it fails, a line reports that in its place and the others continue, as on the
     /// server.
     /// </summary>
-    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(LogSource source, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(
+        LogSource source,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         await using var lines = ReadLines(source, ct).GetAsyncEnumerator(ct);
         while (true)
@@ -95,7 +112,9 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
                 problem = ex.Message;
             }
 
-            yield return problem is null ? lines.Current : new LogLine(source.Name, LogLine.OwnStream, context.Time.GetUtcNow(), problem);
+            yield return problem is null
+                ? lines.Current
+                : new LogLine(source.Name, LogLine.OwnStream, context.Time.GetUtcNow(), problem);
             if (problem is not null)
                 yield break;
         }
@@ -138,15 +157,21 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         await reading;
     }
 
-    private async Task ReadAllAsync(IReadOnlyList<LogSource> sources, ChannelWriter<LogLine> lines, CancellationToken ct)
+    private async Task ReadAllAsync(
+        IReadOnlyList<LogSource> sources,
+        ChannelWriter<LogLine> lines,
+        CancellationToken ct
+    )
     {
         try
         {
-            await Task.WhenAll(sources.Select(async source =>
-            {
-                await foreach (var line in ReadOrReportFailureAsync(source, ct))
-                    await lines.WriteAsync(line, ct);
-            }));
+            await Task.WhenAll(
+                sources.Select(async source =>
+                {
+                    await foreach (var line in ReadOrReportFailureAsync(source, ct))
+                        await lines.WriteAsync(line, ct);
+                })
+            );
             lines.Complete();
         }
         catch (Exception ex)
@@ -164,7 +189,9 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         if (style.IsJson)
             context.Printer.WriteLine(JsonFormatter.Format(line, ApiJsonContext.Default.LogLine, isIndented: false));
         else if (isMissing)
-            context.Printer.WriteError(new CliException(ExitCode.Error, $"Some logs of {line.Task} are missing: {line.Text}"));
+            context.Printer.WriteError(
+                new CliException(ExitCode.Error, $"Some logs of {line.Task} are missing: {line.Text}")
+            );
         else
             Write(line, FormatLine(line, isOneTask));
         if (query.Follow)
@@ -205,6 +232,7 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         public static LogSource FromService(ServiceItem service) =>
             new(service.FullName, ApiPathBuilder.Build("services", service.Id.ToString(), "logs"), IsOneTask: false);
 
-        public static LogSource FromTask(string id) => new(id, ApiPathBuilder.Build("tasks", id, "logs"), IsOneTask: true);
+        public static LogSource FromTask(string id) =>
+            new(id, ApiPathBuilder.Build("tasks", id, "logs"), IsOneTask: true);
     }
 }

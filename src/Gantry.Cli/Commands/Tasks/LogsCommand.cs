@@ -9,69 +9,145 @@ namespace Gantry.Cli.Commands.Tasks;
 /// <summary><c>gantry logs STACK|SERVICE|TASK</c></summary>
 internal static class LogsCommand
 {
-    public static Command Create(SharedArguments shared, bool isOfTask) => Create(shared, isOfTask ? "Show the container logs of a task" : "Show the container logs of a service, a task or a whole stack", shared.CreateLogSourceArgument(), isOfTask, run: null);
+    public static Command Create(SharedArguments shared, bool isOfTask) =>
+        Create(
+            shared,
+            isOfTask
+                ? "Show the container logs of a task"
+                : "Show the container logs of a service, a task or a whole stack",
+            shared.CreateLogSourceArgument(),
+            isOfTask,
+            run: null
+        );
 
     /// <summary>Shows one run, as the tasks of others have the same names.</summary>
     public static Command CreateOfJob(SharedArguments shared) =>
-        Create(shared, "Show the container logs of one run of a job", shared.CreateServiceArgument(), isOfTask: false, new Option<int?>("--run") { Description = "Number of the run to show (default: the last one)", HelpName = "N" });
+        Create(
+            shared,
+            "Show the container logs of one run of a job",
+            shared.CreateServiceArgument(),
+            isOfTask: false,
+            new Option<int?>("--run")
+            {
+                Description = "Number of the run to show (default: the last one)",
+                HelpName = "N",
+            }
+        );
 
     /// <param name="run">Only for jobs.</param>
-    private static Command Create(SharedArguments shared, string description, Argument<string> subject, bool isOfTask, Option<int?>? run)
+    private static Command Create(
+        SharedArguments shared,
+        string description,
+        Argument<string> subject,
+        bool isOfTask,
+        Option<int?>? run
+    )
     {
         var follow = new Option<bool>("--follow", "-f") { Description = "Keep running and show new output" };
-        var since = new Option<string?>("--since") { Description = "Only show lines since this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago", HelpName = "TIME" };
-        var until = new Option<string?>("--until") { Description = "Only show lines before this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago", HelpName = "TIME" };
-        var tail = new Option<string?>("--tail", "-n") { Description = "Number of lines to show from the end of each task's output, or all (default all)", HelpName = "N" };
+        var since = new Option<string?>("--since")
+        {
+            Description =
+                "Only show lines since this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago",
+            HelpName = "TIME",
+        };
+        var until = new Option<string?>("--until")
+        {
+            Description =
+                "Only show lines before this time, for example 2026-01-31T12:00:00Z, or 10m for ten minutes ago",
+            HelpName = "TIME",
+        };
+        var tail = new Option<string?>("--tail", "-n")
+        {
+            Description = "Number of lines to show from the end of each task's output, or all (default all)",
+            HelpName = "N",
+        };
         var timestamps = new Option<bool>("--timestamps", "-t") { Description = "Show timestamps" };
-        var noPrefix = new Option<bool>("--no-prefix", "--no-log-prefix") { Description = "Do not prefix lines with the task name" };
-        var raw = new Option<bool>("--raw") { Description = "Keep terminal control sequences, such as colors, in the output" };
+        var noPrefix = new Option<bool>("--no-prefix", "--no-log-prefix")
+        {
+            Description = "Do not prefix lines with the task name",
+        };
+        var raw = new Option<bool>("--raw")
+        {
+            Description = "Keep terminal control sequences, such as colors, in the output",
+        };
         var output = new Option<string?>("--output", "-o")
         {
             Description = "Output format: table (plain lines) or json (one object per line)",
             HelpName = "FORM",
             CompletionSources = { "table", "json" },
         };
-        var command = new Command("logs", description).With(subject, follow, since, until, tail, timestamps, noPrefix, raw, output);
+        var command = new Command("logs", description).With(
+            subject,
+            follow,
+            since,
+            until,
+            tail,
+            timestamps,
+            noPrefix,
+            raw,
+            output
+        );
         if (run is not null)
             command.Add(run);
-        return command
-            .WithAction(shared, async (context, ct) =>
-            {
-                var now = context.Time.GetUtcNow();
-                var query = new LogQuery(
-                    context.Get(follow),
-                    TimeOptionParser.ParsePointInTime("--since", context.Get(since), now),
-                    TimeOptionParser.ParsePointInTime("--until", context.Get(until), now),
-                    ParseTail(context.Get(tail)));
-                var style = new LogOutputOptions(context.Get(timestamps), !context.Get(noPrefix), context.Get(raw), IsJson(context.Get(output)));
-                if (style is { IsJson: true } and ({ ShowsTime: true } or { ShowsTask: false } or { IsRaw: true }))
-                    throw CliException.CreateUsageError("-o json always includes the task and the time and prints the line unchanged.", "Remove -t, --no-prefix and --raw.");
-                if (run is not null)
-                    query = query with { Run = context.Get(run) ?? await FindLastRunAsync(context, context.Get(subject), ct) };
-                return await new LogReader(context, query, style).RunAsync(context.Get(subject), isOfTask, ct);
-            });
+        return command.WithAction(shared, async (context, ct) =>
+        {
+            var now = context.Time.GetUtcNow();
+            var query = new LogQuery(
+                context.Get(follow),
+                TimeOptionParser.ParsePointInTime("--since", context.Get(since), now),
+                TimeOptionParser.ParsePointInTime("--until", context.Get(until), now),
+                ParseTail(context.Get(tail))
+            );
+            var style = new LogOutputOptions(
+                context.Get(timestamps),
+                !context.Get(noPrefix),
+                context.Get(raw),
+                IsJson(context.Get(output))
+            );
+            if (style is { IsJson: true } and ({ ShowsTime: true } or { ShowsTask: false } or { IsRaw: true }))
+                throw CliException.CreateUsageError(
+                    "-o json always includes the task and the time and prints the line unchanged.",
+                    "Remove -t, --no-prefix and --raw."
+                );
+            if (run is not null)
+                query = query with
+                {
+                    Run = context.Get(run) ?? await FindLastRunAsync(context, context.Get(subject), ct),
+                };
+            return await new LogReader(context, query, style).RunAsync(context.Get(subject), isOfTask, ct);
+        });
     }
 
     private static async Task<int?> FindLastRunAsync(CommandContext context, string service, CancellationToken ct)
     {
-        var runs = await context.Api.GetAsync(ApiPathBuilder.Build("services", service, "runs"), ApiJsonContext.Default.ListResponseJobRun, ct);
+        var runs = await context.Api.GetAsync(
+            ApiPathBuilder.Build("services", service, "runs"),
+            ApiJsonContext.Default.ListResponseJobRun,
+            ct
+        );
         return runs.Items.LastOrDefault(r => r.StartedAt is not null)?.Number
-            ?? throw new CliException(ExitCode.NotFound, $"{service} has not run yet.", $"Run it with: gantry job run {service}");
+            ?? throw new CliException(
+                ExitCode.NotFound,
+                $"{service} has not run yet.",
+                $"Run it with: gantry job run {service}"
+            );
     }
 
-    private static bool IsJson(string? output) => output switch
-    {
-        null or "table" => false,
-        "json" => true,
-        _ => throw CliException.CreateUsageError($"-o {output}: must be table or json."),
-    };
+    private static bool IsJson(string? output) =>
+        output switch
+        {
+            null or "table" => false,
+            "json" => true,
+            _ => throw CliException.CreateUsageError($"-o {output}: must be table or json."),
+        };
 
-    private static string? ParseTail(string? text) => text switch
-    {
-        null or "all" => null,
-        _ when int.TryParse(text, out var lines) && lines >= 0 => text,
-        _ => throw CliException.CreateUsageError($"--tail {text}: must be a number of lines, or all."),
-    };
+    private static string? ParseTail(string? text) =>
+        text switch
+        {
+            null or "all" => null,
+            _ when int.TryParse(text, out var lines) && lines >= 0 => text,
+            _ => throw CliException.CreateUsageError($"--tail {text}: must be a number of lines, or all."),
+        };
 }
 
 /// <summary>Selects the log lines to read.</summary>
@@ -82,8 +158,15 @@ internal sealed record LogQuery(bool Follow, string? Since, string? Until, strin
     /// <summary>Number of a job's run; null for all.</summary>
     public int? Run { get; init; }
 
-    public string AddTo(string path) => ApiPathBuilder.With(
-        path, ("follow", ApiPathBuilder.FormatFlag(Follow)), ("since", Since), ("until", Until), ("tail", Tail), ("run", Run?.ToString(CultureInfo.InvariantCulture)));
+    public string AddTo(string path) =>
+        ApiPathBuilder.With(
+            path,
+            ("follow", ApiPathBuilder.FormatFlag(Follow)),
+            ("since", Since),
+            ("until", Until),
+            ("tail", Tail),
+            ("run", Run?.ToString(CultureInfo.InvariantCulture))
+        );
 }
 
 /// <summary>Controls how log lines are printed.</summary>

@@ -5,7 +5,9 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Tasks;
 
-/// <summary>All commands that list tasks: <c>ps</c>, <c>stack ps</c>, <c>service ps</c>, <c>node ps</c>, <c>task ls</c>.</summary>
+/// <summary>
+/// All commands that list tasks: <c>ps</c>, <c>stack ps</c>, <c>service ps</c>, <c>node ps</c>, <c>task ls</c>.
+/// </summary>
 internal static class TaskListCommands
 {
     private const string Stack = "stack";
@@ -14,14 +16,24 @@ internal static class TaskListCommands
 
     public static Command CreatePs(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Only show the tasks of this stack, including stopped and failed ones");
-        return Create(shared, "ps", "List tasks", stack, (context, _) => Task.FromResult(new TaskSelector((Stack, context.Get(stack)))));
+        var stack = SharedArguments.ToOptional(
+            shared.CreateStackArgument(),
+            "Only show the tasks of this stack, including stopped and failed ones"
+        );
+        return Create(shared, "ps", "List tasks", stack, (context, _) =>
+            Task.FromResult(new TaskSelector((Stack, context.Get(stack))))
+        );
     }
 
     public static Command CreateTaskLs(SharedArguments shared)
     {
-        var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Only show the tasks of this stack, including stopped and failed ones");
-        var command = Create(shared, "ls", "List tasks", stack, (context, _) => Task.FromResult(new TaskSelector((Stack, context.Get(stack)))));
+        var stack = SharedArguments.ToOptional(
+            shared.CreateStackArgument(),
+            "Only show the tasks of this stack, including stopped and failed ones"
+        );
+        var command = Create(shared, "ls", "List tasks", stack, (context, _) =>
+            Task.FromResult(new TaskSelector((Stack, context.Get(stack))))
+        );
         command.Aliases.Add("list");
         return command;
     }
@@ -29,23 +41,51 @@ internal static class TaskListCommands
     public static Command CreateStackPs(SharedArguments shared)
     {
         var stack = shared.CreateStackArgument();
-        return Create(shared, "ps", "List the tasks of a stack, including stopped and failed ones", stack, (context, _) => Task.FromResult(new TaskSelector((Stack, context.Get(stack)))));
+        return Create(
+            shared,
+            "ps",
+            "List the tasks of a stack, including stopped and failed ones",
+            stack,
+            (context, _) => Task.FromResult(new TaskSelector((Stack, context.Get(stack))))
+        );
     }
 
     public static Command CreateServicePs(SharedArguments shared)
     {
         var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
-        return Create(shared, "ps", "List the tasks of one or more services, including stopped and failed ones", services, (context, ct) => SelectByServicesAsync(context, context.Get(services), ct));
+        return Create(
+            shared,
+            "ps",
+            "List the tasks of one or more services, including stopped and failed ones",
+            services,
+            (context, ct) => SelectByServicesAsync(context, context.Get(services), ct)
+        );
     }
 
     public static Command CreateNodePs(SharedArguments shared)
     {
-        var nodes = new Argument<string[]>("NODE") { Description = "Node names or IDs, or self (the default) for the node you are connected to", Arity = ArgumentArity.ZeroOrMore };
+        var nodes = new Argument<string[]>("NODE")
+        {
+            Description = "Node names or IDs, or self (the default) for the node you are connected to",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         nodes.CompletionSources.AddRange(shared.CreateNodeArgument().CompletionSources);
-        return Create(shared, "ps", "List the tasks on one or more nodes, including stopped and failed ones", nodes, (context, ct) => OnNodesAsync(context, context.Get(nodes), ct), isOfNodes: true);
+        return Create(
+            shared,
+            "ps",
+            "List the tasks on one or more nodes, including stopped and failed ones",
+            nodes,
+            (context, ct) => OnNodesAsync(context, context.Get(nodes), ct),
+            isOfNodes: true
+        );
     }
 
-    public static ListCommandDefinition<TaskItem> DefineList() => new(TaskTableDefinition.Create(), ApiJsonContext.Default.ListResponseTaskItem, ApiJsonContext.Default.WatchEventTaskItem);
+    public static ListCommandDefinition<TaskItem> DefineList() =>
+        new(
+            TaskTableDefinition.Create(),
+            ApiJsonContext.Default.ListResponseTaskItem,
+            ApiJsonContext.Default.WatchEventTaskItem
+        );
 
     private static Command Create(
         SharedArguments shared,
@@ -53,29 +93,46 @@ internal static class TaskListCommands
         string description,
         Argument subject,
         Func<CommandContext, CancellationToken, Task<TaskSelector>> choose,
-        bool isOfNodes = false)
+        bool isOfNodes = false
+    )
     {
-        var node = shared.CreateNodeFilter("Only show tasks on this node: name, ID, or self for the node you are connected to");
-        var all = new Option<bool>("--all", "-a") { Description = "Also show stopped and failed tasks, even those of replicas that no longer exist" };
-        var noResolve = new Option<bool>("--no-resolve") { Description = "Show IDs of services and nodes instead of names" };
+        var node = shared.CreateNodeFilter(
+            "Only show tasks on this node: name, ID, or self for the node you are connected to"
+        );
+        var all = new Option<bool>("--all", "-a")
+        {
+            Description = "Also show stopped and failed tasks, even those of replicas that no longer exist",
+        };
+        var noResolve = new Option<bool>("--no-resolve")
+        {
+            Description = "Show IDs of services and nodes instead of names",
+        };
         var command = isOfNodes
             ? new Command(name, description).With(subject, all, noResolve)
             : new Command(name, description).With(subject, node, all, noResolve);
-        return command.WithListOptions(shared, canWatch: true)
+        return command
+            .WithListOptions(shared, canWatch: true)
             .WithAction(shared, async (context, ct) =>
             {
                 if (context.Get(noResolve) && context.Get(context.Common.Watch))
-                    throw CliException.CreateUsageError("--watch cannot be used with --no-resolve.", "Remove one of these options, or use -o json to see the service IDs.");
+                    throw CliException.CreateUsageError(
+                        "--watch cannot be used with --no-resolve.",
+                        "Remove one of these options, or use -o json to see the service IDs."
+                    );
                 var choice = await choose(context, ct);
                 if (choice is { Query.Value: null, ExitCode: not ExitCode.Ok, Scope: null })
                     return choice.ExitCode;
-                var host = !isOfNodes && context.Get(node) is { } requested ? await NodeNameResolver.ResolveAsync(context, requested, ct) : null;
+                var host =
+                    !isOfNodes && context.Get(node) is { } requested
+                        ? await NodeNameResolver.ResolveAsync(context, requested, ct)
+                        : null;
                 var path = ApiPathBuilder.With(
                     ApiPathBuilder.Build("tasks"),
                     choice.Query,
                     ("node", host),
                     ("previous", ApiPathBuilder.FormatFlag(choice.IsNamed && !context.Get(all))),
-                    ("all", ApiPathBuilder.FormatFlag(context.Get(all))));
+                    ("all", ApiPathBuilder.FormatFlag(context.Get(all)))
+                );
                 var ids = context.Get(noResolve) ? await NodeNameResolver.FetchIdsAsync(context, ct) : null;
                 var code = await ShowAsync(context, path, choice, ids, ct);
                 return code == ExitCode.Ok ? choice.ExitCode : code;
@@ -84,7 +141,12 @@ internal static class TaskListCommands
 
     /// <param name="nodeIds">Ids by node name, to show instead of names; null shows names.</param>
     private static Task<int> ShowAsync(
-        CommandContext context, string path, TaskSelector choice, IReadOnlyDictionary<string, string>? nodeIds, CancellationToken ct)
+        CommandContext context,
+        string path,
+        TaskSelector choice,
+        IReadOnlyDictionary<string, string>? nodeIds,
+        CancellationToken ct
+    )
     {
         var owner = choice.Query is (Stack, { } stack) ? ApiPathBuilder.Build("stacks", stack) : null;
         var isAsSent = owner is null && choice.Scope is null && nodeIds is null;
@@ -92,43 +154,87 @@ internal static class TaskListCommands
             ? context.ListAsync(path, DefineSelectedList, ct)
             : context.ListInStackAsync(path, owner, DefineSelectedList, ct);
 
-        ListCommandDefinition<TaskItem> DefineSelectedList() => DefineList() with
-        {
-            Shape = TaskTableDefinition.Create() with { Scope = choice.Scope, Shown = nodeIds is null ? null : task => WithIdsAsNames(task, nodeIds) },
-        };
+        ListCommandDefinition<TaskItem> DefineSelectedList() =>
+            DefineList() with
+            {
+                Shape = TaskTableDefinition.Create() with
+                {
+                    Scope = choice.Scope,
+                    Shown = nodeIds is null ? null : task => WithIdsAsNames(task, nodeIds),
+                },
+            };
     }
 
     /// <summary>
     /// Selects the tasks of services. A single service is requested by name; several are looked up first, so that each
     /// missing one is reported.
     /// </summary>
-    private static async Task<TaskSelector> SelectByServicesAsync(CommandContext context, string[] names, CancellationToken ct)
+    private static async Task<TaskSelector> SelectByServicesAsync(
+        CommandContext context,
+        string[] names,
+        CancellationToken ct
+    )
     {
         if (names.Length == 1)
             return new TaskSelector((Service, names[0]));
         var found = new HashSet<string>();
-        var code = await PerObjectCommandRunner.RunAsync(context, names, async name =>
-        {
-            var service = await context.Api.GetAsync(ApiPathBuilder.Build("services", name), ApiJsonContext.Default.ServiceItem, ct);
-            found.Add(service.Id.ToString());
-            return ExitCode.Ok;
-        }, ct);
-        return new TaskSelector((Service, null), found.Count == 0 ? null : task => found.Contains(task.ServiceId.ToString()), code);
+        var code = await PerObjectCommandRunner.RunAsync(
+            context,
+            names,
+            async name =>
+            {
+                var service = await context.Api.GetAsync(
+                    ApiPathBuilder.Build("services", name),
+                    ApiJsonContext.Default.ServiceItem,
+                    ct
+                );
+                found.Add(service.Id.ToString());
+                return ExitCode.Ok;
+            },
+            ct
+        );
+        return new TaskSelector(
+            (Service, null),
+            found.Count == 0 ? null : task => found.Contains(task.ServiceId.ToString()),
+            code
+        );
     }
 
     /// <summary>Like <see cref="SelectByServicesAsync"/>, for nodes.</summary>
     private static async Task<TaskSelector> OnNodesAsync(CommandContext context, string[] names, CancellationToken ct)
     {
         if (names.Length <= 1)
-            return new TaskSelector((Node, await NodeNameResolver.ResolveAsync(context, names.FirstOrDefault() ?? NodeNameResolver.Self, ct)));
+            return new TaskSelector(
+                (
+                    Node,
+                    await NodeNameResolver.ResolveAsync(context, names.FirstOrDefault() ?? NodeNameResolver.Self, ct)
+                )
+            );
         var found = new HashSet<string>();
-        var code = await PerObjectCommandRunner.RunAsync(context, names, async name =>
-        {
-            var id = await NodeNameResolver.ResolveAsync(context, name, ct);
-            found.Add((await context.Api.GetAsync(ApiPathBuilder.Build("nodes", id), ApiJsonContext.Default.NodeItem, ct)).Name);
-            return ExitCode.Ok;
-        }, ct);
-        return new TaskSelector((Node, null), found.Count == 0 ? null : task => task.Node is { } node && found.Contains(node), code);
+        var code = await PerObjectCommandRunner.RunAsync(
+            context,
+            names,
+            async name =>
+            {
+                var id = await NodeNameResolver.ResolveAsync(context, name, ct);
+                found.Add(
+                    (
+                        await context.Api.GetAsync(
+                            ApiPathBuilder.Build("nodes", id),
+                            ApiJsonContext.Default.NodeItem,
+                            ct
+                        )
+                    ).Name
+                );
+                return ExitCode.Ok;
+            },
+            ct
+        );
+        return new TaskSelector(
+            (Node, null),
+            found.Count == 0 ? null : task => task.Node is { } node && found.Contains(node),
+            code
+        );
     }
 
     // Shows ids instead of names, as docker does with --no-resolve.
@@ -143,7 +249,11 @@ internal static class TaskListCommands
 /// <param name="Query">The filter sent to the server.</param>
 /// <param name="Scope">Filters the server's result further; null shows all.</param>
 /// <param name="ExitCode">Not 0 if some of the named objects do not exist.</param>
-internal sealed record TaskSelector((string Name, string? Value) Query, Func<TaskItem, bool>? Scope = null, int ExitCode = Output.ExitCode.Ok)
+internal sealed record TaskSelector(
+    (string Name, string? Value) Query,
+    Func<TaskItem, bool>? Scope = null,
+    int ExitCode = Output.ExitCode.Ok
+)
 {
     /// <summary>
     /// Whether stacks, services or nodes were named. Then the previous tasks are shown too, as docker does: they show

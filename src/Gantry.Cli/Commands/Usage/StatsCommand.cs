@@ -14,28 +14,59 @@ internal static class StatsCommand
     public static Command Create(SharedArguments shared)
     {
         var one = shared.CreateServiceArgument();
-        var services = new Argument<string[]>(one.Name) { Description = "Only show these services (default: all running services)", Arity = ArgumentArity.ZeroOrMore };
+        var services = new Argument<string[]>(one.Name)
+        {
+            Description = "Only show these services (default: all running services)",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         services.CompletionSources.AddRange(one.CompletionSources);
         var noStream = new Option<bool>("--no-stream") { Description = "Print the current values once and exit" };
-        return new Command("stats", "Show the resource usage of services, live and over the last hour").With(services, noStream).WithListOptions(shared, canTruncate: false)
+        return new Command("stats", "Show the resource usage of services, live and over the last hour")
+            .With(services, noStream)
+            .WithListOptions(shared, canTruncate: false)
             .WithAction(shared, async (context, ct) =>
             {
                 var names = context.Get(services);
                 var named = new HashSet<string>();
-                var code = await PerObjectCommandRunner.RunAsync(context, names, async name =>
-                {
-                    named.Add((await context.Api.GetAsync(ApiPathBuilder.Build("services", name), ApiJsonContext.Default.ServiceItem, ct)).Id.ToString());
-                    return ExitCode.Ok;
-                }, ct);
+                var code = await PerObjectCommandRunner.RunAsync(
+                    context,
+                    names,
+                    async name =>
+                    {
+                        named.Add(
+                            (
+                                await context.Api.GetAsync(
+                                    ApiPathBuilder.Build("services", name),
+                                    ApiJsonContext.Default.ServiceItem,
+                                    ct
+                                )
+                            ).Id.ToString()
+                        );
+                        return ExitCode.Ok;
+                    },
+                    ct
+                );
                 if (names.Length > 0 && named.Count == 0)
                     return code;
                 return await PollingListPrinter.RunAsync(
                     context,
-                    ServiceUsageTableDefinition.Create() with { Scope = names.Length > 0 ? usage => named.Contains(usage.Id.ToString()) : usage => usage.Latest is not null },
+                    ServiceUsageTableDefinition.Create() with
+                    {
+                        Scope =
+                            names.Length > 0
+                                ? usage => named.Contains(usage.Id.ToString())
+                                : usage => usage.Latest is not null,
+                    },
                     context.Get(noStream) ? null : RefreshInterval,
-                    stop => context.Api.GetAsync(ApiPathBuilder.Build("usage", "services"), ApiJsonContext.Default.ListResponseServiceResourceUsage, stop),
+                    stop =>
+                        context.Api.GetAsync(
+                            ApiPathBuilder.Build("usage", "services"),
+                            ApiJsonContext.Default.ListResponseServiceResourceUsage,
+                            stop
+                        ),
                     _ => code,
-                    ct);
+                    ct
+                );
             });
     }
 }

@@ -14,22 +14,40 @@ internal static class TopCommand
     {
         var stack = SharedArguments.ToOptional(shared.CreateStackArgument(), "Only show tasks of this stack");
         var service = shared.CreateServiceFilter("Only show tasks of this service");
-        return new Command("top", "Show the resource usage of tasks").With(stack, service).WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => PollingListPrinter.RunAsync(
-                context,
-                TaskUsageTableDefinition.Create(),
-                context.Get(context.Common.Watch) ? RefreshInterval : null,
-                stop => context.Api.GetAsync(
-                    ApiPathBuilder.With(ApiPathBuilder.Build("usage", "tasks"), ("stack", context.Get(stack)), ("service", context.Get(service))), ApiJsonContext.Default.ListResponseTaskResourceUsage, stop),
-                usage => PrintMissing(context.Printer, usage),
-                ct));
+        return new Command("top", "Show the resource usage of tasks")
+            .With(stack, service)
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                PollingListPrinter.RunAsync(
+                    context,
+                    TaskUsageTableDefinition.Create(),
+                    context.Get(context.Common.Watch) ? RefreshInterval : null,
+                    stop =>
+                        context.Api.GetAsync(
+                            ApiPathBuilder.With(
+                                ApiPathBuilder.Build("usage", "tasks"),
+                                ("stack", context.Get(stack)),
+                                ("service", context.Get(service))
+                            ),
+                            ApiJsonContext.Default.ListResponseTaskResourceUsage,
+                            stop
+                        ),
+                    usage => PrintMissing(context.Printer, usage),
+                    ct
+                )
+            );
     }
 
     /// <returns>The exit code.</returns>
     private static int PrintMissing(Printer printer, ListResponse<TaskResourceUsage> usage)
     {
         foreach (var part in usage.Missing ?? [])
-            printer.WriteError(new CliException(ExitCode.Error, $"Cannot show the resource usage of the tasks on {part.Node}: {part.Reason}"));
+            printer.WriteError(
+                new CliException(
+                    ExitCode.Error,
+                    $"Cannot show the resource usage of the tasks on {part.Node}: {part.Reason}"
+                )
+            );
         return (usage.Missing, usage.Items) switch
         {
             (null or [], _) => ExitCode.Ok,

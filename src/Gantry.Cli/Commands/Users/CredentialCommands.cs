@@ -12,59 +12,143 @@ namespace Gantry.Cli.Commands.Users;
 internal static class CredentialCommands
 {
     public static Command Create(SharedArguments shared) =>
-        new Command("token", "Manage API tokens and sessions").With(CreateCreate(shared, CredentialKind.Token, "Create an API token and print it. The token is only shown once"), CreateLs(shared), CreateRevoke(shared));
+        new Command("token", "Manage API tokens and sessions").With(
+            CreateCreate(
+                shared,
+                CredentialKind.Token,
+                "Create an API token and print it. The token is only shown once"
+            ),
+            CreateLs(shared),
+            CreateRevoke(shared)
+        );
 
     public static Command CreateKey(SharedArguments shared) =>
         new Command("key", "Manage access keys. They sign API requests, so the key itself is never sent").With(
-            CreateCreate(shared, CredentialKind.AccessKey, "Create an access key and print it. The key is only shown once. Use it like an API token"), CreateLs(shared), CreateRevoke(shared));
+            CreateCreate(
+                shared,
+                CredentialKind.AccessKey,
+                "Create an access key and print it. The key is only shown once. Use it like an API token"
+            ),
+            CreateLs(shared),
+            CreateRevoke(shared)
+        );
 
     private static Command CreateCreate(SharedArguments shared, CredentialKind kind, string description)
     {
         var name = new Argument<string>("NAME") { Description = "Name that describes the purpose, for example ci" };
-        var user = new Option<string?>("--user") { Description = "Create the credential for this user (default: you)", HelpName = "USER" };
-        var roles = UserCommands.CreateRoleOption("Limit the permissions to these roles (default: all roles of the user)");
-        var ttl = new Option<string?>("--ttl") { Description = "Lifetime, 1m to 730d (default 90d)", HelpName = "DURATION" };
-        return new Command("create", description).With(name, user, roles, ttl, shared.Common.DryRun).WithAction(shared, async (context, ct) =>
+        var user = new Option<string?>("--user")
         {
-            var lifetime = context.Get(ttl) is { } text ? (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds) : CreateCredentialRequest.DefaultLifetimeSeconds;
-            var request = new CreateCredentialRequest(kind, context.Get(name), context.Get(user), UserCommands.ParseRoles(context.GetAll(roles)), lifetime);
-            var created = await context.Api.CallAsync(ApiRequest.Post(context.BuildChangePath("credentials"), request, ApiJsonContext.Default.CreateCredentialRequest), ApiJsonContext.Default.NewCredential, ct);
-            context.Printer.WriteLine(context.IsDryRun ? $"Would create {created.Credential.Name} for {created.Credential.User}, valid until {created.Credential.ExpiresAt:u}." : created.Text);
-            return ExitCode.Ok;
-        });
+            Description = "Create the credential for this user (default: you)",
+            HelpName = "USER",
+        };
+        var roles = UserCommands.CreateRoleOption(
+            "Limit the permissions to these roles (default: all roles of the user)"
+        );
+        var ttl = new Option<string?>("--ttl")
+        {
+            Description = "Lifetime, 1m to 730d (default 90d)",
+            HelpName = "DURATION",
+        };
+        return new Command("create", description)
+            .With(name, user, roles, ttl, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var lifetime = context.Get(ttl) is { } text
+                    ? (int)Math.Min(int.MaxValue, TimeOptionParser.Parse("--ttl", text).TotalSeconds)
+                    : CreateCredentialRequest.DefaultLifetimeSeconds;
+                var request = new CreateCredentialRequest(
+                    kind,
+                    context.Get(name),
+                    context.Get(user),
+                    UserCommands.ParseRoles(context.GetAll(roles)),
+                    lifetime
+                );
+                var created = await context.Api.CallAsync(
+                    ApiRequest.Post(
+                        context.BuildChangePath("credentials"),
+                        request,
+                        ApiJsonContext.Default.CreateCredentialRequest
+                    ),
+                    ApiJsonContext.Default.NewCredential,
+                    ct
+                );
+                context.Printer.WriteLine(
+                    context.IsDryRun
+                        ? $"Would create {created.Credential.Name} for {created.Credential.User}, valid until {created.Credential.ExpiresAt:u}."
+                        : created.Text
+                );
+                return ExitCode.Ok;
+            });
     }
 
-    private static Command CreateLs(SharedArguments shared) => SharedArguments.CreateListCommand("List your credentials: API tokens (sent with requests), access keys (sign requests) and browser sessions. Administrators see those of all users").WithListOptions(shared, canWatch: true)
-        .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("credentials"), DefineTokenList, ct));
+    private static Command CreateLs(SharedArguments shared) =>
+        SharedArguments
+            .CreateListCommand(
+                "List your credentials: API tokens (sent with requests), access keys (sign requests) and browser sessions. Administrators see those of all users"
+            )
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(ApiPathBuilder.Build("credentials"), DefineTokenList, ct)
+            );
 
     private static Command CreateRevoke(SharedArguments shared)
     {
-        var tokens = new Argument<string[]>("TOKEN") { Description = "ID, unique ID prefix or name of a token, key or session", Arity = ArgumentArity.OneOrMore };
-        var command = new Command("revoke", "Revoke one or more API tokens, access keys or sessions. Open connections that use them are closed within seconds").With(tokens, shared.Common.DryRun);
+        var tokens = new Argument<string[]>("TOKEN")
+        {
+            Description = "ID, unique ID prefix or name of a token, key or session",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var command = new Command(
+            "revoke",
+            "Revoke one or more API tokens, access keys or sessions. Open connections that use them are closed within seconds"
+        ).With(tokens, shared.Common.DryRun);
         command.Aliases.Add("rm");
-        return command.WithAction(shared, (context, ct) => PerObjectCommandRunner.DeleteAsync(context, "credentials", context.Get(tokens), token => $"Would revoke {token}.", ct));
+        return command.WithAction(shared, (context, ct) =>
+            PerObjectCommandRunner.DeleteAsync(
+                context,
+                "credentials",
+                context.Get(tokens),
+                token => $"Would revoke {token}.",
+                ct
+            )
+        );
     }
 
-    private static ListCommandDefinition<UserCredentialItem> DefineTokenList() => new(
-        new TableDefinition<UserCredentialItem>(
-            ApiJsonContext.Default.UserCredentialItem,
-            token => token.Id.ToString(),
-            token => token.Id.ToString(),
-            [
-                new("ID", (token, cell) => cell.FormatId(token.Id.ToString())),
-                new("NAME", (token, cell) => cell.Truncate(token.Name, 40)),
-                new("USER", (token, _) => token.User),
-                new("KIND", (token, _) => token.Kind == CredentialKind.AccessKey ? "access key" : $"{token.Kind}".ToLowerInvariant()),
-                new("ROLES", (token, cell) => token.Roles.Count == 0 ? "all roles of the user" : cell.Truncate(string.Join(", ", token.Roles), 40)),
-                new("LAST USED", (token, cell) => token.LastUsedAt is { } used ? AgeFormatter.FormatAgo(cell.Now, used) : "never"),
-                new("EXPIRES", (token, cell) => token.ExpiresAt > cell.Now ? $"in {AgeFormatter.Format(token.ExpiresAt - cell.Now)}".ToLowerInvariant() : AgeFormatter.FormatAgo(cell.Now, token.ExpiresAt)),
-            ],
-            new Dictionary<string, FilterKeyDefinition<UserCredentialItem>>
-            {
-                ["id"] = new(token => [token.Id.ToString()], FilterMatchMode.Beginning),
-                ["name"] = new(token => [token.Name]),
-                ["user"] = new(token => [token.User]),
-            }),
-        ApiJsonContext.Default.ListResponseUserCredentialItem,
-        ApiJsonContext.Default.WatchEventUserCredentialItem);
+    private static ListCommandDefinition<UserCredentialItem> DefineTokenList() =>
+        new(
+            new TableDefinition<UserCredentialItem>(
+                ApiJsonContext.Default.UserCredentialItem,
+                token => token.Id.ToString(),
+                token => token.Id.ToString(),
+                [
+                    new("ID", (token, cell) => cell.FormatId(token.Id.ToString())),
+                    new("NAME", (token, cell) => cell.Truncate(token.Name, 40)),
+                    new("USER", (token, _) => token.User),
+                    new("KIND", (token, _) =>
+                        token.Kind == CredentialKind.AccessKey ? "access key" : $"{token.Kind}".ToLowerInvariant()
+                    ),
+                    new("ROLES", (token, cell) =>
+                        token.Roles.Count == 0
+                            ? "all roles of the user"
+                            : cell.Truncate(string.Join(", ", token.Roles), 40)
+                    ),
+                    new("LAST USED", (token, cell) =>
+                        token.LastUsedAt is { } used ? AgeFormatter.FormatAgo(cell.Now, used) : "never"
+                    ),
+                    new("EXPIRES", (token, cell) =>
+                        token.ExpiresAt > cell.Now
+                            ? $"in {AgeFormatter.Format(token.ExpiresAt - cell.Now)}".ToLowerInvariant()
+                            : AgeFormatter.FormatAgo(cell.Now, token.ExpiresAt)
+                    ),
+                ],
+                new Dictionary<string, FilterKeyDefinition<UserCredentialItem>>
+                {
+                    ["id"] = new(token => [token.Id.ToString()], FilterMatchMode.Beginning),
+                    ["name"] = new(token => [token.Name]),
+                    ["user"] = new(token => [token.User]),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseUserCredentialItem,
+            ApiJsonContext.Default.WatchEventUserCredentialItem
+        );
 }

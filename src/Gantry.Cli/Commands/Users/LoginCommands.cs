@@ -12,38 +12,80 @@ internal static class LoginCommands
 {
     public static Command CreateLogin(SharedArguments shared)
     {
-        var address = new Argument<string?>("ADDRESS") { Description = "Server address: https://HOST[:PORT] (default: the server of the current context)", Arity = ArgumentArity.ZeroOrOne };
-        var user = new Option<string?>("--username", "-u") { Description = "Username", HelpName = "NAME" };
-        var passwordStdin = new Option<bool>("--password-stdin") { Description = "Read the password from standard input" };
-        var fingerprint = new Option<string?>("--ca-fingerprint") { Description = "SHA-256 fingerprint of the cluster's CA certificate, to trust a new server without a prompt", HelpName = "HEX" };
-        return new Command("login", "Log in to a cluster and make it the current context").With(address, user, passwordStdin, fingerprint).WithAction(shared, async (commandContext, ct) =>
+        var address = new Argument<string?>("ADDRESS")
         {
-            var file = CliContextFile.FromEnvironment(commandContext.Environment.Variable);
-            var target = commandContext.Get(address) is { } text ? ApiClientConfigurationResolver.Resolve(text, context: null, commandContext.Environment.Variable) : commandContext.Target;
-            if (target.Addresses[0] is not ApiAddress.Https server)
-                throw CliException.CreateUsageError($"No login is needed at {target.Addresses[0]}: everyone with access to this socket is an administrator.", "To log in to another server: gantry login https://HOST");
-            var authority = target.CertificateAuthority ?? await EstablishTrustAsync(commandContext, server, commandContext.Get(fingerprint), ct);
-            var name = commandContext.Get(user) ?? await MissingArgumentPrompt.ReadTextAsync(commandContext, "Username: ", "--username NAME", ct);
-            var password = commandContext.Get(passwordStdin)
-                ? await commandContext.Printer.ReadLineAsync(ct) ?? ""
-                : await MissingArgumentPrompt.ReadSecretAsync(commandContext, "Password: ", "--password-stdin", ct);
+            Description = "Server address: https://HOST[:PORT] (default: the server of the current context)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var user = new Option<string?>("--username", "-u") { Description = "Username", HelpName = "NAME" };
+        var passwordStdin = new Option<bool>("--password-stdin")
+        {
+            Description = "Read the password from standard input",
+        };
+        var fingerprint = new Option<string?>("--ca-fingerprint")
+        {
+            Description = "SHA-256 fingerprint of the cluster's CA certificate, to trust a new server without a prompt",
+            HelpName = "HEX",
+        };
+        return new Command("login", "Log in to a cluster and make it the current context")
+            .With(address, user, passwordStdin, fingerprint)
+            .WithAction(shared, async (commandContext, ct) =>
+            {
+                var file = CliContextFile.FromEnvironment(commandContext.Environment.Variable);
+                var target = commandContext.Get(address) is { } text
+                    ? ApiClientConfigurationResolver.Resolve(text, context: null, commandContext.Environment.Variable)
+                    : commandContext.Target;
+                if (target.Addresses[0] is not ApiAddress.Https server)
+                    throw CliException.CreateUsageError(
+                        $"No login is needed at {target.Addresses[0]}: everyone with access to this socket is an administrator.",
+                        "To log in to another server: gantry login https://HOST"
+                    );
+                var authority = target.CertificateAuthority
+                    ?? await EstablishTrustAsync(commandContext, server, commandContext.Get(fingerprint), ct);
+                var name = commandContext.Get(user)
+                    ?? await MissingArgumentPrompt.ReadTextAsync(commandContext, "Username: ", "--username NAME", ct);
+                var password = commandContext.Get(passwordStdin)
+                    ? await commandContext.Printer.ReadLineAsync(ct) ?? ""
+                    : await MissingArgumentPrompt.ReadSecretAsync(commandContext, "Password: ", "--password-stdin", ct);
 
-            var api = new ApiClient(new ApiClientConfiguration([server], Token: null, authority), commandContext.Time);
-            var created = await api.CallAsync(
-                ApiRequest.Post(ApiPathBuilder.Build("login"), new LoginRequest(name, password, Name: Environment.MachineName), ApiJsonContext.Default.LoginRequest), ApiJsonContext.Default.LoginResponse, ct);
-            var contexts = file.Load();
-            var known = contexts.Contexts.FirstOrDefault(c => c.Addresses.Contains($"{server}"));
-            var context = new CliContextFileEntry(known?.Name ?? server.Host, known?.Addresses ?? [$"{server}"], created.Text, authority);
-            file.Save(contexts.With(context) with { Current = context.Name });
-            commandContext.Printer.WriteLine($"Logged in to {server} as {created.Credential.User}. Current context is now {context.Name}.");
-            if (target.IsTokenFromEnvironment)
-                commandContext.Printer.WriteWarning("GANTRY_TOKEN is set, and commands use that token instead of this login.");
-            return ExitCode.Ok;
-        });
+                var api = new ApiClient(
+                    new ApiClientConfiguration([server], Token: null, authority),
+                    commandContext.Time
+                );
+                var created = await api.CallAsync(
+                    ApiRequest.Post(
+                        ApiPathBuilder.Build("login"),
+                        new LoginRequest(name, password, Name: Environment.MachineName),
+                        ApiJsonContext.Default.LoginRequest
+                    ),
+                    ApiJsonContext.Default.LoginResponse,
+                    ct
+                );
+                var contexts = file.Load();
+                var known = contexts.Contexts.FirstOrDefault(c => c.Addresses.Contains($"{server}"));
+                var context = new CliContextFileEntry(
+                    known?.Name ?? server.Host,
+                    known?.Addresses ?? [$"{server}"],
+                    created.Text,
+                    authority
+                );
+                file.Save(contexts.With(context) with { Current = context.Name });
+                commandContext.Printer.WriteLine(
+                    $"Logged in to {server} as {created.Credential.User}. Current context is now {context.Name}."
+                );
+                if (target.IsTokenFromEnvironment)
+                    commandContext.Printer.WriteWarning(
+                        "GANTRY_TOKEN is set, and commands use that token instead of this login."
+                    );
+                return ExitCode.Ok;
+            });
     }
 
     public static Command CreateLogout(SharedArguments shared) =>
-        new Command("logout", "Log out of the server: revoke the login token, and delete it from this machine").WithAction(shared, async (context, ct) =>
+        new Command(
+            "logout",
+            "Log out of the server: revoke the login token, and delete it from this machine"
+        ).WithAction(shared, async (context, ct) =>
         {
             var target = context.Target;
             if (target.Token is not { } token)
@@ -51,34 +93,71 @@ internal static class LoginCommands
             await context.Api.SendAsync(ApiRequest.Post(ApiPathBuilder.Build("logout")), ct);
             var file = CliContextFile.FromEnvironment(context.Environment.Variable);
             var contexts = file.Load();
-            file.Save(contexts with { Contexts = [.. contexts.Contexts.Select(c => c.Token == token ? c with { Token = null } : c)] });
+            file.Save(
+                contexts with
+                {
+                    Contexts = [.. contexts.Contexts.Select(c => c.Token == token ? c with { Token = null } : c)],
+                }
+            );
             context.Printer.WriteLine($"Logged out of {target}.");
             return ExitCode.Ok;
         });
 
     public static Command CreateUi(SharedArguments shared) =>
-        new Command("ui", "Print the address of the web UI. If there are no users yet, the address includes a code for creating the first user").WithAction(shared, async (context, ct) =>
+        new Command(
+            "ui",
+            "Print the address of the web UI. If there are no users yet, the address includes a code for creating the first user"
+        ).WithAction(shared, async (context, ct) =>
         {
-            var found = await context.Api.CallAsync(ApiRequest.Post(ApiPathBuilder.Build("first-user-code")), ApiJsonContext.Default.WebUiAccessResponse, ct);
+            var found = await context.Api.CallAsync(
+                ApiRequest.Post(ApiPathBuilder.Build("first-user-code")),
+                ApiJsonContext.Default.WebUiAccessResponse,
+                ct
+            );
             context.Printer.WriteLine(found.Code is null ? found.Address : $"{found.Address}#code={found.Code}");
             return ExitCode.Ok;
         });
 
-    private static async Task<string> EstablishTrustAsync(CommandContext context, ApiAddress.Https server, string? expected, CancellationToken ct)
+    private static async Task<string> EstablishTrustAsync(
+        CommandContext context,
+        ApiAddress.Https server,
+        string? expected,
+        CancellationToken ct
+    )
     {
-        var authority = await new ServerConnector(new ApiClientConfiguration([server]), context.Time).ReadAuthorityAsync(server, ct);
+        var authority = await new ServerConnector(
+            new ApiClientConfiguration([server]),
+            context.Time
+        ).ReadAuthorityAsync(server, ct);
         using var certificate = X509Certificate2.CreateFromPem(authority);
         var found = Convert.ToHexStringLower(SHA256.HashData(certificate.RawData));
         if (expected is not null)
         {
-            return string.Equals(expected.Replace(":", "", StringComparison.Ordinal), found, StringComparison.OrdinalIgnoreCase)
+            return string.Equals(
+                expected.Replace(":", "", StringComparison.Ordinal),
+                found,
+                StringComparison.OrdinalIgnoreCase
+            )
                 ? authority
-                : throw new CliException(ExitCode.Unreachable, $"The CA of {server} does not match --ca-fingerprint: its fingerprint is {found}.", "Run 'gantry ca inspect' on the server to see the correct fingerprint.");
+                : throw new CliException(
+                    ExitCode.Unreachable,
+                    $"The CA of {server} does not match --ca-fingerprint: its fingerprint is {found}.",
+                    "Run 'gantry ca inspect' on the server to see the correct fingerprint."
+                );
         }
 
-        context.Printer.WriteLine($"This machine does not trust {server} yet. The CA of its cluster has this fingerprint:");
+        context.Printer.WriteLine(
+            $"This machine does not trust {server} yet. The CA of its cluster has this fingerprint:"
+        );
         context.Printer.WriteLine($"  {found}");
-        var answer = await MissingArgumentPrompt.ReadTextAsync(context, "Does it match the fingerprint that 'gantry ca inspect' shows on the server? [y/N] ", "--ca-fingerprint HEX", ct);
-        return answer.Trim().ToLowerInvariant() is "y" or "yes" ? authority : throw new CliException(ExitCode.Unreachable, "Not logged in.", "Nothing was sent.");
+        var answer = await MissingArgumentPrompt.ReadTextAsync(
+            context,
+            "Does it match the fingerprint that 'gantry ca inspect' shows on the server? [y/N] ",
+            "--ca-fingerprint HEX",
+            ct
+        );
+        return answer.Trim().ToLowerInvariant() is "y" or "yes"
+            ? authority
+            : throw new CliException(ExitCode.Unreachable, "Not logged in.", "Nothing was sent.");
     }
 }

@@ -6,24 +6,49 @@ using Gantry.Model.Users;
 
 namespace Gantry.Cli.Commands.Users;
 
-/// <summary><c>gantry role …</c>: what roles permit. Users get them with <c>gantry user</c> and <c>gantry group</c>.</summary>
+/// <summary>
+/// <c>gantry role …</c>: what roles permit. Users get them with <c>gantry user</c> and <c>gantry group</c>.
+/// </summary>
 internal static class RoleCommands
 {
-    public static Command Create(SharedArguments shared) => new Command("role", "Show the roles, what they permit, and which users have them").With(CreateLs(shared), CreateInspect(shared));
+    public static Command Create(SharedArguments shared) =>
+        new Command("role", "Show the roles, what they permit, and which users have them").With(
+            CreateLs(shared),
+            CreateInspect(shared)
+        );
 
-    private static Command CreateLs(SharedArguments shared) => SharedArguments.CreateListCommand("List roles and the users who have them").WithListOptions(shared)
-        .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("roles"), DefineRoleList, ct));
+    private static Command CreateLs(SharedArguments shared) =>
+        SharedArguments
+            .CreateListCommand("List roles and the users who have them")
+            .WithListOptions(shared)
+            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("roles"), DefineRoleList, ct));
 
     private static Command CreateInspect(SharedArguments shared)
     {
-        var name = new Argument<string>("ROLE") { Description = "Role: viewer, deployer, operator or admin", CompletionSources = { "viewer", "deployer", "operator", "admin" } };
-        return new Command("inspect", "Show all permissions of a role").With(name, shared.Common.Output, shared.Common.Format).WithAction(shared, async (context, ct) =>
+        var name = new Argument<string>("ROLE")
         {
-            var format = context.GetDocumentFormat();
-            var role = await context.Api.GetAsync(ApiPathBuilder.Build("roles", context.Get(name)), ApiJsonContext.Default.UserRoleItem, ct);
-            context.PrintDocument(format, role, RoleGrant.FormatRole(role.Name), static () => ApiJsonContext.Default.UserRoleItem, r => Print(context, r));
-            return ExitCode.Ok;
-        });
+            Description = "Role: viewer, deployer, operator or admin",
+            CompletionSources = { "viewer", "deployer", "operator", "admin" },
+        };
+        return new Command("inspect", "Show all permissions of a role")
+            .With(name, shared.Common.Output, shared.Common.Format)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var format = context.GetDocumentFormat();
+                var role = await context.Api.GetAsync(
+                    ApiPathBuilder.Build("roles", context.Get(name)),
+                    ApiJsonContext.Default.UserRoleItem,
+                    ct
+                );
+                context.PrintDocument(
+                    format,
+                    role,
+                    RoleGrant.FormatRole(role.Name),
+                    static () => ApiJsonContext.Default.UserRoleItem,
+                    r => Print(context, r)
+                );
+                return ExitCode.Ok;
+            });
     }
 
     private static void Print(CommandContext context, UserRoleItem role)
@@ -38,23 +63,31 @@ internal static class RoleCommands
             context.Printer.WriteLine(line);
     }
 
-    private static string FormatHolders(UserRoleItem role) => string.Join(", ", role.Holders.Select(h =>
-        $"{h.User}{(h.Stack is { } stack ? $" in {stack}" : "")}{(h.Group is { } group ? $" through {group}" : "")}"));
+    private static string FormatHolders(UserRoleItem role) =>
+        string.Join(
+            ", ",
+            role.Holders.Select(h =>
+                $"{h.User}{(h.Stack is { } stack ? $" in {stack}" : "")}{(h.Group is { } group ? $" through {group}" : "")}"
+            )
+        );
 
-    private static ListCommandDefinition<UserRoleItem> DefineRoleList() => new(
-        new TableDefinition<UserRoleItem>(
-            ApiJsonContext.Default.UserRoleItem,
-            role => RoleGrant.FormatRole(role.Name),
-            role => RoleGrant.FormatRole(role.Name),
-            [
-                new("NAME", (role, _) => RoleGrant.FormatRole(role.Name)),
-                new("PERMITS", (role, _) => role.Summary),
-                new("USERS", (role, cell) => cell.Truncate(FormatHolders(role), 60)),
-            ],
-            new Dictionary<string, FilterKeyDefinition<UserRoleItem>>
-            {
-                ["name"] = new(role => [RoleGrant.FormatRole(role.Name)]),
-                ["user"] = new(role => role.Holders.Select(h => h.User)),
-            }),
-        ApiJsonContext.Default.ListResponseUserRoleItem);
+    private static ListCommandDefinition<UserRoleItem> DefineRoleList() =>
+        new(
+            new TableDefinition<UserRoleItem>(
+                ApiJsonContext.Default.UserRoleItem,
+                role => RoleGrant.FormatRole(role.Name),
+                role => RoleGrant.FormatRole(role.Name),
+                [
+                    new("NAME", (role, _) => RoleGrant.FormatRole(role.Name)),
+                    new("PERMITS", (role, _) => role.Summary),
+                    new("USERS", (role, cell) => cell.Truncate(FormatHolders(role), 60)),
+                ],
+                new Dictionary<string, FilterKeyDefinition<UserRoleItem>>
+                {
+                    ["name"] = new(role => [RoleGrant.FormatRole(role.Name)]),
+                    ["user"] = new(role => role.Holders.Select(h => h.User)),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseUserRoleItem
+        );
 }

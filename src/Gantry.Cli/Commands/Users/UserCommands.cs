@@ -10,122 +10,276 @@ namespace Gantry.Cli.Commands.Users;
 internal static class UserCommands
 {
     public static Command CreateUser(SharedArguments shared) =>
-        new Command("user", "Manage users and their permissions").With(CreateCreate(shared), CreateUpdate(shared), CreateLs(shared), CreateInspect(shared), CreatePassword(shared), CreateRm(shared));
+        new Command("user", "Manage users and their permissions").With(
+            CreateCreate(shared),
+            CreateUpdate(shared),
+            CreateLs(shared),
+            CreateInspect(shared),
+            CreatePassword(shared),
+            CreateRm(shared)
+        );
 
     public static Command CreateGroup(SharedArguments shared) =>
-        new Command("group", "Manage user groups, and the roles that they give their members").With(CreateGroupSet(shared, isNew: true), CreateGroupSet(shared, isNew: false), CreateGroupLs(shared), CreateGroupRm(shared));
+        new Command("group", "Manage user groups, and the roles that they give their members").With(
+            CreateGroupSet(shared, isNew: true),
+            CreateGroupSet(shared, isNew: false),
+            CreateGroupLs(shared),
+            CreateGroupRm(shared)
+        );
 
     /// <exception cref="CliException">Not a role; the message lists them.</exception>
     public static IReadOnlyList<RoleGrant> ParseRoles(IReadOnlyList<string> texts) =>
-    [
-        .. texts.SelectMany(t => t.Split(',')).Select(text => RoleGrant.TryParse(text, out var grant)
-            ? grant
-            : throw CliException.CreateUsageError($"--role {text}: must be viewer, deployer, operator or admin, or ROLE:STACK for a single stack.")),
-    ];
+        [
+            .. texts
+                .SelectMany(t => t.Split(','))
+                .Select(text =>
+                    RoleGrant.TryParse(text, out var grant)
+                        ? grant
+                        : throw CliException.CreateUsageError(
+                            $"--role {text}: must be viewer, deployer, operator or admin, or ROLE:STACK for a single stack."
+                        )
+                ),
+        ];
 
     public static Option<string[]> CreateRoleOption(string description) =>
-        new("--role") { Description = description, HelpName = "ROLE[:STACK]", CompletionSources = { "viewer", "deployer", "operator", "admin" } };
+        new("--role")
+        {
+            Description = description,
+            HelpName = "ROLE[:STACK]",
+            CompletionSources = { "viewer", "deployer", "operator", "admin" },
+        };
 
-    private static Option<string[]> CreateAllowOption(string name, string whom) => new(name)
-    {
-        Description = $"Allow {whom} to deploy one setting that needs the role operator, for example cap_add=NET_ADMIN or volumes=/srv/shop:ro; can be repeated",
-        HelpName = "FIELD=VALUE",
-    };
+    private static Option<string[]> CreateAllowOption(string name, string whom) =>
+        new(name)
+        {
+            Description =
+                $"Allow {whom} to deploy one setting that needs the role operator, for example cap_add=NET_ADMIN or volumes=/srv/shop:ro; can be repeated",
+            HelpName = "FIELD=VALUE",
+        };
 
     private static Command CreateCreate(SharedArguments shared)
     {
         var name = new Argument<string>("USER") { Description = "Name of the new user" };
-        var roles = CreateRoleOption("Role of the user: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated");
-        var groups = new Option<string[]>("--group") { Description = "Add the user to this group; can be repeated", HelpName = "GROUP" };
-        var passwordStdin = new Option<bool>("--password-stdin") { Description = "Read the password from standard input" };
-        var noPassword = new Option<bool>("--no-password") { Description = "Create the user without a password, for programs that use API tokens" };
-        var allow = CreateAllowOption("--allow", "the user");
-        return new Command("create", "Create a user").With(name, roles, groups, allow, passwordStdin, noPassword, shared.Common.DryRun).WithAction(shared, async (context, ct) =>
+        var roles = CreateRoleOption(
+            "Role of the user: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated"
+        );
+        var groups = new Option<string[]>("--group")
         {
-            var (grants, members) = (ParseRoles(context.GetAll(roles)), context.GetAll(groups));
-            var password = context.Get(noPassword) ? null : await ReadPasswordAsync(context, context.Get(passwordStdin), ct);
-            var item = await StoreAsync(context, context.Get(name), new PutUserRequest(grants, members, password, context.GetAll(allow)), isNew: true, ct);
-            context.Printer.WriteLine(context.IsDryRun ? $"Would create {item.Name}." : item.Name);
-            return ExitCode.Ok;
-        });
+            Description = "Add the user to this group; can be repeated",
+            HelpName = "GROUP",
+        };
+        var passwordStdin = new Option<bool>("--password-stdin")
+        {
+            Description = "Read the password from standard input",
+        };
+        var noPassword = new Option<bool>("--no-password")
+        {
+            Description = "Create the user without a password, for programs that use API tokens",
+        };
+        var allow = CreateAllowOption("--allow", "the user");
+        return new Command("create", "Create a user")
+            .With(name, roles, groups, allow, passwordStdin, noPassword, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var (grants, members) = (ParseRoles(context.GetAll(roles)), context.GetAll(groups));
+                var password = context.Get(noPassword)
+                    ? null
+                    : await ReadPasswordAsync(context, context.Get(passwordStdin), ct);
+                var item = await StoreAsync(
+                    context,
+                    context.Get(name),
+                    new PutUserRequest(grants, members, password, context.GetAll(allow)),
+                    isNew: true,
+                    ct
+                );
+                context.Printer.WriteLine(context.IsDryRun ? $"Would create {item.Name}." : item.Name);
+                return ExitCode.Ok;
+            });
     }
 
     private static Command CreateUpdate(SharedArguments shared)
     {
         var name = shared.CreateUserArgument();
         var roles = CreateRoleOption("New roles of the user, which replace all current roles");
-        var groups = new Option<string[]>("--group") { Description = "New groups of the user, which replace all current groups; '' for none", HelpName = "GROUP" };
-        var password = new Option<bool>("--password") { Description = "Ask for a new password. This ends all sessions of the user" };
-        var passwordStdin = new Option<bool>("--password-stdin") { Description = "Read a new password from standard input" };
-        var allowAdd = CreateAllowOption("--allow-add", "the user");
-        var allowRemove = new Option<string[]>("--allow-rm") { Description = "Remove an allow rule. Stacks that were deployed with it keep running; can be repeated", HelpName = "FIELD=VALUE" };
-        return new Command("update", "Change the roles, groups, allow rules or password of a user").With(name, roles, groups, allowAdd, allowRemove, password, passwordStdin, shared.Common.DryRun).WithAction(shared, async (context, ct) =>
+        var groups = new Option<string[]>("--group")
         {
-            var request = new PutUserRequest(
-                context.IsGiven(roles) ? ParseRoles(context.GetAll(roles)) : null,
-                context.IsGiven(groups) ? [.. context.GetAll(groups).Where(g => g.Length > 0)] : null,
-                context.Get(password) || context.Get(passwordStdin) ? await ReadPasswordAsync(context, context.Get(passwordStdin), ct) : null,
-                context.IsGiven(allowAdd) ? context.GetAll(allowAdd) : null,
-                context.IsGiven(allowRemove) ? context.GetAll(allowRemove) : null);
-            if (request == new PutUserRequest())
-                throw CliException.CreateUsageError("Nothing to change.", "Use --role, --group, --allow-add, --allow-rm or --password.");
-            var item = await StoreAsync(context, context.Get(name), request, isNew: false, ct);
-            context.Printer.WriteLine(context.IsDryRun ? $"Would change {item.Name}." : item.Name);
-            return ExitCode.Ok;
-        });
+            Description = "New groups of the user, which replace all current groups; '' for none",
+            HelpName = "GROUP",
+        };
+        var password = new Option<bool>("--password")
+        {
+            Description = "Ask for a new password. This ends all sessions of the user",
+        };
+        var passwordStdin = new Option<bool>("--password-stdin")
+        {
+            Description = "Read a new password from standard input",
+        };
+        var allowAdd = CreateAllowOption("--allow-add", "the user");
+        var allowRemove = new Option<string[]>("--allow-rm")
+        {
+            Description = "Remove an allow rule. Stacks that were deployed with it keep running; can be repeated",
+            HelpName = "FIELD=VALUE",
+        };
+        return new Command("update", "Change the roles, groups, allow rules or password of a user")
+            .With(name, roles, groups, allowAdd, allowRemove, password, passwordStdin, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var request = new PutUserRequest(
+                    context.IsGiven(roles) ? ParseRoles(context.GetAll(roles)) : null,
+                    context.IsGiven(groups) ? [.. context.GetAll(groups).Where(g => g.Length > 0)] : null,
+                    context.Get(password) || context.Get(passwordStdin)
+                        ? await ReadPasswordAsync(context, context.Get(passwordStdin), ct)
+                        : null,
+                    context.IsGiven(allowAdd) ? context.GetAll(allowAdd) : null,
+                    context.IsGiven(allowRemove) ? context.GetAll(allowRemove) : null
+                );
+                if (request == new PutUserRequest())
+                    throw CliException.CreateUsageError(
+                        "Nothing to change.",
+                        "Use --role, --group, --allow-add, --allow-rm or --password."
+                    );
+                var item = await StoreAsync(context, context.Get(name), request, isNew: false, ct);
+                context.Printer.WriteLine(context.IsDryRun ? $"Would change {item.Name}." : item.Name);
+                return ExitCode.Ok;
+            });
     }
 
     private static Command CreatePassword(SharedArguments shared)
     {
-        var passwordStdin = new Option<bool>("--password-stdin") { Description = "Read the current and the new password from standard input, one line each" };
-        return new Command("password", "Change your own password. This ends your browser sessions").With(passwordStdin).WithAction(shared, async (context, ct) =>
+        var passwordStdin = new Option<bool>("--password-stdin")
         {
-            var fromInput = context.Get(passwordStdin);
-            var current = fromInput ? await context.Printer.ReadLineAsync(ct) ?? "" : await MissingArgumentPrompt.ReadSecretAsync(context, "Current password: ", "--password-stdin", ct);
-            var request = new ChangePasswordRequest(current, await ReadPasswordAsync(context, fromInput, ct));
-            await context.Api.SendAsync(ApiRequest.Post(ApiPathBuilder.Build("me", "password"), request, ApiJsonContext.Default.ChangePasswordRequest), ct);
-            context.Printer.WriteLine("Password changed.");
-            return ExitCode.Ok;
-        });
+            Description = "Read the current and the new password from standard input, one line each",
+        };
+        return new Command("password", "Change your own password. This ends your browser sessions")
+            .With(passwordStdin)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var fromInput = context.Get(passwordStdin);
+                var current = fromInput
+                    ? await context.Printer.ReadLineAsync(ct) ?? ""
+                    : await MissingArgumentPrompt.ReadSecretAsync(
+                        context,
+                        "Current password: ",
+                        "--password-stdin",
+                        ct
+                    );
+                var request = new ChangePasswordRequest(current, await ReadPasswordAsync(context, fromInput, ct));
+                await context.Api.SendAsync(
+                    ApiRequest.Post(
+                        ApiPathBuilder.Build("me", "password"),
+                        request,
+                        ApiJsonContext.Default.ChangePasswordRequest
+                    ),
+                    ct
+                );
+                context.Printer.WriteLine("Password changed.");
+                return ExitCode.Ok;
+            });
     }
 
-    private static Command CreateLs(SharedArguments shared) => SharedArguments.CreateListCommand("List users").WithListOptions(shared, canWatch: true)
-        .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("users"), DefineUserList, ct));
+    private static Command CreateLs(SharedArguments shared) =>
+        SharedArguments
+            .CreateListCommand("List users")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("users"), DefineUserList, ct));
 
     private static Command CreateInspect(SharedArguments shared)
     {
         var names = SharedArguments.ToVariadic(shared.CreateUserArgument());
-        return new Command("inspect", "Show details of one or more users").With(names).WithInspectOptions(shared)
-            .WithAction(shared, (context, ct) => context.InspectAsync("users", context.Get(names), DefineUserList, ApiJsonContext.Default.UserItem, ct));
+        return new Command("inspect", "Show details of one or more users")
+            .With(names)
+            .WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) =>
+                context.InspectAsync("users", context.Get(names), DefineUserList, ApiJsonContext.Default.UserItem, ct)
+            );
     }
 
-    private static Command CreateRm(SharedArguments shared) => CreateRm(shared, SharedArguments.ToVariadic(shared.CreateUserArgument()), "users", "Remove one or more users and all their sessions, tokens and keys");
+    private static Command CreateRm(SharedArguments shared) =>
+        CreateRm(
+            shared,
+            SharedArguments.ToVariadic(shared.CreateUserArgument()),
+            "users",
+            "Remove one or more users and all their sessions, tokens and keys"
+        );
 
-    private static Command CreateGroupRm(SharedArguments shared) => CreateRm(shared, SharedArguments.ToVariadic(shared.CreateGroupArgument()), "groups", "Remove one or more user groups. They must have no users");
+    private static Command CreateGroupRm(SharedArguments shared) =>
+        CreateRm(
+            shared,
+            SharedArguments.ToVariadic(shared.CreateGroupArgument()),
+            "groups",
+            "Remove one or more user groups. They must have no users"
+        );
 
-    private static Command CreateRm(SharedArguments shared, Argument<string[]> names, string kind, string description) =>
-        new Command("rm", description).With(names, shared.Common.DryRun).WithAction(shared, (context, ct) => PerObjectCommandRunner.DeleteAsync(context, kind, context.Get(names), name => $"Would remove {name}.", ct));
+    private static Command CreateRm(
+        SharedArguments shared,
+        Argument<string[]> names,
+        string kind,
+        string description
+    ) =>
+        new Command("rm", description)
+            .With(names, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) =>
+                PerObjectCommandRunner.DeleteAsync(
+                    context,
+                    kind,
+                    context.Get(names),
+                    name => $"Would remove {name}.",
+                    ct
+                )
+            );
 
     private static Command CreateGroupSet(SharedArguments shared, bool isNew)
     {
         var name = shared.CreateGroupArgument();
-        var roles = CreateRoleOption("Role that the group gives its members: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated");
+        var roles = CreateRoleOption(
+            "Role that the group gives its members: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated"
+        );
         var allow = CreateAllowOption("--allow", "the members");
-        var command = isNew ? new Command("create", "Create a user group") : new Command("update", "Replace all roles and allow rules of a user group");
-        return command.With(name, roles, allow, shared.Common.DryRun).WithAction(shared, async (context, ct) =>
-        {
-            var item = await context.Api.CallAsync(
-                ApiRequest.Put(context.BuildChangePath("groups", context.Get(name)), new PutUserGroupRequest(ParseRoles(context.GetAll(roles)), context.GetAll(allow)), ApiJsonContext.Default.PutUserGroupRequest).Expect(isNew), ApiJsonContext.Default.UserGroupItem, ct);
-            context.Printer.WriteLine(context.IsDryRun ? $"Would store {item.Name}." : item.Name);
-            return ExitCode.Ok;
-        });
+        var command = isNew
+            ? new Command("create", "Create a user group")
+            : new Command("update", "Replace all roles and allow rules of a user group");
+        return command
+            .With(name, roles, allow, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var item = await context.Api.CallAsync(
+                    ApiRequest
+                        .Put(
+                            context.BuildChangePath("groups", context.Get(name)),
+                            new PutUserGroupRequest(ParseRoles(context.GetAll(roles)), context.GetAll(allow)),
+                            ApiJsonContext.Default.PutUserGroupRequest
+                        )
+                        .Expect(isNew),
+                    ApiJsonContext.Default.UserGroupItem,
+                    ct
+                );
+                context.Printer.WriteLine(context.IsDryRun ? $"Would store {item.Name}." : item.Name);
+                return ExitCode.Ok;
+            });
     }
 
-    private static Command CreateGroupLs(SharedArguments shared) => SharedArguments.CreateListCommand("List user groups").WithListOptions(shared, canWatch: true)
-        .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("groups"), DefineGroupList, ct));
+    private static Command CreateGroupLs(SharedArguments shared) =>
+        SharedArguments
+            .CreateListCommand("List user groups")
+            .WithListOptions(shared, canWatch: true)
+            .WithAction(shared, (context, ct) =>
+                context.ListAsync(ApiPathBuilder.Build("groups"), DefineGroupList, ct)
+            );
 
-    private static Task<UserItem> StoreAsync(CommandContext context, string name, PutUserRequest request, bool isNew, CancellationToken ct) =>
-        context.Api.CallAsync(ApiRequest.Put(context.BuildChangePath("users", name), request, ApiJsonContext.Default.PutUserRequest).Expect(isNew), ApiJsonContext.Default.UserItem, ct);
+    private static Task<UserItem> StoreAsync(
+        CommandContext context,
+        string name,
+        PutUserRequest request,
+        bool isNew,
+        CancellationToken ct
+    ) =>
+        context.Api.CallAsync(
+            ApiRequest
+                .Put(context.BuildChangePath("users", name), request, ApiJsonContext.Default.PutUserRequest)
+                .Expect(isNew),
+            ApiJsonContext.Default.UserItem,
+            ct
+        );
 
     private static async Task<string> ReadPasswordAsync(CommandContext context, bool fromInput, CancellationToken ct)
     {
@@ -137,39 +291,45 @@ internal static class UserCommands
             : throw CliException.CreateUsageError("The passwords do not match.");
     }
 
-    private static ListCommandDefinition<UserItem> DefineUserList() => new(
-        new TableDefinition<UserItem>(
-            ApiJsonContext.Default.UserItem,
-            user => user.Name,
-            user => user.Name,
-            [
-                new("NAME", (user, _) => user.Name),
-                new("ROLES", (user, cell) => cell.Truncate(string.Join(", ", user.Roles), 60)),
-                new("GROUPS", (user, cell) => cell.Truncate(string.Join(", ", user.Groups), 40)),
-                new("ALLOW RULES", (user, cell) => cell.Truncate(string.Join(", ", user.AllowRules), 60)),
-                new("PASSWORD", (user, _) => user.HasPassword ? "yes" : "no"),
-                new("CREATED", (user, cell) => AgeFormatter.FormatAgo(cell.Now, user.CreatedAt)),
-            ],
-            new Dictionary<string, FilterKeyDefinition<UserItem>>
-            {
-                ["name"] = new(user => [user.Name]),
-                ["group"] = new(user => user.Groups),
-            }),
-        ApiJsonContext.Default.ListResponseUserItem,
-        ApiJsonContext.Default.WatchEventUserItem);
+    private static ListCommandDefinition<UserItem> DefineUserList() =>
+        new(
+            new TableDefinition<UserItem>(
+                ApiJsonContext.Default.UserItem,
+                user => user.Name,
+                user => user.Name,
+                [
+                    new("NAME", (user, _) => user.Name),
+                    new("ROLES", (user, cell) => cell.Truncate(string.Join(", ", user.Roles), 60)),
+                    new("GROUPS", (user, cell) => cell.Truncate(string.Join(", ", user.Groups), 40)),
+                    new("ALLOW RULES", (user, cell) => cell.Truncate(string.Join(", ", user.AllowRules), 60)),
+                    new("PASSWORD", (user, _) => user.HasPassword ? "yes" : "no"),
+                    new("CREATED", (user, cell) => AgeFormatter.FormatAgo(cell.Now, user.CreatedAt)),
+                ],
+                new Dictionary<string, FilterKeyDefinition<UserItem>>
+                {
+                    ["name"] = new(user => [user.Name]),
+                    ["group"] = new(user => user.Groups),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseUserItem,
+            ApiJsonContext.Default.WatchEventUserItem
+        );
 
-    private static ListCommandDefinition<UserGroupItem> DefineGroupList() => new(
-        new TableDefinition<UserGroupItem>(
-            ApiJsonContext.Default.UserGroupItem,
-            group => group.Name,
-            group => group.Name,
-            [
-                new("NAME", (group, _) => group.Name),
-                new("ROLES", (group, cell) => cell.Truncate(string.Join(", ", group.Roles), 60)),
-                new("ALLOW RULES", (group, cell) => cell.Truncate(string.Join(", ", group.AllowRules), 60)),
-                new("USERS", (group, cell) => cell.Truncate(string.Join(", ", group.Users), 60)),
-            ],
-            new Dictionary<string, FilterKeyDefinition<UserGroupItem>> { ["name"] = new(group => [group.Name]) }),
-        ApiJsonContext.Default.ListResponseUserGroupItem,
-        ApiJsonContext.Default.WatchEventUserGroupItem);
+    private static ListCommandDefinition<UserGroupItem> DefineGroupList() =>
+        new(
+            new TableDefinition<UserGroupItem>(
+                ApiJsonContext.Default.UserGroupItem,
+                group => group.Name,
+                group => group.Name,
+                [
+                    new("NAME", (group, _) => group.Name),
+                    new("ROLES", (group, cell) => cell.Truncate(string.Join(", ", group.Roles), 60)),
+                    new("ALLOW RULES", (group, cell) => cell.Truncate(string.Join(", ", group.AllowRules), 60)),
+                    new("USERS", (group, cell) => cell.Truncate(string.Join(", ", group.Users), 60)),
+                ],
+                new Dictionary<string, FilterKeyDefinition<UserGroupItem>> { ["name"] = new(group => [group.Name]) }
+            ),
+            ApiJsonContext.Default.ListResponseUserGroupItem,
+            ApiJsonContext.Default.WatchEventUserGroupItem
+        );
 }

@@ -18,31 +18,42 @@ internal static class VolumeCommands
             VolumeHomeCommands.CreateUse(shared),
             VolumeHomeCommands.CreateReset(shared),
             VolumeRemovalCommands.CreateRm(shared),
-            VolumeRemovalCommands.CreatePrune(shared));
+            VolumeRemovalCommands.CreatePrune(shared)
+        );
 
     /// <param name="isMeasured">With sizes.</param>
-    private static ListCommandDefinition<VolumeItem> DefineList(bool isMeasured) => new(
-        new TableDefinition<VolumeItem>(
-            ApiJsonContext.Default.VolumeItem,
-            volume => volume.Name,
-            volume => volume.Name,
-            [
-                new("NAME", (volume, _) => volume.Name),
-                new("DRIVER", (volume, _) => volume.Driver),
-                new("STACK", (volume, _) => volume.Stack ?? ""),
-                .. isMeasured ? [new ListTableColumn<VolumeItem>("SIZE", (volume, _) => volume.Bytes is { } bytes ? ByteSizeFormatter.Format(bytes) : "-")] : Array.Empty<ListTableColumn<VolumeItem>>(),
-                new("NODES", (volume, _) => FormatNodes(volume)),
-                new("USED BY", (volume, _) => string.Join(", ", volume.UsedBy)),
-            ],
-            new Dictionary<string, FilterKeyDefinition<VolumeItem>>
-            {
-                ["name"] = new(volume => [volume.Name]),
-                ["driver"] = new(volume => [volume.Driver]),
-                ["stack"] = new(volume => [volume.Stack ?? ""]),
-                ["node"] = new(volume => [.. volume.Nodes, .. volume.StaleNodes]),
-            }),
-        ApiJsonContext.Default.ListResponseVolumeItem,
-        ApiJsonContext.Default.WatchEventVolumeItem);
+    private static ListCommandDefinition<VolumeItem> DefineList(bool isMeasured) =>
+        new(
+            new TableDefinition<VolumeItem>(
+                ApiJsonContext.Default.VolumeItem,
+                volume => volume.Name,
+                volume => volume.Name,
+                [
+                    new("NAME", (volume, _) => volume.Name),
+                    new("DRIVER", (volume, _) => volume.Driver),
+                    new("STACK", (volume, _) => volume.Stack ?? ""),
+                    .. isMeasured
+                        ?
+                        [
+                            new ListTableColumn<VolumeItem>("SIZE", (volume, _) =>
+                                volume.Bytes is { } bytes ? ByteSizeFormatter.Format(bytes) : "-"
+                            ),
+                        ]
+                        : Array.Empty<ListTableColumn<VolumeItem>>(),
+                    new("NODES", (volume, _) => FormatNodes(volume)),
+                    new("USED BY", (volume, _) => string.Join(", ", volume.UsedBy)),
+                ],
+                new Dictionary<string, FilterKeyDefinition<VolumeItem>>
+                {
+                    ["name"] = new(volume => [volume.Name]),
+                    ["driver"] = new(volume => [volume.Driver]),
+                    ["stack"] = new(volume => [volume.Stack ?? ""]),
+                    ["node"] = new(volume => [.. volume.Nodes, .. volume.StaleNodes]),
+                }
+            ),
+            ApiJsonContext.Default.ListResponseVolumeItem,
+            ApiJsonContext.Default.WatchEventVolumeItem
+        );
 
     private static string FormatNodes(VolumeItem volume)
     {
@@ -55,9 +66,15 @@ internal static class VolumeCommands
     private static Command CreateLs(SharedArguments shared)
     {
         var size = CreateSizeOption();
-        return SharedArguments.CreateListCommand("List volumes").WithListOptions(shared, canWatch: true).With(size).WithAction(shared, (context, ct) => context.Get(size)
-            ? ListSizesAsync(context, ct)
-            : context.ListAsync(ApiPathBuilder.Build("volumes"), () => DefineList(isMeasured: false), ct));
+        return SharedArguments
+            .CreateListCommand("List volumes")
+            .WithListOptions(shared, canWatch: true)
+            .With(size)
+            .WithAction(shared, (context, ct) =>
+                context.Get(size)
+                    ? ListSizesAsync(context, ct)
+                    : context.ListAsync(ApiPathBuilder.Build("volumes"), () => DefineList(isMeasured: false), ct)
+            );
     }
 
     private static async Task<int> ListSizesAsync(CommandContext context, CancellationToken ct)
@@ -70,15 +87,32 @@ internal static class VolumeCommands
         return ExitCode.Ok;
     }
 
-    private static async Task<int> InspectSizesAsync(CommandContext context, IReadOnlyList<string> names, CancellationToken ct)
+    private static async Task<int> InspectSizesAsync(
+        CommandContext context,
+        IReadOnlyList<string> names,
+        CancellationToken ct
+    )
     {
         var listPrinter = context.CreateListPrinter(DefineList(isMeasured: true).Shape, new OutputFormat.Json());
         var withSize = await MeasureAsync(context, ct);
-        return await PerObjectCommandRunner.RunAsync(context, names, async name =>
-        {
-            listPrinter.PrintOne(withSize(await context.Api.GetAsync(ApiPathBuilder.Build("volumes", name), ApiJsonContext.Default.VolumeItem, ct)));
-            return ExitCode.Ok;
-        }, ct);
+        return await PerObjectCommandRunner.RunAsync(
+            context,
+            names,
+            async name =>
+            {
+                listPrinter.PrintOne(
+                    withSize(
+                        await context.Api.GetAsync(
+                            ApiPathBuilder.Build("volumes", name),
+                            ApiJsonContext.Default.VolumeItem,
+                            ct
+                        )
+                    )
+                );
+                return ExitCode.Ok;
+            },
+            ct
+        );
     }
 
     /// <returns>Adds the size on all nodes to a volume.</returns>
@@ -86,16 +120,34 @@ internal static class VolumeCommands
     {
         if (context.Get(context.Common.Watch))
             throw CliException.CreateUsageError("--size measures the volumes once and cannot be used with --watch.");
-        var uses = (await VolumeRemovalCommands.UsesAsync(context, isMeasured: true, ct)).Where(u => u.Bytes >= 0).ToLookup(u => u.Name, u => u.Bytes);
+        var uses = (await VolumeRemovalCommands.UsesAsync(context, isMeasured: true, ct))
+            .Where(u => u.Bytes >= 0)
+            .ToLookup(u => u.Name, u => u.Bytes);
         return volume => volume with { Bytes = uses.Contains(volume.Name) ? uses[volume.Name].Sum() : null };
     }
 
-    private static Option<bool> CreateSizeOption() => new("--size", "-s") { Description = "Show sizes. Docker has to read all files in the volumes for this, which can take minutes" };
+    private static Option<bool> CreateSizeOption() =>
+        new("--size", "-s")
+        {
+            Description = "Show sizes. Docker has to read all files in the volumes for this, which can take minutes",
+        };
 
     private static Command CreateInspect(SharedArguments shared)
     {
         var (volumes, size) = (SharedArguments.ToVariadic(shared.CreateVolumeArgument()), CreateSizeOption());
-        return new Command("inspect", "Show details of one or more volumes").With(volumes, size).WithInspectOptions(shared)
-            .WithAction(shared, (context, ct) => context.Get(size) ? InspectSizesAsync(context, context.Get(volumes), ct) : context.InspectAsync("volumes", context.Get(volumes), () => DefineList(isMeasured: false), ApiJsonContext.Default.VolumeItem, ct));
+        return new Command("inspect", "Show details of one or more volumes")
+            .With(volumes, size)
+            .WithInspectOptions(shared)
+            .WithAction(shared, (context, ct) =>
+                context.Get(size)
+                    ? InspectSizesAsync(context, context.Get(volumes), ct)
+                    : context.InspectAsync(
+                        "volumes",
+                        context.Get(volumes),
+                        () => DefineList(isMeasured: false),
+                        ApiJsonContext.Default.VolumeItem,
+                        ct
+                    )
+            );
     }
 }

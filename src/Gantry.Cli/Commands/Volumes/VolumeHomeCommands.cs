@@ -12,38 +12,64 @@ internal static class VolumeHomeCommands
     {
         var volume = shared.CreateVolumeArgument();
         var node = shared.CreateNodeFilter("Node whose copy becomes the current one");
-        var from = shared.CreateNodeOption("--from", "Node whose copy it replaces, if the volume has separate data on several nodes");
-        var command = new Command("use", "Make the copy of a volume on one node the current one, without copying any data. Its services restart on that node");
-        return command.With(volume, node, from, shared.Common.Yes, shared.Common.DryRun).WithAction(shared, (context, ct) =>
-        {
-            var name = context.Get(volume);
-            var request = new VolumeUseRequest(context.Get(node) ?? throw CliException.CreateUsageError("Specify the node whose copy to use with --node."), context.Get(from));
-            return ChangeAsync(
-                context,
-                dryRun => CreateUseRequest(name, request, dryRun),
-                $"Use the copy of volume {name} on {request.Node}? Services will not see changes that only other copies have.",
-                $"Volume {name} {(context.IsDryRun ? "would use" : "now uses")} the copy on {request.Node}.",
-                new VolumeServiceMonitor(context, name, request.Node),
-                ct);
-        });
+        var from = shared.CreateNodeOption(
+            "--from",
+            "Node whose copy it replaces, if the volume has separate data on several nodes"
+        );
+        var command = new Command(
+            "use",
+            "Make the copy of a volume on one node the current one, without copying any data. Its services restart on that node"
+        );
+        return command
+            .With(volume, node, from, shared.Common.Yes, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) =>
+            {
+                var name = context.Get(volume);
+                var request = new VolumeUseRequest(
+                    context.Get(node)
+                        ?? throw CliException.CreateUsageError("Specify the node whose copy to use with --node."),
+                    context.Get(from)
+                );
+                return ChangeAsync(
+                    context,
+                    dryRun => CreateUseRequest(name, request, dryRun),
+                    $"Use the copy of volume {name} on {request.Node}? Services will not see changes that only other copies have.",
+                    $"Volume {name} {(context.IsDryRun ? "would use" : "now uses")} the copy on {request.Node}.",
+                    new VolumeServiceMonitor(context, name, request.Node),
+                    ct
+                );
+            });
     }
 
     public static Command CreateReset(SharedArguments shared)
     {
         var volume = shared.CreateVolumeArgument();
-        var node = shared.CreateNodeFilter("Only give up the data of this node, if the volume has separate data on several nodes");
-        var command = new Command("reset", "Give up the lost data of a volume, so that its services start with an empty one. Remaining copies are kept as stale copies");
-        return command.With(volume, node, shared.Common.Yes, shared.Common.DryRun).WithAction(shared, (context, ct) =>
-        {
-            var name = context.Get(volume);
-            return ChangeAsync(
-                context,
-                dryRun => ApiRequest.Post(GetPath(name, "reset", dryRun), new VolumeResetRequest(context.Get(node)), ApiJsonContext.Default.VolumeResetRequest),
-                $"Start the services of volume {name} without its data?",
-                $"Volume {name} {(context.IsDryRun ? "would be" : "was")} reset: the replicas that lost their data start with an empty volume.",
-                monitor: null,
-                ct);
-        });
+        var node = shared.CreateNodeFilter(
+            "Only give up the data of this node, if the volume has separate data on several nodes"
+        );
+        var command = new Command(
+            "reset",
+            "Give up the lost data of a volume, so that its services start with an empty one. Remaining copies are kept as stale copies"
+        );
+        return command
+            .With(volume, node, shared.Common.Yes, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) =>
+            {
+                var name = context.Get(volume);
+                return ChangeAsync(
+                    context,
+                    dryRun =>
+                        ApiRequest.Post(
+                            GetPath(name, "reset", dryRun),
+                            new VolumeResetRequest(context.Get(node)),
+                            ApiJsonContext.Default.VolumeResetRequest
+                        ),
+                    $"Start the services of volume {name} without its data?",
+                    $"Volume {name} {(context.IsDryRun ? "would be" : "was")} reset: the replicas that lost their data start with an empty volume.",
+                    monitor: null,
+                    ct
+                );
+            });
     }
 
     /// <summary>Makes a node's copy the current one, without asking.</summary>
@@ -52,12 +78,26 @@ internal static class VolumeHomeCommands
 
     /// <summary>Asks on the terminal which copy to use, for each volume of a plan that has several.</summary>
     /// <returns>False if the user has not chosen.</returns>
-    public static async Task<bool> ChooseCopiesAsync(CommandContext context, StackChangeResponse preview, CancellationToken ct)
+    public static async Task<bool> ChooseCopiesAsync(
+        CommandContext context,
+        StackChangeResponse preview,
+        CancellationToken ct
+    )
     {
         foreach (var volume in preview.Plan.Volumes.Where(v => v.Candidates.Count > 0))
         {
-            context.Printer.WriteLine(preview.Warnings.FirstOrDefault(w => w.StartsWith($"Volume {volume.Name} exists", StringComparison.Ordinal))?.Split(" Choose one")[0] ?? volume.Note ?? "");
-            context.Printer.WriteRaw($"Which node's copy of {volume.Name} should be used? [{string.Join('/', volume.Candidates)}] ");
+            context.Printer.WriteLine(
+                preview
+                    .Warnings.FirstOrDefault(w =>
+                        w.StartsWith($"Volume {volume.Name} exists", StringComparison.Ordinal)
+                    )
+                    ?.Split(" Choose one")[0]
+                    ?? volume.Note
+                    ?? ""
+            );
+            context.Printer.WriteRaw(
+                $"Which node's copy of {volume.Name} should be used? [{string.Join('/', volume.Candidates)}] "
+            );
             context.Printer.Flush();
             if ((await context.Printer.ReadLineAsync(ct))?.Trim() is not { } node || !volume.Candidates.Contains(node))
             {
@@ -75,17 +115,29 @@ internal static class VolumeHomeCommands
         ApiRequest.Post(GetPath(volume, "use", isDryRun), request, ApiJsonContext.Default.VolumeUseRequest);
 
     private static string GetPath(string volume, string action, bool isDryRun) =>
-        ApiPathBuilder.With(ApiPathBuilder.Build("volumes", volume, action), ("dryRun", ApiPathBuilder.FormatFlag(isDryRun)));
+        ApiPathBuilder.With(
+            ApiPathBuilder.Build("volumes", volume, action),
+            ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
+        );
 
     /// <param name="createRequest">Its argument says whether the request is a dry run.</param>
     private static async Task<int> ChangeAsync(
-        CommandContext context, Func<bool, ApiRequest> createRequest, string question, string result, VolumeServiceMonitor? monitor, CancellationToken ct)
+        CommandContext context,
+        Func<bool, ApiRequest> createRequest,
+        string question,
+        string result,
+        VolumeServiceMonitor? monitor,
+        CancellationToken ct
+    )
     {
         // Run a dry run first, so that errors appear before the confirmation prompt.
         await context.Api.SendAsync(createRequest(true), ct);
         if (!context.IsDryRun)
         {
-            if (!context.Get(context.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct))
+            if (
+                !context.Get(context.Common.Yes)
+                && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct)
+            )
                 return ExitCode.Error;
             await context.Api.SendAsync(createRequest(false), ct);
             if (monitor is not null)

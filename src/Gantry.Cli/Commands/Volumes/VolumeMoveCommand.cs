@@ -12,40 +12,82 @@ internal static class VolumeMoveCommand
     {
         var volume = shared.CreateVolumeArgument();
         var to = shared.CreateNodeOption("--to", "Node to move the data to");
-        var from = shared.CreateNodeOption("--from", "Node whose data moves, if the volume has separate data on several nodes");
-        var cancel = new Option<bool>("--cancel") { Description = "Cancel the move that is under way. The data stays where it is" };
-        var command = new Command("move", "Move the data of a volume to another node. Its services keep running during the copy, and only stop while the last changes are copied");
-        return command.With(volume, to, from, cancel, shared.Common.Detach, shared.Common.DryRun).WithAction(shared, (context, ct) =>
+        var from = shared.CreateNodeOption(
+            "--from",
+            "Node whose data moves, if the volume has separate data on several nodes"
+        );
+        var cancel = new Option<bool>("--cancel")
         {
-            var (name, target) = (context.Get(volume), context.Get(to));
-            if (context.Get(cancel) == (target is not null))
-                throw CliException.CreateUsageError("Specify either --to NODE or --cancel.");
-            return target is null ? CancelAsync(context, name, ct) : MoveAsync(context, name, new VolumeMoveRequest(target, context.Get(from)), context.Get(shared.Common.Detach), ct);
-        });
+            Description = "Cancel the move that is under way. The data stays where it is",
+        };
+        var command = new Command(
+            "move",
+            "Move the data of a volume to another node. Its services keep running during the copy, and only stop while the last changes are copied"
+        );
+        return command
+            .With(volume, to, from, cancel, shared.Common.Detach, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) =>
+            {
+                var (name, target) = (context.Get(volume), context.Get(to));
+                if (context.Get(cancel) == (target is not null))
+                    throw CliException.CreateUsageError("Specify either --to NODE or --cancel.");
+                return target is null
+                    ? CancelAsync(context, name, ct)
+                    : MoveAsync(
+                        context,
+                        name,
+                        new VolumeMoveRequest(target, context.Get(from)),
+                        context.Get(shared.Common.Detach),
+                        ct
+                    );
+            });
     }
 
     /// <summary>Starts a move, and waits until it has ended and the services run again.</summary>
     /// <returns>The exit code.</returns>
     /// <exception cref="CliException">It was refused, or has failed.</exception>
-    public static async Task<int> MoveAsync(CommandContext context, string volume, VolumeMoveRequest request, bool isDetached, CancellationToken ct)
+    public static async Task<int> MoveAsync(
+        CommandContext context,
+        string volume,
+        VolumeMoveRequest request,
+        bool isDetached,
+        CancellationToken ct
+    )
     {
         var item = await context.Api.CallAsync(
-            ApiRequest.Post(context.BuildChangePath("volumes", volume, "move"), request, ApiJsonContext.Default.VolumeMoveRequest), ApiJsonContext.Default.VolumeItem, ct);
+            ApiRequest.Post(
+                context.BuildChangePath("volumes", volume, "move"),
+                request,
+                ApiJsonContext.Default.VolumeMoveRequest
+            ),
+            ApiJsonContext.Default.VolumeItem,
+            ct
+        );
         if (item.Move is not { Message: null } move)
         {
             context.Printer.WriteLine($"Volume {volume} is already on {string.Join(", ", item.Nodes)}.");
             return ExitCode.Ok;
         }
 
-        context.Printer.WriteLine($"{(context.IsDryRun ? "Would move" : "Moving")} {string.Join(", ", move.Volumes)} from {move.From} to {move.To}.");
+        context.Printer.WriteLine(
+            $"{(context.IsDryRun ? "Would move" : "Moving")} {string.Join(", ", move.Volumes)} from {move.From} to {move.To}."
+        );
         context.Printer.Flush();
-        return context.IsDryRun || isDetached ? ExitCode.Ok : await new VolumeMoveMonitor(context, volume, move).RunAsync(ct);
+        return context.IsDryRun || isDetached
+            ? ExitCode.Ok
+            : await new VolumeMoveMonitor(context, volume, move).RunAsync(ct);
     }
 
     private static async Task<int> CancelAsync(CommandContext context, string volume, CancellationToken ct)
     {
-        var item = await context.Api.CallAsync(ApiRequest.Delete(context.BuildChangePath("volumes", volume, "move")), ApiJsonContext.Default.VolumeItem, ct);
-        context.Printer.WriteLine(context.IsDryRun ? $"Would cancel the move of volume {volume}." : item.Move?.Message ?? "");
+        var item = await context.Api.CallAsync(
+            ApiRequest.Delete(context.BuildChangePath("volumes", volume, "move")),
+            ApiJsonContext.Default.VolumeItem,
+            ct
+        );
+        context.Printer.WriteLine(
+            context.IsDryRun ? $"Would cancel the move of volume {volume}." : item.Move?.Message ?? ""
+        );
         return ExitCode.Ok;
     }
 }

@@ -5,7 +5,9 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Cli.Commands.Volumes;
 
-/// <summary>Shows the progress of a volume move until it has ended: as a bar on a terminal, otherwise one line for each phase.</summary>
+/// <summary>
+/// Shows the progress of a volume move until it has ended: as a bar on a terminal, otherwise one line for each phase.
+/// </summary>
 internal sealed class VolumeMoveMonitor(CommandContext context, string volume, VolumeMoveItem move)
 {
     private const int BarWidth = 30;
@@ -26,7 +28,11 @@ internal sealed class VolumeMoveMonitor(CommandContext context, string volume, V
         {
             var item = await WaitForEndAsync(ct);
             if (item.Move is not { Phase: VolumeMovePhase.Succeeded, Message: { } message })
-                throw new CliException(ExitCode.Error, item.Move?.Message ?? "", $"To try again: gantry volume move {volume} --to {move.To}");
+                throw new CliException(
+                    ExitCode.Error,
+                    item.Move?.Message ?? "",
+                    $"To try again: gantry volume move {volume} --to {move.To}"
+                );
             context.Printer.WriteLine(message);
             context.Printer.Flush();
             await new VolumeServiceMonitor(context, volume, move.To).WaitAsync(ct);
@@ -34,7 +40,9 @@ internal sealed class VolumeMoveMonitor(CommandContext context, string volume, V
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            context.Printer.WriteNote($"The move continues. Follow it with: gantry volume move {volume} --to {move.To}; cancel it with: gantry volume move {volume} --cancel");
+            context.Printer.WriteNote(
+                $"The move continues. Follow it with: gantry volume move {volume} --to {move.To}; cancel it with: gantry volume move {volume} --cancel"
+            );
             return ExitCode.Interrupted;
         }
     }
@@ -47,7 +55,11 @@ internal sealed class VolumeMoveMonitor(CommandContext context, string volume, V
             {
                 var item = await GetVolumeAsync(ct);
                 if (item.Move is not { } current || current.Id != move.Id)
-                    throw new CliException(ExitCode.Conflict, $"Volume {volume} was changed by somebody else during the move.", $"See where its data is with: gantry volume inspect {volume}");
+                    throw new CliException(
+                        ExitCode.Conflict,
+                        $"Volume {volume} was changed by somebody else during the move.",
+                        $"See where its data is with: gantry volume inspect {volume}"
+                    );
                 if (current.Message is not null)
                     return item;
                 Show(current);
@@ -68,12 +80,21 @@ internal sealed class VolumeMoveMonitor(CommandContext context, string volume, V
         {
             try
             {
-                return await context.Api.GetAsync(ApiPathBuilder.Build("volumes", volume), ApiJsonContext.Default.VolumeItem, ct);
+                return await context.Api.GetAsync(
+                    ApiPathBuilder.Build("volumes", volume),
+                    ApiJsonContext.Default.VolumeItem,
+                    ct
+                );
             }
             catch (CliException ex) when (ex.ExitCode == ExitCode.Unreachable)
             {
                 if (context.Time.GetElapsedTime(started) > Timeout)
-                    throw new CliException(ExitCode.Unreachable, $"The server became unreachable during the move of volume {volume}. No data was deleted.", $"When it is back, see which node has the data with: gantry volume inspect {volume}", ex);
+                    throw new CliException(
+                        ExitCode.Unreachable,
+                        $"The server became unreachable during the move of volume {volume}. No data was deleted.",
+                        $"When it is back, see which node has the data with: gantry volume inspect {volume}",
+                        ex
+                    );
             }
         }
     }
@@ -90,7 +111,9 @@ internal sealed class VolumeMoveMonitor(CommandContext context, string volume, V
         {
             var copied = Math.Min(current.CopiedBytes, current.TotalBytes);
             var bar = new string('=', (int)(BarWidth * copied / current.TotalBytes)).PadRight(BarWidth);
-            context.Printer.WriteRaw($"\r[{bar}] {ByteSizeFormatter.Format(copied)} of {ByteSizeFormatter.Format(current.TotalBytes)}   ");
+            context.Printer.WriteRaw(
+                $"\r[{bar}] {ByteSizeFormatter.Format(copied)} of {ByteSizeFormatter.Format(current.TotalBytes)}   "
+            );
             _hasBar = true;
         }
 

@@ -15,42 +15,81 @@ internal static class VolumeRemovalCommands
     public static Command CreateRm(SharedArguments shared)
     {
         var volumes = SharedArguments.ToVariadic(shared.CreateVolumeArgument());
-        var node = shared.CreateNodeFilter("Only remove the copy on this node, for example a stale one (default: all copies)");
-        var command = new Command("rm", "Remove one or more volumes and their data. No service may use the data") { Aliases = { "remove" } };
-        return command.With(volumes, node, shared.Common.Yes, shared.Common.DryRun).WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(context, context.Get(volumes), async name =>
+        var node = shared.CreateNodeFilter(
+            "Only remove the copy on this node, for example a stale one (default: all copies)"
+        );
+        var command = new Command("rm", "Remove one or more volumes and their data. No service may use the data")
         {
-            // The preview rejects unknown and in-use volumes before the confirmation prompt.
-            var preview = await RemoveAsync(context, name, context.Get(node), isDryRun: true, ct);
-            return await RemoveAllAsync(context, [preview], context.Get(node), ct);
-        }, ct));
+            Aliases = { "remove" },
+        };
+        return command
+            .With(volumes, node, shared.Common.Yes, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
+                    context,
+                    context.Get(volumes),
+                    async name =>
+                    {
+                        // The preview rejects unknown and in-use volumes before the confirmation prompt.
+                        var preview = await RemoveAsync(context, name, context.Get(node), isDryRun: true, ct);
+                        return await RemoveAllAsync(context, [preview], context.Get(node), ct);
+                    },
+                    ct
+                ));
     }
 
     public static Command CreatePrune(SharedArguments shared)
     {
         var command = new Command("prune", "Remove all unused volumes of stacks that no longer exist, and their data");
-        return command.With(shared.Common.Yes, shared.Common.DryRun).WithAction(shared, async (context, ct) =>
-        {
-            var used = (await UsesAsync(context, isMeasured: false, ct)).Where(u => u.Containers > 0).Select(u => u.Name).ToHashSet();
-            var list = await context.Api.GetAsync(ApiPathBuilder.Build("volumes"), ApiJsonContext.Default.ListResponseVolumeItem, ct);
-            var unused = list.Items.Where(v => v.Kept && !used.Contains(v.Name)).ToList();
-            if (unused.Count > 0)
-                return await RemoveAllAsync(context, unused, node: null, ct);
-            context.Printer.WriteNote("Nothing to remove: every volume belongs to a stack or is used by a container.");
-            return ExitCode.Ok;
-        });
+        return command
+            .With(shared.Common.Yes, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var used = (await UsesAsync(context, isMeasured: false, ct))
+                    .Where(u => u.Containers > 0)
+                    .Select(u => u.Name)
+                    .ToHashSet();
+                var list = await context.Api.GetAsync(
+                    ApiPathBuilder.Build("volumes"),
+                    ApiJsonContext.Default.ListResponseVolumeItem,
+                    ct
+                );
+                var unused = list.Items.Where(v => v.Kept && !used.Contains(v.Name)).ToList();
+                if (unused.Count > 0)
+                    return await RemoveAllAsync(context, unused, node: null, ct);
+                context.Printer.WriteNote(
+                    "Nothing to remove: every volume belongs to a stack or is used by a container."
+                );
+                return ExitCode.Ok;
+            });
     }
 
     /// <summary>Queries all nodes for their volume usage, and reports those that did not respond.</summary>
     /// <param name="isMeasured">With sizes.</param>
-    public static async Task<IReadOnlyList<VolumeDiskUsage>> UsesAsync(CommandContext context, bool isMeasured, CancellationToken ct)
+    public static async Task<IReadOnlyList<VolumeDiskUsage>> UsesAsync(
+        CommandContext context,
+        bool isMeasured,
+        CancellationToken ct
+    )
     {
-        var uses = await context.Api.GetAsync(ApiPathBuilder.With(ApiPathBuilder.Build("volume-uses"), ("size", ApiPathBuilder.FormatFlag(isMeasured))), ApiJsonContext.Default.VolumeDiskUsageResponse, MeasureTimeout, ct);
+        var uses = await context.Api.GetAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Build("volume-uses"), ("size", ApiPathBuilder.FormatFlag(isMeasured))),
+            ApiJsonContext.Default.VolumeDiskUsageResponse,
+            MeasureTimeout,
+            ct
+        );
         if (uses.Missing.Count > 0)
-            context.Printer.WriteWarning($"No response from {string.Join(", ", uses.Missing)}: volumes on these nodes are not included.");
+            context.Printer.WriteWarning(
+                $"No response from {string.Join(", ", uses.Missing)}: volumes on these nodes are not included."
+            );
         return uses.Items;
     }
 
-    private static async Task<int> RemoveAllAsync(CommandContext context, List<VolumeItem> volumes, string? node, CancellationToken ct)
+    private static async Task<int> RemoveAllAsync(
+        CommandContext context,
+        List<VolumeItem> volumes,
+        string? node,
+        CancellationToken ct
+    )
     {
         var texts = volumes.Select(v => $"{v.Name} from {string.Join(", ", v.Nodes.Union(v.StaleNodes))}").ToList();
         if (context.IsDryRun)
@@ -59,17 +98,44 @@ internal static class VolumeRemovalCommands
             return ExitCode.Ok;
         }
 
-        var question = volumes.Count == 1 ? $"Remove volume {texts[0]} and its data?" : $"Remove {volumes.Count} volumes and their data: {string.Join("; ", texts)}?";
-        if (!context.Get(context.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct))
+        var question =
+            volumes.Count == 1
+                ? $"Remove volume {texts[0]} and its data?"
+                : $"Remove {volumes.Count} volumes and their data: {string.Join("; ", texts)}?";
+        if (
+            !context.Get(context.Common.Yes)
+            && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct)
+        )
             return ExitCode.Error;
-        return await PerObjectCommandRunner.RunAsync(context, [.. volumes.Select(v => v.Name)], async name =>
-        {
-            var removed = await RemoveAsync(context, name, node, isDryRun: false, ct);
-            context.Printer.WriteLine($"Removed volume {name} from {string.Join(", ", removed.Nodes)}.");
-            return ExitCode.Ok;
-        }, ct);
+        return await PerObjectCommandRunner.RunAsync(
+            context,
+            [.. volumes.Select(v => v.Name)],
+            async name =>
+            {
+                var removed = await RemoveAsync(context, name, node, isDryRun: false, ct);
+                context.Printer.WriteLine($"Removed volume {name} from {string.Join(", ", removed.Nodes)}.");
+                return ExitCode.Ok;
+            },
+            ct
+        );
     }
 
-    private static Task<VolumeItem> RemoveAsync(CommandContext context, string volume, string? node, bool isDryRun, CancellationToken ct) => context.Api.CallAsync(
-        ApiRequest.Delete(ApiPathBuilder.With(ApiPathBuilder.Build("volumes", volume), ("node", node), ("dryRun", ApiPathBuilder.FormatFlag(isDryRun)))), ApiJsonContext.Default.VolumeItem, ct);
+    private static Task<VolumeItem> RemoveAsync(
+        CommandContext context,
+        string volume,
+        string? node,
+        bool isDryRun,
+        CancellationToken ct
+    ) =>
+        context.Api.CallAsync(
+            ApiRequest.Delete(
+                ApiPathBuilder.With(
+                    ApiPathBuilder.Build("volumes", volume),
+                    ("node", node),
+                    ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
+                )
+            ),
+            ApiJsonContext.Default.VolumeItem,
+            ct
+        );
 }

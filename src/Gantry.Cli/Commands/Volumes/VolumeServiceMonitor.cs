@@ -5,7 +5,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Cli.Commands.Volumes;
 
-/// <summary>Waits until the services of a volume have stopped on its previous data, and are ready on the current data.</summary>
+/// <summary>
+/// Waits until the services of a volume have stopped on its previous data, and are ready on the current data.
+/// </summary>
 /// <param name="node">The node that has the current data.</param>
 internal sealed class VolumeServiceMonitor(CommandContext context, string volume, string node)
 {
@@ -18,7 +20,11 @@ internal sealed class VolumeServiceMonitor(CommandContext context, string volume
     public async Task WaitAsync(CancellationToken ct)
     {
         var started = context.Time.GetTimestamp();
-        var volumes = await context.Api.GetAsync(ApiPathBuilder.Build("volumes"), ApiJsonContext.Default.ListResponseVolumeItem, ct);
+        var volumes = await context.Api.GetAsync(
+            ApiPathBuilder.Build("volumes"),
+            ApiJsonContext.Default.ListResponseVolumeItem,
+            ct
+        );
         foreach (var service in volumes.Items.Where(item => item.Name == volume).SelectMany(item => item.UsedBy))
         {
             // The server needs a moment between two steps, such as the end of a task and the placement of the next.
@@ -29,21 +35,30 @@ internal sealed class VolumeServiceMonitor(CommandContext context, string volume
                     throw new CliException(
                         ExitCode.TimedOut,
                         $"The current data of volume {volume} is on {node}, but service {service} is not ready there yet.",
-                        $"To see why: gantry explain {service}");
+                        $"To see why: gantry explain {service}"
+                    );
                 }
 
                 await Task.Delay(PollInterval, context.Time, ct);
             }
 
-            if ((await GetTasksAsync(service, ct)).Any(task => task is { Node: null, Desired: <= DesiredTaskState.Running }))
-                context.Printer.WriteWarning($"Service {service} has a task that is not running. To see why: gantry explain {service}");
+            if (
+                (await GetTasksAsync(service, ct)).Any(task =>
+                    task is { Node: null, Desired: <= DesiredTaskState.Running }
+                )
+            )
+                context.Printer.WriteWarning(
+                    $"Service {service} has a task that is not running. To see why: gantry explain {service}"
+                );
         }
     }
 
     // A task without a node may be waiting for another volume, which is the user's next command.
     private async Task<bool> IsRestartingAsync(string service, CancellationToken ct) =>
-        (await GetTasksAsync(service, ct)).Any(task => task.Desired >= DesiredTaskState.Shutdown
-            || (task is { Desired: DesiredTaskState.Running, InService: false } && task.Node == node));
+        (await GetTasksAsync(service, ct)).Any(task =>
+            task.Desired >= DesiredTaskState.Shutdown
+            || (task is { Desired: DesiredTaskState.Running, InService: false } && task.Node == node)
+        );
 
     private async Task<IEnumerable<TaskItem>> GetTasksAsync(string service, CancellationToken ct)
     {

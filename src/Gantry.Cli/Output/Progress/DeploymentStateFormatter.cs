@@ -14,14 +14,17 @@ internal static class DeploymentStateFormatter
         return $"{service.Done}/{service.Wanted} {FormatStateAndLosses(service)}{blocked}";
     }
 
-    /// <returns>For a service that should have no tasks: its state, because there is nothing to count. Otherwise null.</returns>
-    public static string? FormatFinalState(ServiceDeploymentProgress service) => (service.Wanted, service.State) switch
-    {
-        _ when service.IsScheduled => "scheduled",
-        (0, DeploymentState.Running) => "stopping",
-        (0, DeploymentState.Succeeded) => "stopped",
-        _ => null,
-    };
+    /// <returns>
+    /// For a service that should have no tasks: its state, because there is nothing to count. Otherwise null.
+    /// </returns>
+    public static string? FormatFinalState(ServiceDeploymentProgress service) =>
+        (service.Wanted, service.State) switch
+        {
+            _ when service.IsScheduled => "scheduled",
+            (0, DeploymentState.Running) => "stopping",
+            (0, DeploymentState.Succeeded) => "stopped",
+            _ => null,
+        };
 
     /// <summary><c>failed, 2 old still running, 1 failure</c></summary>
     public static string FormatStateAndLosses(ServiceDeploymentProgress service)
@@ -36,20 +39,23 @@ internal static class DeploymentStateFormatter
         return FormatState(service.State) + old + failures;
     }
 
-    public static string FormatState(DeploymentState state) => state switch
-    {
-        DeploymentState.Running => "in progress",
-        DeploymentState.Succeeded => "done",
-        DeploymentState.Failed => "failed",
-        DeploymentState.Superseded => "superseded",
-        DeploymentState.Unrecognized => "unknown",
-        _ => throw new InvalidOperationException($"Unexpected deployment state: {state}."),
-    };
+    public static string FormatState(DeploymentState state) =>
+        state switch
+        {
+            DeploymentState.Running => "in progress",
+            DeploymentState.Succeeded => "done",
+            DeploymentState.Failed => "failed",
+            DeploymentState.Superseded => "superseded",
+            DeploymentState.Unrecognized => "unknown",
+            _ => throw new InvalidOperationException($"Unexpected deployment state: {state}."),
+        };
 
     /// <summary><c>shop_web scaled to 3 in 4.2s</c>, <c>shop: removal failed after 3.0s</c></summary>
     public static string FormatOutcome(Deployment deployment)
     {
-        var elapsed = deployment.FinishedAt is { } finished ? AgeFormatter.FormatShort(finished - deployment.CreatedAt) : null;
+        var elapsed = deployment.FinishedAt is { } finished
+            ? AgeFormatter.FormatShort(finished - deployment.CreatedAt)
+            : null;
         return deployment.State == DeploymentState.Succeeded
             ? $"{FormatSubject(deployment)} {FormatCompletion(deployment)}{(elapsed is null ? "" : $" in {elapsed}")}"
             : $"{FormatSubject(deployment)}: {GetNoun(deployment.Kind)} {FormatState(deployment.State)}{(elapsed is null ? "" : $" after {elapsed}")}";
@@ -60,29 +66,31 @@ internal static class DeploymentStateFormatter
         deployment.Service is { } service ? $"{deployment.Stack}_{service}" : deployment.Stack;
 
     /// <summary>Name of this kind of change within a sentence.</summary>
-    public static string GetNoun(DeploymentTrigger kind) => kind switch
-    {
-        DeploymentTrigger.Remove => "removal",
-        DeploymentTrigger.Stop => "stop",
-        DeploymentTrigger.Start => "start",
-        DeploymentTrigger.Restart => "restart",
-        DeploymentTrigger.Scale => "scaling",
-        DeploymentTrigger.Update => "update",
-        DeploymentTrigger.Rollback => "rollback",
-        DeploymentTrigger.Deploy or DeploymentTrigger.Unrecognized => "deployment",
-        _ => throw new InvalidOperationException($"Unexpected type of deployment: {kind}."),
-    };
+    public static string GetNoun(DeploymentTrigger kind) =>
+        kind switch
+        {
+            DeploymentTrigger.Remove => "removal",
+            DeploymentTrigger.Stop => "stop",
+            DeploymentTrigger.Start => "start",
+            DeploymentTrigger.Restart => "restart",
+            DeploymentTrigger.Scale => "scaling",
+            DeploymentTrigger.Update => "update",
+            DeploymentTrigger.Rollback => "rollback",
+            DeploymentTrigger.Deploy or DeploymentTrigger.Unrecognized => "deployment",
+            _ => throw new InvalidOperationException($"Unexpected type of deployment: {kind}."),
+        };
 
-    private static string FormatCompletion(Deployment deployment) => deployment.Kind switch
-    {
-        DeploymentTrigger.Remove => "removed",
-        DeploymentTrigger.Stop => "stopped",
-        DeploymentTrigger.Start => "started",
-        DeploymentTrigger.Restart => "restarted",
-        DeploymentTrigger.Scale => deployment.Replicas is { } replicas ? $"scaled to {replicas}" : "scaled",
-        DeploymentTrigger.Update => "updated",
-        DeploymentTrigger.Rollback => "rolled back",
-        DeploymentTrigger.Deploy or DeploymentTrigger.Unrecognized => "deployed",
-        _ => throw new InvalidOperationException($"Unexpected type of deployment: {deployment.Kind}."),
-    };
+    private static string FormatCompletion(Deployment deployment) =>
+        deployment.Kind switch
+        {
+            DeploymentTrigger.Remove => "removed",
+            DeploymentTrigger.Stop => "stopped",
+            DeploymentTrigger.Start => "started",
+            DeploymentTrigger.Restart => "restarted",
+            DeploymentTrigger.Scale => deployment.Replicas is { } replicas ? $"scaled to {replicas}" : "scaled",
+            DeploymentTrigger.Update => "updated",
+            DeploymentTrigger.Rollback => "rolled back",
+            DeploymentTrigger.Deploy or DeploymentTrigger.Unrecognized => "deployed",
+            _ => throw new InvalidOperationException($"Unexpected type of deployment: {deployment.Kind}."),
+        };
 }

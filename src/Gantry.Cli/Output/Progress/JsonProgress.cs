@@ -14,11 +14,7 @@ internal sealed class JsonProgress(Printer printer) : IProgressView
         printer.Flush();
     }
 
-    public void Tick()
-    {
-    }
+    public void Tick() { }
 
-    public void Finish()
-    {
-    }
+    public void Finish() { }
 }

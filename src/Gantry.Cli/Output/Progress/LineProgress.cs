@@ -2,7 +2,9 @@ using Gantry.Model.Deployments;
 
 namespace Gantry.Cli.Output.Progress;
 
-/// <summary>Prints progress for pipes and CI logs: one plain line with a timestamp for each service that changed.</summary>
+/// <summary>
+/// Prints progress for pipes and CI logs: one plain line with a timestamp for each service that changed.
+/// </summary>
 internal sealed class LineProgress(Printer printer) : IProgressView
 {
     private readonly Dictionary<string, string> _shown = [];
@@ -27,15 +29,15 @@ internal sealed class LineProgress(Printer printer) : IProgressView
         Print(DeploymentStateFormatter.FormatOutcome(deployment));
     }
 
-    public void Tick()
-    {
-    }
+    public void Tick() { }
 
     public void Finish() => printer.Flush();
 
     private void Print(string text)
     {
-        printer.WriteLine($"{printer.Environment.Time.GetUtcNow().UtcDateTime:yyyy-MM-ddTHH:mm:ssZ} {TerminalTextSanitizer.Sanitize(text)}");
+        printer.WriteLine(
+            $"{printer.Environment.Time.GetUtcNow().UtcDateTime:yyyy-MM-ddTHH:mm:ssZ} {TerminalTextSanitizer.Sanitize(text)}"
+        );
         printer.Flush();
     }
 }

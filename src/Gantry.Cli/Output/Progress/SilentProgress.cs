@@ -7,15 +7,9 @@ internal sealed class SilentProgress : IProgressView
 {
     public bool ShowsElapsed => false;
 
-    public void Show(Deployment deployment)
-    {
-    }
+    public void Show(Deployment deployment) { }
 
-    public void Tick()
-    {
-    }
+    public void Tick() { }
 
-    public void Finish()
-    {
-    }
+    public void Finish() { }
 }

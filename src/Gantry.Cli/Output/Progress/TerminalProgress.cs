@@ -3,7 +3,9 @@ using Gantry.Model.Deployments;
 
 namespace Gantry.Cli.Output.Progress;
 
-/// <summary>Shows progress on a terminal: one line per service, redrawn on changes, with the reason below if it is blocked.</summary>
+/// <summary>
+/// Shows progress on a terminal: one line per service, redrawn on changes, with the reason below if it is blocked.
+/// </summary>
 internal sealed class TerminalProgress(Printer printer) : IProgressView
 {
     private const int BarWidth = 20;
@@ -53,24 +55,36 @@ internal sealed class TerminalProgress(Printer printer) : IProgressView
     private List<string> RenderLines(Deployment deployment)
     {
         var width = Math.Max(20, printer.Environment.Columns() - 1);
-        var shown = deployment.Services.OrderBy(s => s.State == DeploymentState.Succeeded).Take(MaxServices)
-            .OrderBy(s => s.Service, StringComparer.Ordinal).ToList();
+        var shown = deployment
+            .Services.OrderBy(s => s.State == DeploymentState.Succeeded)
+            .Take(MaxServices)
+            .OrderBy(s => s.Service, StringComparer.Ordinal)
+            .ToList();
         var names = shown.Count == 0 ? 0 : shown.Max(s => s.Service.Length);
         var lines = new List<string>();
         foreach (var service in shown)
         {
             var end = DeploymentStateFormatter.FormatFinalState(service);
             var count = end is null ? $"{service.Done}/{service.Wanted} {RenderBar(service)} " : "";
-            lines.Add(FitToWidth($"{service.Service.PadRight(names)}  {count}", end ?? DeploymentStateFormatter.FormatStateAndLosses(service), width, GetColour(service.State)));
+            lines.Add(
+                FitToWidth(
+                    $"{service.Service.PadRight(names)}  {count}",
+                    end ?? DeploymentStateFormatter.FormatStateAndLosses(service),
+                    width,
+                    GetColour(service.State)
+                )
+            );
             if (service is { Blocked: { } blocked, State: not DeploymentState.Succeeded })
                 lines.Add(FitToWidth("  ", TerminalTextSanitizer.Sanitize(blocked), width, Colour.Yellow));
         }
 
         if (shown.Count < deployment.Services.Count)
             lines.Add($"and {deployment.Services.Count - shown.Count} more");
-        lines.Add(deployment.State == DeploymentState.Running
-            ? $"{AgeFormatter.FormatShort(printer.Environment.Time.GetElapsedTime(_start))}"
-            : FitToWidth("", DeploymentStateFormatter.FormatOutcome(deployment), width, GetColour(deployment.State)));
+        lines.Add(
+            deployment.State == DeploymentState.Running
+                ? $"{AgeFormatter.FormatShort(printer.Environment.Time.GetElapsedTime(_start))}"
+                : FitToWidth("", DeploymentStateFormatter.FormatOutcome(deployment), width, GetColour(deployment.State))
+        );
         return lines;
     }
 
@@ -81,14 +95,15 @@ internal sealed class TerminalProgress(Printer printer) : IProgressView
         return $"[{new string('=', filled)}{(isDone ? "" : ">")}{new string(' ', BarWidth - filled - (isDone ? 0 : 1))}]";
     }
 
-    private static Colour? GetColour(DeploymentState state) => state switch
-    {
-        DeploymentState.Succeeded => Colour.Green,
-        DeploymentState.Failed => Colour.Red,
-        DeploymentState.Superseded => Colour.Yellow,
-        DeploymentState.Running or DeploymentState.Unrecognized => null,
-        _ => throw new InvalidOperationException($"Unexpected deployment state: {state}."),
-    };
+    private static Colour? GetColour(DeploymentState state) =>
+        state switch
+        {
+            DeploymentState.Succeeded => Colour.Green,
+            DeploymentState.Failed => Colour.Red,
+            DeploymentState.Superseded => Colour.Yellow,
+            DeploymentState.Running or DeploymentState.Unrecognized => null,
+            _ => throw new InvalidOperationException($"Unexpected deployment state: {state}."),
+        };
 
     // A wrapped line would break the number of lines to move up.
     private string FitToWidth(string before, string text, int width, Colour? colour)

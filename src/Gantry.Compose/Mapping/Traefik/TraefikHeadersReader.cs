@@ -35,14 +35,20 @@ internal static class TraefikHeadersReader
         route = route with
         {
             RequestHeaders = Merge(route.RequestHeaders, ReadCustom(options["customrequestheaders"])),
-            ResponseHeaders = Merge(route.ResponseHeaders, [.. ReadKnown(options), .. ReadCustom(options["customresponseheaders"])]),
+            ResponseHeaders = Merge(
+                route.ResponseHeaders,
+                [.. ReadKnown(options), .. ReadCustom(options["customresponseheaders"])]
+            ),
             CorsOrigins = [.. route.CorsOrigins, .. options["accesscontrolalloworiginlist"].ReadList()],
         };
-        var isValid = route.RequestHeaders.Concat(route.ResponseHeaders).All(header => IngressRouteMapper.IsHeader(header.Key, header.Value));
+        var isValid = route
+            .RequestHeaders.Concat(route.ResponseHeaders)
+            .All(header => IngressRouteMapper.IsHeader(header.Key, header.Value));
         return isValid && !options["allowedhosts"].Exists ? route : null;
     }
 
-    private static IEnumerable<(string, string)> ReadCustom(TraefikLabels headers) => headers.Names.Select(name => (name, headers[name].ReadText() ?? ""));
+    private static IEnumerable<(string, string)> ReadCustom(TraefikLabels headers) =>
+        headers.Names.Select(name => (name, headers[name].ReadText() ?? ""));
 
     private static IEnumerable<(string, string)> ReadKnown(TraefikLabels options)
     {
@@ -60,7 +66,10 @@ internal static class TraefikHeadersReader
             yield return ("Strict-Transport-Security", $"max-age={seconds}{subdomains}{preload}");
     }
 
-    private static SortedDictionary<string, string> Merge(IReadOnlyDictionary<string, string> headers, IEnumerable<(string, string)> added)
+    private static SortedDictionary<string, string> Merge(
+        IReadOnlyDictionary<string, string> headers,
+        IEnumerable<(string, string)> added
+    )
     {
         var merged = new SortedDictionary<string, string>(headers.ToDictionary(), StringComparer.OrdinalIgnoreCase);
         foreach (var (name, value) in added)

@@ -1,6 +1,8 @@
 namespace Gantry.Compose.Mapping.Traefik;
 
-/// <summary>Labels as a tree of their dotted names, in any case, as Traefik reads them. Remembers which were read.</summary>
+/// <summary>
+/// Labels as a tree of their dotted names, in any case, as Traefik reads them. Remembers which were read.
+/// </summary>
 internal sealed class TraefikLabels
 {
     /// <summary>Traefik's longest names have eight parts.</summary>
@@ -15,15 +17,23 @@ internal sealed class TraefikLabels
     public bool Exists => _label is not null || _children.Count > 0;
 
     /// <summary>Returns the node at a dotted path below this one; an empty one if there is none.</summary>
-    public TraefikLabels this[string path] => path.Split('.').Aggregate(this, (node, name) => node._children.GetValueOrDefault(name) ?? new());
+    public TraefikLabels this[string path] =>
+        path.Split('.').Aggregate(this, (node, name) => node._children.GetValueOrDefault(name) ?? new());
 
     /// <summary>Returns the node <c>traefik</c>. Of two labels with one name, the later one counts.</summary>
     public static TraefikLabels Parse(IEnumerable<KeyValuePair<string, string>> labels)
     {
         var root = new TraefikLabels();
-        foreach (var (name, value) in labels.Where(label => label.Key.StartsWith("traefik.", StringComparison.OrdinalIgnoreCase)))
+        foreach (
+            var (name, value) in labels.Where(label =>
+                label.Key.StartsWith("traefik.", StringComparison.OrdinalIgnoreCase)
+            )
+        )
         {
-            var leaf = name.Split('.', MaxDepth).Aggregate(root, (node, part) => node._children[part] = node._children.GetValueOrDefault(part) ?? new());
+            var leaf = name.Split('.', MaxDepth)
+                .Aggregate(root, (node, part) =>
+                    node._children[part] = node._children.GetValueOrDefault(part) ?? new()
+                );
             leaf._label = (name, value);
         }
 
@@ -36,9 +46,11 @@ internal sealed class TraefikLabels
         return _label?.Value.Trim();
     }
 
-    public string[] ReadList() => (ReadText() ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+    public string[] ReadList() =>
+        (ReadText() ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
-    public bool? ReadFlag() => ReadText() is { Length: > 0 } text ? text.ToLowerInvariant() is "true" or "t" or "1" : null;
+    public bool? ReadFlag() =>
+        ReadText() is { Length: > 0 } text ? text.ToLowerInvariant() is "true" or "t" or "1" : null;
 
     /// <summary>Counts these nodes, and all below them, as read.</summary>
     public void Skip(params string[] paths)
@@ -48,7 +60,8 @@ internal sealed class TraefikLabels
     }
 
     /// <summary>Returns the full names of the labels from here down that have not been read.</summary>
-    public IEnumerable<string> FindUnread() => Flatten().Where(node => !node._isRead).Select(node => node._label?.Name).OfType<string>();
+    public IEnumerable<string> FindUnread() =>
+        Flatten().Where(node => !node._isRead).Select(node => node._label?.Name).OfType<string>();
 
     private IEnumerable<TraefikLabels> Flatten() => _children.Values.SelectMany(child => child.Flatten()).Prepend(this);
 }

@@ -12,17 +12,31 @@ internal sealed class TraefikMiddlewareReader(IReadOnlyList<TraefikLabels> sourc
 
     private int _count;
 
-    public TraefikRouter Apply(TraefikRouter router, IEnumerable<string> references) => references.Aggregate(router, Apply);
+    public TraefikRouter Apply(TraefikRouter router, IEnumerable<string> references) =>
+        references.Aggregate(router, Apply);
 
     private TraefikRouter Apply(TraefikRouter router, string reference)
     {
         var name = TraefikRouterReader.GetLocalName(reference);
-        var definition = name is null ? null : sources.Select(labels => labels["http.middlewares"][name]).FirstOrDefault(node => node.Exists);
+        var definition = name is null
+            ? null
+            : sources.Select(labels => labels["http.middlewares"][name]).FirstOrDefault(node => node.Exists);
         if (definition is null)
-            return router with { HasUnknownMiddleware = true, Problem = $"its middleware {Quote(reference)} is not defined in the labels of this stack" };
-        return definition.Names.ToList() is [var type] && ++_count <= MaxMiddlewares && TryApply(router, type.ToLowerInvariant(), definition[type]) is { } next
+            return router with
+            {
+                HasUnknownMiddleware = true,
+                Problem = $"its middleware {Quote(reference)} is not defined in the labels of this stack",
+            };
+        return
+            definition.Names.ToList() is [var type]
+            && ++_count <= MaxMiddlewares
+            && TryApply(router, type.ToLowerInvariant(), definition[type]) is { } next
             ? next
-            : router with { HasUnknownMiddleware = true, Problem = $"Gantry does not support its middleware {Quote(reference)}" };
+            : router with
+            {
+                HasUnknownMiddleware = true,
+                Problem = $"Gantry does not support its middleware {Quote(reference)}",
+            };
     }
 
     private TraefikRouter? TryApply(TraefikRouter router, string type, TraefikLabels options)
@@ -50,7 +64,12 @@ internal sealed class TraefikMiddlewareReader(IReadOnlyList<TraefikLabels> sourc
     private static IngressRoute? ReadStripPrefix(TraefikRouter router, TraefikLabels options)
     {
         var prefixes = options["prefixes"].ReadList().Select(IngressRoute.ToPrefix).ToHashSet();
-        return prefixes.SetEquals(router.Rules.Select(rule => IngressRoute.ToPrefix(rule.Path ?? ""))) ? router.Route with { StripsPrefix = true } : null;
+        return prefixes.SetEquals(router.Rules.Select(rule => IngressRoute.ToPrefix(rule.Path ?? "")))
+            ? router.Route with
+            {
+                StripsPrefix = true,
+            }
+            : null;
     }
 
     // Here and below, an option that is left out could let more clients in.
@@ -58,17 +77,26 @@ internal sealed class TraefikMiddlewareReader(IReadOnlyList<TraefikLabels> sourc
     {
         var ranges = options["sourcerange"].ReadList().Select(IpRangeNormalizer.Normalize).ToList();
         return route.Allow.Count == 0 && ranges.Count > 0 && !ranges.Contains(null) && !options.FindUnread().Any()
-            ? route with { Allow = [.. ranges.OfType<string>()] }
+            ? route with
+            {
+                Allow = [.. ranges.OfType<string>()],
+            }
             : null;
     }
 
     // Which proxies are trusted is a setting of the node.
     private static IngressRoute? ReadForwardAuth(IngressRoute route, TraefikLabels options)
     {
-        var policy = new ForwardAuthPolicy(options["address"].ReadText() ?? "") { CopyHeaders = options["authresponseheaders"].ReadList() };
+        var policy = new ForwardAuthPolicy(options["address"].ReadText() ?? "")
+        {
+            CopyHeaders = options["authresponseheaders"].ReadList(),
+        };
         options.Skip("trustforwardheader", "maxresponsebodysize", "preservelocationheader");
         return route.ForwardAuth is null && ForwardAuthPolicy.IsAddress(policy.Address) && !options.FindUnread().Any()
-            ? route with { ForwardAuth = policy }
+            ? route with
+            {
+                ForwardAuth = policy,
+            }
             : null;
     }
 }

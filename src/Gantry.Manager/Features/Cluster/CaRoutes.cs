@@ -15,23 +15,45 @@ internal sealed class CaRoutes(ControlApiDependencies api, RotateCaOperation rot
         routes.MapItem(
             "/v1/ca",
             "Returns the cluster's CA and, during a rotation, the nodes that still use the old CA. To rotate the CA, send this response's ETag in If-Match.",
-            (_, state) => (CaItemMapper.ToItem(state, state.Settings, api.Authority), $"\"{state.GetModifiedRevision(StoredObjectKey.Settings)}\""),
-            ApiJsonContext.Default.CaItem);
+            (_, state) =>
+                (
+                    CaItemMapper.ToItem(state, state.Settings, api.Authority),
+                    $"\"{state.GetModifiedRevision(StoredObjectKey.Settings)}\""
+                ),
+            ApiJsonContext.Default.CaItem
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/ca/rotate",
-            new RouteMetadata(AccessLevel.Admin, "Replaces the cluster's CA with a new one. Both CAs are accepted until every node uses the new one, or until you end the rotation with another request that sets finish to true. If-Match takes the ETag of /v1/cluster.")
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Replaces the cluster's CA with a new one. Both CAs are accepted until every node uses the new one, or until you end the rotation with another request that sets finish to true. If-Match takes the ETag of /v1/cluster."
+            )
             {
                 Request = typeof(CaRotateRequest),
                 Response = typeof(CaItem),
             },
-            request => RotateAsync(request));
+            request => RotateAsync(request)
+        );
     }
 
     private async Task<ApiResponse> RotateAsync(MutatingApiRequest request)
     {
-        var settings = ChangeResponseMapper.GetResultOrThrow(await rotateCa.RunAsync(
-            request.Read<CaRotateRequest>(), request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted));
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(CaItemMapper.ToItem(api.Store.Current, settings, api.Authority), ApiJsonContext.Default.CaItem));
+        var settings = ChangeResponseMapper.GetResultOrThrow(
+            await rotateCa.RunAsync(
+                request.Read<CaRotateRequest>(),
+                request.ClusterCondition,
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
+            )
+        );
+        return new ApiResponse(
+            200,
+            JsonSerializer.SerializeToUtf8Bytes(
+                CaItemMapper.ToItem(api.Store.Current, settings, api.Authority),
+                ApiJsonContext.Default.CaItem
+            )
+        );
     }
 }

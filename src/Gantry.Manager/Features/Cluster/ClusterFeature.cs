@@ -7,5 +7,14 @@ namespace Gantry.Manager.Features.Cluster;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class ClusterFeature
 {
-    public static IServiceCollection AddCluster(this IServiceCollection services) => services.AddSingleton<RebalanceTasksOperation>().AddSingleton<RotateCaOperation>().AddSingleton<UpdateClusterSettingsOperation>().AddSingleton<DecryptionCheck>().AddSingleton<IApiRoutes, CaRoutes>().AddSingleton<IApiRoutes, ClusterRoutes>().AddSingleton<IApiRoutes, RebalanceRoutes>().AddSingleton<IApiRoutes, ServerStatusRoutes>();
+    public static IServiceCollection AddCluster(this IServiceCollection services) =>
+        services
+            .AddSingleton<RebalanceTasksOperation>()
+            .AddSingleton<RotateCaOperation>()
+            .AddSingleton<UpdateClusterSettingsOperation>()
+            .AddSingleton<DecryptionCheck>()
+            .AddSingleton<IApiRoutes, CaRoutes>()
+            .AddSingleton<IApiRoutes, ClusterRoutes>()
+            .AddSingleton<IApiRoutes, RebalanceRoutes>()
+            .AddSingleton<IApiRoutes, ServerStatusRoutes>();
 }

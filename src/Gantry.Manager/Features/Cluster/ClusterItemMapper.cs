@@ -19,7 +19,8 @@ internal static class ClusterItemMapper
             settings.AddressPool,
             new SubnetPool(settings.AddressPool).MostNodes,
             [.. state.Nodes.OrderBy(n => n.Index).Select(node => ToAddressPool(node, settings.AddressPool, taken))],
-            settings.CreatedAt)
+            settings.CreatedAt
+        )
         {
             Liveness = settings.Liveness,
             Rebalance = settings.Rebalance,

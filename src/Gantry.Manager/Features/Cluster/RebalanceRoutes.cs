@@ -10,23 +10,42 @@ namespace Gantry.Manager.Features.Cluster;
 /// <summary>The API routes for rebalancing.</summary>
 internal sealed class RebalanceRoutes(ControlApiDependencies api, RebalanceTasksOperation rebalance) : IApiRoutes
 {
-    public void Map(ApiRouteTable routes) => routes.MapMutation(
-        HttpMethods.Post,
-        "/v1/rebalance",
-        new RouteMetadata(AccessLevel.Admin, "Distributes running tasks more evenly over the nodes by moving a few of them, and returns all moves in progress. If-Match takes the ETag of /v1/cluster.")
-        {
-            Request = typeof(RebalanceRequest),
-            Response = typeof(ListResponse<RebalanceMove>),
-        },
-        request => RebalanceAsync(request));
+    public void Map(ApiRouteTable routes) =>
+        routes.MapMutation(
+            HttpMethods.Post,
+            "/v1/rebalance",
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Distributes running tasks more evenly over the nodes by moving a few of them, and returns all moves in progress. If-Match takes the ETag of /v1/cluster."
+            )
+            {
+                Request = typeof(RebalanceRequest),
+                Response = typeof(ListResponse<RebalanceMove>),
+            },
+            request => RebalanceAsync(request)
+        );
 
     private async Task<ApiResponse> RebalanceAsync(MutatingApiRequest request)
     {
-        var plan = ChangeResponseMapper.GetResultOrThrow(await rebalance.RunAsync(
-            request.Read<RebalanceRequest>(), request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted));
-        List<RebalanceMove> moves = [.. plan.UnderWay.Select(m => ToItem(m, isUnderWay: true)), .. plan.Moves.Select(m => ToItem(m, isUnderWay: false))];
+        var plan = ChangeResponseMapper.GetResultOrThrow(
+            await rebalance.RunAsync(
+                request.Read<RebalanceRequest>(),
+                request.ClusterCondition,
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
+            )
+        );
+        List<RebalanceMove> moves =
+        [
+            .. plan.UnderWay.Select(m => ToItem(m, isUnderWay: true)),
+            .. plan.Moves.Select(m => ToItem(m, isUnderWay: false)),
+        ];
         var list = new ListResponse<RebalanceMove>(moves, api.Store.Current.Revision.ToString());
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(list, ApiJsonContext.Default.ListResponseRebalanceMove));
+        return new ApiResponse(
+            200,
+            JsonSerializer.SerializeToUtf8Bytes(list, ApiJsonContext.Default.ListResponseRebalanceMove)
+        );
     }
 
     private static RebalanceMove ToItem(PlannedMove move, bool isUnderWay) =>

@@ -15,15 +15,28 @@ internal sealed class RebalanceTasksOperation(StateStore store, TimeProvider tim
     private const int MaxMoves = 100;
 
     /// <param name="dryRun">Only returns the moves that would be made.</param>
-    public ValueTask<ObjectChangeOutcome<RebalancePlan>> RunAsync(RebalanceRequest request, ClusterEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, request, condition, actor, time.GetUtcNow()), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<RebalancePlan>> RunAsync(
+        RebalanceRequest request,
+        ClusterEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, request, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<RebalancePlan> Apply(Transaction tx, RebalanceRequest request, ClusterEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    internal static ObjectChangeOutcome<RebalancePlan> Apply(
+        Transaction tx,
+        RebalanceRequest request,
+        ClusterEtagPrecondition condition,
+        Actor actor,
+        DateTimeOffset now
+    )
     {
         if (condition.Check(tx.State) is { } conflict)
             return new ObjectChangeOutcome<RebalancePlan>.PreconditionFailed(conflict);
         if (request.Moves is < 1 or > MaxMoves || request.PerService is < 1 or > MaxMoves)
-            return new ObjectChangeOutcome<RebalancePlan>.Rejected($"The number of tasks to move, in total and per service, must be from 1 to {MaxMoves}.");
+            return new ObjectChangeOutcome<RebalancePlan>.Rejected(
+                $"The number of tasks to move, in total and per service, must be from 1 to {MaxMoves}."
+            );
 
         var plan = RebalancePlan.Create(tx.State, request.Moves, request.PerService, now);
         Rebalancer.Put(tx, plan, actor, now);

@@ -7,15 +7,27 @@ using Gantry.Model.Settings;
 
 namespace Gantry.Manager.Features.Cluster;
 
-/// <summary>Requests a new CA, or the end of the current rotation. Dispatch reads the request here and carries it out.</summary>
+/// <summary>
+/// Requests a new CA, or the end of the current rotation. Dispatch reads the request here and carries it out.
+/// </summary>
 internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuthority authority, TimeProvider time)
 {
     /// <summary>Idempotent: while a rotation is in progress, no second one starts.</summary>
     /// <param name="dryRun">Only returns the settings as they would be.</param>
-    public ValueTask<ObjectChangeOutcome<ClusterSettings>> RunAsync(CaRotateRequest request, ClusterEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, request, condition, actor), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<ClusterSettings>> RunAsync(
+        CaRotateRequest request,
+        ClusterEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, request, condition, actor), dryRun, ct);
 
-    private ObjectChangeOutcome<ClusterSettings> Apply(Transaction tx, CaRotateRequest request, ClusterEtagPrecondition condition, Actor actor)
+    private ObjectChangeOutcome<ClusterSettings> Apply(
+        Transaction tx,
+        CaRotateRequest request,
+        ClusterEtagPrecondition condition,
+        Actor actor
+    )
     {
         if (condition.Check(tx.State) is { } conflict)
             return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(conflict);
@@ -30,7 +42,17 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
         var now = time.GetUtcNow();
         var next = settings with { CaRotation = new CaRotation(authority.Fingerprint, now, actor.Name) };
         tx.Put(next);
-        tx.AddEvent(new ClusterEvent(now, EventType.CaRotating, $"{actor} started a rotation of the cluster's CA: both CAs are accepted until every node uses the new one.") { Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(
+            new ClusterEvent(
+                now,
+                EventType.CaRotating,
+                $"{actor} started a rotation of the cluster's CA: both CAs are accepted until every node uses the new one."
+            )
+            {
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
     }
 
@@ -38,14 +60,29 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
     {
         var settings = tx.State.Settings;
         if (settings.CaRotation is not { } rotation)
-            return new ObjectChangeOutcome<ClusterSettings>.Rejected("No CA rotation is in progress. Start one with 'gantry ca rotate'.");
+            return new ObjectChangeOutcome<ClusterSettings>.Rejected(
+                "No CA rotation is in progress. Start one with 'gantry ca rotate'."
+            );
         if (rotation.IsFinishing)
             return new ObjectChangeOutcome<ClusterSettings>.Succeeded(settings);
         var next = settings with { CaRotation = rotation with { IsFinishing = true } };
         tx.Put(next);
         var missing = string.Join(", ", rotation.GetPendingNodes(tx.State.Nodes).Select(n => n.Name));
-        var left = missing.Length > 0 ? $"without {missing}, which must join again with a new token" : "with every node on the new CA";
-        tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.CaRotating, $"{actor} finished the rotation of the cluster's CA {left}.") { Actor = actor.Name, Address = actor.Address });
+        var left =
+            missing.Length > 0
+                ? $"without {missing}, which must join again with a new token"
+                : "with every node on the new CA";
+        tx.AddEvent(
+            new ClusterEvent(
+                time.GetUtcNow(),
+                EventType.CaRotating,
+                $"{actor} finished the rotation of the cluster's CA {left}."
+            )
+            {
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
     }
 }

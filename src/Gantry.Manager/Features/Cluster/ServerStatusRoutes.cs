@@ -8,7 +8,12 @@ namespace Gantry.Manager.Features.Cluster;
 internal sealed class ServerStatusRoutes(ControlApiDependencies api, DecryptionCheck decryption) : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
-        routes.Read("/v1/system", "Returns the version and health of the server.", (_, ct) => ReadAsync(ct), ApiJsonContext.Default.ServerStatus);
+        routes.Read(
+            "/v1/system",
+            "Returns the version and health of the server.",
+            (_, ct) => ReadAsync(ct),
+            ApiJsonContext.Default.ServerStatus
+        );
 
     private async Task<ServerStatus> ReadAsync(CancellationToken ct)
     {
@@ -27,6 +32,7 @@ internal sealed class ServerStatusRoutes(ControlApiDependencies api, DecryptionC
             runtimeStatus.StartedAt,
             node?.Facts.EngineVersion ?? "",
             runtimeStatus.StoreBackend,
-            checks);
+            checks
+        );
     }
 }

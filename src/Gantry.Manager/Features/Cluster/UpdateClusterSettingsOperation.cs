@@ -8,21 +8,34 @@ using Gantry.Model.Settings;
 
 namespace Gantry.Manager.Features.Cluster;
 
-/// <summary>Changes the cluster-wide settings. They apply from now on: tasks stay where they are, networks keep their subnets.</summary>
+/// <summary>
+/// Changes the cluster-wide settings. They apply from now on: tasks stay where they are, networks keep their subnets.
+/// </summary>
 internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvider time)
 {
     private static readonly TimeSpan MinLifetime = TimeSpan.FromHours(1);
 
-    /// <summary>The longest lifetime that browsers and operating systems accept for a certificate that is renewed.</summary>
+    /// <summary>
+    /// The longest lifetime that browsers and operating systems accept for a certificate that is renewed.
+    /// </summary>
     private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(825);
 
     /// <param name="dryRun">Only returns the settings as they would be.</param>
     public ValueTask<ObjectChangeOutcome<ClusterSettings>> RunAsync(
-        ClusterUpdateRequest request, ClusterEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, request, condition, actor, time.GetUtcNow()), dryRun, ct);
+        ClusterUpdateRequest request,
+        ClusterEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, request, condition, actor, time.GetUtcNow()), dryRun, ct);
 
     internal static ObjectChangeOutcome<ClusterSettings> Apply(
-        Transaction tx, ClusterUpdateRequest request, ClusterEtagPrecondition condition, Actor actor, DateTimeOffset now)
+        Transaction tx,
+        ClusterUpdateRequest request,
+        ClusterEtagPrecondition condition,
+        Actor actor,
+        DateTimeOffset now
+    )
     {
         if (condition.Check(tx.State) is { } conflict)
             return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(conflict);
@@ -37,23 +50,38 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         if (next != settings)
         {
             tx.Put(next);
-            tx.AddEvent(new ClusterEvent(now, EventType.ClusterUpdated, $"{actor} changed the cluster settings: {DescribeChanges(settings, next)}.") { Actor = actor.Name, Address = actor.Address });
+            tx.AddEvent(
+                new ClusterEvent(
+                    now,
+                    EventType.ClusterUpdated,
+                    $"{actor} changed the cluster settings: {DescribeChanges(settings, next)}."
+                )
+                {
+                    Actor = actor.Name,
+                    Address = actor.Address,
+                }
+            );
         }
 
         return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
     }
 
-    private static ClusterSettings Merge(ClusterSettings settings, ClusterUpdateRequest request, HeartbeatSettings liveness) => settings with
-    {
-        Scheduling = request.Strategy ?? settings.Scheduling,
-        AddressPool = request.AddressPool ?? settings.AddressPool,
-        ChosenLiveness = liveness == settings.Liveness ? settings.ChosenLiveness : liveness,
-        Rebalance = request.Rebalance ?? settings.Rebalance,
-        Mesh = request.Mesh ?? settings.Mesh,
-        ChosenNodeCertificateLife = request.NodeCertificateLife ?? settings.ChosenNodeCertificateLife,
-        ImageRateMbits = request.ImageRateMbits ?? settings.ImageRateMbits,
-        RunAsNonRoot = request.RunAsNonRoot ?? settings.RunAsNonRoot,
-    };
+    private static ClusterSettings Merge(
+        ClusterSettings settings,
+        ClusterUpdateRequest request,
+        HeartbeatSettings liveness
+    ) =>
+        settings with
+        {
+            Scheduling = request.Strategy ?? settings.Scheduling,
+            AddressPool = request.AddressPool ?? settings.AddressPool,
+            ChosenLiveness = liveness == settings.Liveness ? settings.ChosenLiveness : liveness,
+            Rebalance = request.Rebalance ?? settings.Rebalance,
+            Mesh = request.Mesh ?? settings.Mesh,
+            ChosenNodeCertificateLife = request.NodeCertificateLife ?? settings.ChosenNodeCertificateLife,
+            ImageRateMbits = request.ImageRateMbits ?? settings.ImageRateMbits,
+            RunAsNonRoot = request.RunAsNonRoot ?? settings.RunAsNonRoot,
+        };
 
     private static string? Validate(Snapshot state, ClusterUpdateRequest request)
     {
@@ -77,10 +105,13 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             request.HeartbeatEvery ?? before.HeartbeatEvery,
             request.SuspectAfter ?? before.SuspectAfter,
             request.DownAfter ?? before.DownAfter,
-            request.RestartGrace ?? (request.DownAfter is { } down && down > before.RestartGrace ? down : before.RestartGrace));
+            request.RestartGrace
+                ?? (request.DownAfter is { } down && down > before.RestartGrace ? down : before.RestartGrace)
+        );
     }
 
-    private static string DescribeChanges(ClusterSettings before, ClusterSettings after) => string.Join(" and ", ListChanges(before, after));
+    private static string DescribeChanges(ClusterSettings before, ClusterSettings after) =>
+        string.Join(" and ", ListChanges(before, after));
 
     private static IEnumerable<string> ListChanges(ClusterSettings before, ClusterSettings after)
     {
@@ -97,7 +128,9 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         if (before.NodeCertificateLife != after.NodeCertificateLife)
             yield return $"node certificate lifetime {after.NodeCertificateLife.TotalHours:0.##} h";
         if (before.ImageRateMbits != after.ImageRateMbits)
-            yield return after.ImageRateMbits == 0 ? "no limit for image transfers" : $"image transfers at most {after.ImageRateMbits} Mbit/s";
+            yield return after.ImageRateMbits == 0
+                ? "no limit for image transfers"
+                : $"image transfers at most {after.ImageRateMbits} Mbit/s";
         if (before.RunAsNonRoot != after.RunAsNonRoot)
             yield return $"run as non-root {(after.RunAsNonRoot ? "required" : "not required")}";
     }

@@ -11,16 +11,27 @@ internal static class DeploymentLists
 {
     /// <param name="stack">Null: all.</param>
     /// <param name="isBrief">Without <see cref="Deployment.Tasks"/>.</param>
-    public static WatchableList<Deployment> Create(string? stack, bool isBrief) => new(
-        state => (stack is null ? state.Deployments : state.GetDeployments(stack)).OrderByDescending(d => d.CreatedAt).ThenBy(d => d.Id).Select(d => ToListItem(d, isBrief)),
-        item => item.Id.ToString(),
-        (state, id) => state.Find(DeploymentId.Parse(id)) is { } found ? ToListItem(found, isBrief) : null,
-        (_, change) => change is ObjectChange.Of<Deployment> { Latest: var deployment } && (stack is null || deployment.Stack == stack) ? [deployment.Id.ToString()] : [],
-        ApiJsonContext.Default.ListResponseDeployment,
-        ApiJsonContext.Default.WatchEventDeployment)
-    {
-        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
-    };
+    public static WatchableList<Deployment> Create(string? stack, bool isBrief) =>
+        new(
+            state =>
+                (stack is null ? state.Deployments : state.GetDeployments(stack))
+                    .OrderByDescending(d => d.CreatedAt)
+                    .ThenBy(d => d.Id)
+                    .Select(d => ToListItem(d, isBrief)),
+            item => item.Id.ToString(),
+            (state, id) => state.Find(DeploymentId.Parse(id)) is { } found ? ToListItem(found, isBrief) : null,
+            (_, change) =>
+                change is ObjectChange.Of<Deployment> { Latest: var deployment }
+                && (stack is null || deployment.Stack == stack)
+                    ? [deployment.Id.ToString()]
+                    : [],
+            ApiJsonContext.Default.ListResponseDeployment,
+            ApiJsonContext.Default.WatchEventDeployment
+        )
+        {
+            PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
+        };
 
-    private static Deployment ToListItem(Deployment deployment, bool isBrief) => isBrief ? deployment with { Tasks = [] } : deployment;
+    private static Deployment ToListItem(Deployment deployment, bool isBrief) =>
+        isBrief ? deployment with { Tasks = [] } : deployment;
 }

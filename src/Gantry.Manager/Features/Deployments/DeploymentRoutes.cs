@@ -12,7 +12,10 @@ internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutContro
 {
     private static readonly (RolloutAction Action, string Summary)[] Actions =
     [
-        (RolloutAction.Pause, "Pauses a deployment, so that no more tasks are replaced. If-Match takes the ETag of the stack."),
+        (
+            RolloutAction.Pause,
+            "Pauses a deployment, so that no more tasks are replaced. If-Match takes the ETag of the stack."
+        ),
         (RolloutAction.Resume, "Resumes a paused deployment."),
         (RolloutAction.Promote, "Promotes a canary: lets the deployment continue with its next step."),
         (RolloutAction.Abort, "Aborts a deployment and restores the previous version."),
@@ -21,11 +24,19 @@ internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutContro
     public void Map(ApiRouteTable routes)
     {
         routes.List(
-            "/v1/deployments", "Returns deployments, newest first.", http => DeploymentLists.Create(http.GetQueryText("stack"), http.GetQueryFlag("brief")), [],
-            ("stack", "Only return deployments of this stack."), ("brief", "true: leave out what became of each task, which is most of a deployment."));
+            "/v1/deployments",
+            "Returns deployments, newest first.",
+            http => DeploymentLists.Create(http.GetQueryText("stack"), http.GetQueryFlag("brief")),
+            [],
+            ("stack", "Only return deployments of this stack."),
+            ("brief", "true: leave out what became of each task, which is most of a deployment.")
+        );
         routes.MapStream(
             "/v1/deployments/{deployment}",
-            new RouteMetadata(AccessLevel.Read, "Returns a deployment. With watch=true, streams its changes until it has finished.")
+            new RouteMetadata(
+                AccessLevel.Read,
+                "Returns a deployment. With watch=true, streams its changes until it has finished."
+            )
             {
                 Query = [ApiRouteTable.WatchFlag],
                 CanWatch = true,
@@ -38,7 +49,8 @@ internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutContro
                 return http.WantsEvents
                     ? new DeploymentStream(api.Store, api.Time).RunAsync(http, deployment.Id, ct)
                     : ApiRouteTable.WriteAsync(http, deployment, ApiJsonContext.Default.Deployment);
-            });
+            }
+        );
         foreach (var (action, summary) in Actions)
         {
             routes.MapMutation(
@@ -48,9 +60,22 @@ internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutContro
                 async request =>
                 {
                     var id = api.Store.Current.ResolveDeployment(request.Http.GetRouteText("deployment")).Id;
-                    var changed = ChangeResponseMapper.GetResultOrThrow(await changeRollout.RunAsync(id, action, request.StackCondition, request.Actor, request.IsDryRun, request.Aborted));
-                    return new ApiResponse(StatusCodes.Status200OK, JsonSerializer.SerializeToUtf8Bytes(changed, ApiJsonContext.Default.Deployment));
-                });
+                    var changed = ChangeResponseMapper.GetResultOrThrow(
+                        await changeRollout.RunAsync(
+                            id,
+                            action,
+                            request.StackCondition,
+                            request.Actor,
+                            request.IsDryRun,
+                            request.Aborted
+                        )
+                    );
+                    return new ApiResponse(
+                        StatusCodes.Status200OK,
+                        JsonSerializer.SerializeToUtf8Bytes(changed, ApiJsonContext.Default.Deployment)
+                    );
+                }
+            );
         }
     }
 }

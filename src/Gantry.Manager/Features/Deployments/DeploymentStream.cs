@@ -26,8 +26,18 @@ internal sealed class DeploymentStream(StateStore store, TimeProvider time)
             var now = state.Find(id);
             if (now != shown || now is null)
             {
-                var change = new WatchEvent<Deployment>(now is null ? "removed" : "put", id.ToString(), state.Revision.ToString(), now);
-                await events.SendChangesAsync(state.Revision, [change], ApiJsonContext.Default.WatchEventDeployment, ct);
+                var change = new WatchEvent<Deployment>(
+                    now is null ? "removed" : "put",
+                    id.ToString(),
+                    state.Revision.ToString(),
+                    now
+                );
+                await events.SendChangesAsync(
+                    state.Revision,
+                    [change],
+                    ApiJsonContext.Default.WatchEventDeployment,
+                    ct
+                );
                 await events.FlushAsync(ct);
             }
 

@@ -6,5 +6,6 @@ namespace Gantry.Manager.Features.Deployments;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class DeploymentsFeature
 {
-    public static IServiceCollection AddDeployments(this IServiceCollection services) => services.AddSingleton<RolloutControlOperation>().AddSingleton<IApiRoutes, DeploymentRoutes>();
+    public static IServiceCollection AddDeployments(this IServiceCollection services) =>
+        services.AddSingleton<RolloutControlOperation>().AddSingleton<IApiRoutes, DeploymentRoutes>();
 }

@@ -7,37 +7,67 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Deployments;
 
-/// <summary>Pauses, resumes, promotes or aborts the updates of a deployment that is in progress. Safe to repeat.</summary>
+/// <summary>
+/// Pauses, resumes, promotes or aborts the updates of a deployment that is in progress. Safe to repeat.
+/// </summary>
 internal sealed class RolloutControlOperation(StateStore store, TimeProvider time)
 {
     /// <param name="dryRun">Only returns the deployment as it would be.</param>
-    public ValueTask<ObjectChangeOutcome<Deployment>> RunAsync(DeploymentId id, RolloutAction action, StackEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, id, action, condition, actor, time.GetUtcNow()), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<Deployment>> RunAsync(
+        DeploymentId id,
+        RolloutAction action,
+        StackEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, id, action, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<Deployment> Apply(Transaction tx, DeploymentId id, RolloutAction action, StackEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    internal static ObjectChangeOutcome<Deployment> Apply(
+        Transaction tx,
+        DeploymentId id,
+        RolloutAction action,
+        StackEtagPrecondition condition,
+        Actor actor,
+        DateTimeOffset now
+    )
     {
         if (tx.State.Find(id) is not { } deployment)
-            return new ObjectChangeOutcome<Deployment>.NotFound($"Deployment '{id}' no longer exists. List deployments with 'gantry deployment ls'.");
+            return new ObjectChangeOutcome<Deployment>.NotFound(
+                $"Deployment '{id}' no longer exists. List deployments with 'gantry deployment ls'."
+            );
         if (condition.Check(deployment.Stack, tx.State.FindStack(deployment.Stack)) is { } conflict)
             return new ObjectChangeOutcome<Deployment>.PreconditionFailed(conflict);
         if (deployment.State != DeploymentState.Running)
-            return new ObjectChangeOutcome<Deployment>.Rejected($"Deployment {id.Value.Shown} of {deployment.Stack} has already {Format(deployment.State)}. To return to an earlier version: gantry stack rollback {deployment.Stack}");
+            return new ObjectChangeOutcome<Deployment>.Rejected(
+                $"Deployment {id.Value.Shown} of {deployment.Stack} has already {Format(deployment.State)}. To return to an earlier version: gantry stack rollback {deployment.Stack}"
+            );
 
-        var changed = tx.State.GetServices(deployment.Stack).Where(s => (deployment.Service is null || deployment.Service == s.Name) && tx.Allows(s, action)).ToList();
+        var changed = tx
+            .State.GetServices(deployment.Stack)
+            .Where(s => (deployment.Service is null || deployment.Service == s.Name) && tx.Allows(s, action))
+            .ToList();
         if (changed.Count == 0)
-            return new ObjectChangeOutcome<Deployment>.Rejected($"Deployment {id.Value.Shown} of {deployment.Stack} has no update to {Format(action)}{(action == RolloutAction.Promote ? ": only a canary that has reached a step is promoted" : "")}.");
+            return new ObjectChangeOutcome<Deployment>.Rejected(
+                $"Deployment {id.Value.Shown} of {deployment.Stack} has no update to {Format(action)}{(action == RolloutAction.Promote ? ": only a canary that has reached a step is promoted" : "")}."
+            );
 
         // A database whose update is through is only still being watched. It is not what the user means to abort.
         if (action == RolloutAction.Abort && changed.FindAll(s => !HasUpgradedItsData(tx, s)) is { Count: > 0 } others)
             changed = others;
         changed.ForEach(service => Change(tx, service, action, actor, now));
-        tx.AddEvent(new ClusterEvent(now, GetEventType(action), $"{actor} {Format(action)}{(Format(action)[^1] == 'e' ? "d" : "ed")} the update of {string.Join(", ", changed.Select(s => s.Name))} in {deployment.Stack}.")
-        {
-            Stack = deployment.Stack,
-            Service = deployment.Service,
-            Actor = actor.Name,
-            Address = actor.Address,
-        });
+        tx.AddEvent(
+            new ClusterEvent(
+                now,
+                GetEventType(action),
+                $"{actor} {Format(action)}{(Format(action)[^1] == 'e' ? "d" : "ed")} the update of {string.Join(", ", changed.Select(s => s.Name))} in {deployment.Stack}."
+            )
+            {
+                Stack = deployment.Stack,
+                Service = deployment.Service,
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<Deployment>.Succeeded(deployment);
     }
 
@@ -59,14 +89,20 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
 
     private static string Format(RolloutAction action) => action.ToString().ToLowerInvariant();
 
-    private static string Format(DeploymentState state) => state == DeploymentState.Superseded ? "been superseded" : state.ToString().ToLowerInvariant();
+    private static string Format(DeploymentState state) =>
+        state == DeploymentState.Superseded ? "been superseded" : state.ToString().ToLowerInvariant();
 
-    private static string GetEventType(RolloutAction action) => action switch
-    {
-        RolloutAction.Pause => EventType.DeploymentPaused,
-        RolloutAction.Resume => EventType.DeploymentResumed,
-        RolloutAction.Promote => EventType.DeploymentPromoted,
-        RolloutAction.Abort => EventType.DeploymentAborted,
-        RolloutAction.Unrecognized or _ => throw new ArgumentOutOfRangeException(nameof(action), action, "No such action."),
-    };
+    private static string GetEventType(RolloutAction action) =>
+        action switch
+        {
+            RolloutAction.Pause => EventType.DeploymentPaused,
+            RolloutAction.Resume => EventType.DeploymentResumed,
+            RolloutAction.Promote => EventType.DeploymentPromoted,
+            RolloutAction.Abort => EventType.DeploymentAborted,
+            RolloutAction.Unrecognized or _ => throw new ArgumentOutOfRangeException(
+                nameof(action),
+                action,
+                "No such action."
+            ),
+        };
 }

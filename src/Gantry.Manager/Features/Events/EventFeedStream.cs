@@ -16,7 +16,8 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
         var events = new ServerSentEventWriter(http.Response);
 
         // For events, since may also be a time, which only applies to the list.
-        var after = http.LastEvent ?? (ClusterRevision.TryParse(http.GetQueryText("since"), out var since) ? since : null);
+        var after = http.LastEvent
+            ?? (ClusterRevision.TryParse(http.GetQueryText("since"), out var since) ? since : null);
         var isResumed = after is not null;
         var revision = after ?? store.Current.Revision;
         if (isResumed)
@@ -24,7 +25,12 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
 
         events.Begin();
         if (!isResumed)
-            await events.SendListAsync(revision, new ListResponse<EventItem>(await ReadAsync(store, query, ct), revision.ToString()), ApiJsonContext.Default.ListResponseEventItem, ct);
+            await events.SendListAsync(
+                revision,
+                new ListResponse<EventItem>(await ReadAsync(store, query, ct), revision.ToString()),
+                ApiJsonContext.Default.ListResponseEventItem,
+                ct
+            );
         await events.FlushAsync(ct);
         while (true)
         {
@@ -41,7 +47,11 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
     }
 
     /// <summary>The newest events that match the query, oldest first.</summary>
-    public static async Task<IReadOnlyList<EventItem>> ReadAsync(StateStore store, EventQuery query, CancellationToken ct)
+    public static async Task<IReadOnlyList<EventItem>> ReadAsync(
+        StateStore store,
+        EventQuery query,
+        CancellationToken ct
+    )
     {
         var stored = await store.ReadEventsAsync(query, ct);
         return [.. stored.Select(e => new EventItem(e.Revision.ToString(), e.Event))];
@@ -50,7 +60,10 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
     private async Task SendAsync(ServerSentEventWriter events, ChangeSet set, CancellationToken ct)
     {
         var at = set.Revision.ToString();
-        var changes = set.Events.Where(filter.Matches).Select(e => new WatchEvent<EventItem>("put", at, at, new EventItem(at, e))).ToList();
+        var changes = set
+            .Events.Where(filter.Matches)
+            .Select(e => new WatchEvent<EventItem>("put", at, at, new EventItem(at, e)))
+            .ToList();
         await events.SendChangesAsync(set.Revision, changes, ApiJsonContext.Default.WatchEventEventItem, ct);
     }
 }

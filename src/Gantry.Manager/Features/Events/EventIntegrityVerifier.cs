@@ -39,9 +39,13 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner s
     }
 
     /// <summary>Whether no event is missing between two seals, or before the oldest one.</summary>
-    private bool IsContiguous(EventSeal? last, EventSeal seal) => seal.LostUntil is null && (last is null
-        ? signer.IsStart(seal)
-        : seal.After == last.Until && (seal.Previous.AsSpan().SequenceEqual(last.Mac) || !signer.IsSound(last)));
+    private bool IsContiguous(EventSeal? last, EventSeal seal) =>
+        seal.LostUntil is null
+        && (
+            last is null
+                ? signer.IsStart(seal)
+                : seal.After == last.Until && (seal.Previous.AsSpan().SequenceEqual(last.Mac) || !signer.IsSound(last))
+        );
 
     private void Compare(EventSeal seal, IReadOnlyList<EventBatchRow> rows, EventLogTamperingCollector found)
     {

@@ -59,7 +59,8 @@ internal sealed class EventLogTamperingCollector(long epoch)
         _last = row;
     }
 
-    private bool ContinuesLastProblem(EventLogTamperingKind kind) => _closed < _problems.Count && _problems[^1].Kind == kind;
+    private bool ContinuesLastProblem(EventLogTamperingKind kind) =>
+        _closed < _problems.Count && _problems[^1].Kind == kind;
 
     private void Open(EventLogTampering problem)
     {
@@ -75,7 +76,12 @@ internal sealed class EventLogTamperingCollector(long epoch)
 
     /// <summary>The last event of a commit: one is enough to recognize the place.</summary>
     private EventItem? FindLastEvent(EventBatchRow? row) =>
-        row is null ? null : new EventItem(new ClusterRevision(epoch, row.Revision).ToString(), Read(row) ?? new ClusterEvent(row.At, "", "(unreadable)"));
+        row is null
+            ? null
+            : new EventItem(
+                new ClusterRevision(epoch, row.Revision).ToString(),
+                Read(row) ?? new ClusterEvent(row.At, "", "(unreadable)")
+            );
 
     private static ClusterEvent? Read(EventBatchRow row)
     {

@@ -21,7 +21,8 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
             "/v1/events/verification",
             "Checks whether somebody has tampered with the events in the database.",
             (_, ct) => verifier.RunAsync(ct),
-            ApiJsonContext.Default.EventIntegrityReport);
+            ApiJsonContext.Default.EventIntegrityReport
+        );
         routes.MapStream(
             "/v1/events",
             new RouteMetadata(AccessLevel.Read, "Returns events, oldest first.")
@@ -33,25 +34,47 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
                 Problems = [410, 503],
                 Query =
                 [
-                    ("since", "Only return events from this time on. With watch=true, this can also be a revision: then only later events are sent."),
+                    (
+                        "since",
+                        "Only return events from this time on. With watch=true, this can also be a revision: then only later events are sent."
+                    ),
                     ("until", "Only return events before this time."),
                     ("stack", "Only return events of this stack."),
                     ("service", "Only return events of this service: SERVICE or STACK_SERVICE."),
-                    ("type", "Only return events whose type starts with this text, for example stack. for all stack events. Separate several values with commas."),
-                    ("limit", $"Maximum number of events to return ({DefaultLimit} by default, at most {MaxBatchSize}). If more events match, only the newest are returned."),
+                    (
+                        "type",
+                        "Only return events whose type starts with this text, for example stack. for all stack events. Separate several values with commas."
+                    ),
+                    (
+                        "limit",
+                        $"Maximum number of events to return ({DefaultLimit} by default, at most {MaxBatchSize}). If more events match, only the newest are returned."
+                    ),
                     ("watch", "If true, streams new events as server-sent events."),
                 ],
             },
             async (http, ct) =>
             {
                 if (http.WantsEvents)
-                    await new EventFeedStream(api.Store, api.Time, ParseFilter(http)).RunAsync(http, ParseQuery(http, api.Store), ct);
+                    await new EventFeedStream(api.Store, api.Time, ParseFilter(http)).RunAsync(
+                        http,
+                        ParseQuery(http, api.Store),
+                        ct
+                    );
                 else
-                    await ApiRouteTable.WriteAsync(http, await ListAsync(api.Store, http, ct), ApiJsonContext.Default.ListResponseEventItem);
-            });
+                    await ApiRouteTable.WriteAsync(
+                        http,
+                        await ListAsync(api.Store, http, ct),
+                        ApiJsonContext.Default.ListResponseEventItem
+                    );
+            }
+        );
     }
 
-    private static async Task<ListResponse<EventItem>> ListAsync(StateStore store, HttpContext http, CancellationToken ct)
+    private static async Task<ListResponse<EventItem>> ListAsync(
+        StateStore store,
+        HttpContext http,
+        CancellationToken ct
+    )
     {
         var revision = store.Current.Revision;
         var items = await EventFeedStream.ReadAsync(store, ParseQuery(http, store), ct);
@@ -59,20 +82,32 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
     }
 
     private static EventQuery ParseQuery(HttpContext http, StateStore store) =>
-        new(ClusterRevision.None with { Epoch = store.Current.Revision.Epoch }, http.GetQueryNumber("limit", MaxBatchSize) ?? DefaultLimit)
+        new(
+            ClusterRevision.None with
+            {
+                Epoch = store.Current.Revision.Epoch,
+            },
+            http.GetQueryNumber("limit", MaxBatchSize) ?? DefaultLimit
+        )
         {
             // A revision is not a time: it is where a watch resumes.
-            Since = ClusterRevision.TryParse(http.GetQueryText("since"), out _) && http.WantsEvents ? null : http.GetQueryTime("since"),
+            Since =
+                ClusterRevision.TryParse(http.GetQueryText("since"), out _) && http.WantsEvents
+                    ? null
+                    : http.GetQueryTime("since"),
             Until = http.GetQueryTime("until"),
             Newest = true,
             Wanted = ParseFilter(http).Matches,
         };
 
-    private static EventFilter ParseFilter(HttpContext http) => new(
-        http.GetQueryText("stack"),
-        http.GetQueryText("service"),
-        http.GetQueryText("type")?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
-        http.Caller);
+    private static EventFilter ParseFilter(HttpContext http) =>
+        new(
+            http.GetQueryText("stack"),
+            http.GetQueryText("service"),
+            http.GetQueryText("type")
+                ?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries),
+            http.Caller
+        );
 }
 
 /// <summary>Selects the events that a client wants. Null selects all.</summary>
@@ -81,8 +116,12 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
 internal sealed record EventFilter(string? Stack, string? Service, IReadOnlyList<string>? Types, Caller Caller)
 {
     public bool Matches(ClusterEvent clusterEvent) =>
-        Caller.CanSee(clusterEvent.Stack) &&
-        (Stack is null || clusterEvent.Stack == Stack) &&
-        (Service is null || clusterEvent.Service == Service || $"{clusterEvent.Stack}_{clusterEvent.Service}" == Service) &&
-        (Types is null or [] || Types.Any(t => clusterEvent.Type.StartsWith(t, StringComparison.OrdinalIgnoreCase)));
+        Caller.CanSee(clusterEvent.Stack)
+        && (Stack is null || clusterEvent.Stack == Stack)
+        && (
+            Service is null
+            || clusterEvent.Service == Service
+            || $"{clusterEvent.Stack}_{clusterEvent.Service}" == Service
+        )
+        && (Types is null or [] || Types.Any(t => clusterEvent.Type.StartsWith(t, StringComparison.OrdinalIgnoreCase)));
 }

@@ -14,25 +14,38 @@ internal static class EventSealChain
 
     /// <summary>How many commits fit into the next seal.</summary>
     /// <param name="last">The newest seal.</param>
-    public static int GetNextCapacity(EventSeal? last, DateTimeOffset now, EventSealSigner signer) => last is not null && CanExtend(last, now, signer) ? EventSealSigner.GetRemainingCapacity(last) : EventSealSigner.MaxMarks;
+    public static int GetNextCapacity(EventSeal? last, DateTimeOffset now, EventSealSigner signer) =>
+        last is not null && CanExtend(last, now, signer)
+            ? EventSealSigner.GetRemainingCapacity(last)
+            : EventSealSigner.MaxMarks;
 
     /// <summary>Seals more events: in the newest seal, or in a new one after it.</summary>
     /// <param name="rows">What was stored after <paramref name="last"/>, at least one and as many as fit.</param>
     /// <param name="until">The revision number up to which these are all.</param>
-    public static EventSeal Seal(EventSeal? last, IReadOnlyList<EventBatchRow> rows, long until, DateTimeOffset now, EventSealSigner signer)
+    public static EventSeal Seal(
+        EventSeal? last,
+        IReadOnlyList<EventBatchRow> rows,
+        long until,
+        DateTimeOffset now,
+        EventSealSigner signer
+    )
     {
         var seal = last is not null && CanExtend(last, now, signer) ? last : CreateSeal(last, rows[0].At, signer);
-        return signer.Sign(seal with
-        {
-            Until = until,
-            Events = seal.Events + rows.Sum(r => r.Count),
-            Oldest = seal.Events == 0 ? rows[0].At : seal.Oldest,
-            Newest = rows.Max(r => r.At) is var newest && newest > seal.Newest ? newest : seal.Newest,
-            Marks = [.. seal.Marks, .. rows.SelectMany(row => signer.ComputeMark(seal, row))],
-        });
+        return signer.Sign(
+            seal with
+            {
+                Until = until,
+                Events = seal.Events + rows.Sum(r => r.Count),
+                Oldest = seal.Events == 0 ? rows[0].At : seal.Oldest,
+                Newest = rows.Max(r => r.At) is var newest && newest > seal.Newest ? newest : seal.Newest,
+                Marks = [.. seal.Marks, .. rows.SelectMany(row => signer.ComputeMark(seal, row))],
+            }
+        );
     }
 
-    /// <summary>Returns how many of the oldest seals expire: those beyond 100,000 newer events, and those older than 14 days.</summary>
+    /// <summary>
+    /// Returns how many of the oldest seals expire: those beyond 100,000 newer events, and those older than 14 days.
+    /// </summary>
     /// <param name="seals">All, oldest first.</param>
     public static int CountExpired(IReadOnlyList<EventSeal> seals, DateTimeOffset now, EventSealSigner signer)
     {
@@ -50,22 +63,43 @@ internal static class EventSealChain
         return 0;
     }
 
-    /// <summary>Returns the oldest seal that is left. If all expired, an empty one, into which the next events go.</summary>
+    /// <summary>
+    /// Returns the oldest seal that is left. If all expired, an empty one, into which the next events go.
+    /// </summary>
     /// <param name="expired">At least 1.</param>
-    public static EventSeal GetOldestRetained(IReadOnlyList<EventSeal> seals, int expired, EventSealSigner signer) => signer.AsStart(expired < seals.Count
-        ? seals[expired]
-        : signer.Sign(seals[^1] with { After = seals[^1].Until, Events = 0, Marks = [], Previous = seals[^1].Mac, LostUntil = null }));
+    public static EventSeal GetOldestRetained(IReadOnlyList<EventSeal> seals, int expired, EventSealSigner signer) =>
+        signer.AsStart(
+            expired < seals.Count
+                ? seals[expired]
+                : signer.Sign(
+                    seals[^1] with
+                    {
+                        After = seals[^1].Until,
+                        Events = 0,
+                        Marks = [],
+                        Previous = seals[^1].Mac,
+                        LostUntil = null,
+                    }
+                )
+        );
 
     // A tampered seal is left unchanged: a new MAC would make it look valid.
     private static bool CanExtend(EventSeal last, DateTimeOffset now, EventSealSigner signer) =>
-        !EventSealSigner.IsFull(last) && (last.Events == 0 || last.Oldest > now - MaxSpan) && FindTruncationTime(last, signer) is null && signer.IsSound(last);
+        !EventSealSigner.IsFull(last)
+        && (last.Events == 0 || last.Oldest > now - MaxSpan)
+        && FindTruncationTime(last, signer) is null
+        && signer.IsSound(last);
 
     private static EventSeal CreateSeal(EventSeal? last, DateTimeOffset timestamp, EventSealSigner signer)
     {
-        var seal = new EventSeal(last?.Until ?? 0, 0, 0, timestamp, timestamp, [], last?.Mac ?? [], []) { LostUntil = FindTruncationTime(last, signer) };
+        var seal = new EventSeal(last?.Until ?? 0, 0, 0, timestamp, timestamp, [], last?.Mac ?? [], [])
+        {
+            LostUntil = FindTruncationTime(last, signer),
+        };
         return last is null ? signer.AsStart(seal) : seal;
     }
 
     /// <summary>Null when the newest seal in the store is the newest one that was ever made.</summary>
-    private static DateTimeOffset? FindTruncationTime(EventSeal? last, EventSealSigner signer) => signer.Newest is { } newest && newest.Revision > (last?.Until ?? 0) ? newest.At : null;
+    private static DateTimeOffset? FindTruncationTime(EventSeal? last, EventSealSigner signer) =>
+        signer.Newest is { } newest && newest.Revision > (last?.Until ?? 0) ? newest.At : null;
 }

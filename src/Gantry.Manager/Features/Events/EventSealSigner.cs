@@ -15,7 +15,9 @@ namespace Gantry.Manager.Features.Events;
 /// <remarks>It is not the data key, because rotating that one would make all seals worthless.</remarks>
 internal sealed class EventSealSigner
 {
-    /// <summary>Commits for which a seal has room: 4 KiB of marks, which are written again with each addition.</summary>
+    /// <summary>
+    /// Commits for which a seal has room: 4 KiB of marks, which are written again with each addition.
+    /// </summary>
     public const int MaxMarks = 256;
 
     private const int MarkLength = 16;
@@ -55,10 +57,16 @@ internal sealed class EventSealSigner
             keys.Write(KeyFile, text);
         }
 
-        return new EventSealSigner(keys, Convert.FromHexString(text.Trim()), EventSealCheckpoint.Parse(keys.Read(SealedFile)));
+        return new EventSealSigner(
+            keys,
+            Convert.FromHexString(text.Trim()),
+            EventSealCheckpoint.Parse(keys.Read(SealedFile))
+        );
     }
 
-    /// <summary>Remembers how far events are sealed. Call it when the seal is in the store: the store is never behind.</summary>
+    /// <summary>
+    /// Remembers how far events are sealed. Call it when the seal is in the store: the store is never behind.
+    /// </summary>
     public void RecordLatest(EventSeal seal)
     {
         var newest = new EventSealCheckpoint(seal.Until, seal.Newest);
@@ -149,8 +157,12 @@ internal sealed record EventSealCheckpoint(long Revision, DateTimeOffset At)
         if (text is null)
             return null;
         var parts = text.Split(' ');
-        return new EventSealCheckpoint(long.Parse(parts[0], CultureInfo.InvariantCulture), DateTimeOffset.FromUnixTimeMilliseconds(long.Parse(parts[^1], CultureInfo.InvariantCulture)));
+        return new EventSealCheckpoint(
+            long.Parse(parts[0], CultureInfo.InvariantCulture),
+            DateTimeOffset.FromUnixTimeMilliseconds(long.Parse(parts[^1], CultureInfo.InvariantCulture))
+        );
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Revision} {At.ToUnixTimeMilliseconds()}");
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Revision} {At.ToUnixTimeMilliseconds()}");
 }

@@ -4,12 +4,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Events;
 
-/// <summary>Seals new events, and removes old ones together with their seals. Writes nothing when nothing happens.</summary>
-internal sealed class EventSealer(StateStore store, EventSealSigner signer, TimeProvider time, ILogger<EventSealer> log) : LeaderLoop(time, log)
+/// <summary>
+/// Seals new events, and removes old ones together with their seals. Writes nothing when nothing happens.
+/// </summary>
+internal sealed class EventSealer(StateStore store, EventSealSigner signer, TimeProvider time, ILogger<EventSealer> log)
+    : LeaderLoop(time, log)
 {
     /// <summary>
-    /// Events younger than this can be changed unnoticed by somebody who can write the store. Each seal is one more commit,
-    /// so it must not follow every event.
+    /// Events younger than this can be changed unnoticed by somebody who can write the store. Each seal is one more
+    /// commit, so it must not follow every event.
     /// </summary>
     private static readonly TimeSpan SealInterval = TimeSpan.FromSeconds(5);
 
@@ -22,7 +25,7 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
     {
         try
         {
-            for (long removed = 0; ;)
+            for (long removed = 0; ; )
             {
                 await Task.Delay(SealInterval, _time, leadership);
                 var seenRevision = store.Current.Revision;
@@ -41,9 +44,7 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
 
     private async Task SealAsync(CancellationToken ct)
     {
-        while (await SealNextAsync(ct))
-        {
-        }
+        while (await SealNextAsync(ct)) { }
     }
 
     /// <returns>False when all events are sealed.</returns>
@@ -57,7 +58,13 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
         if (rows.Count == 0)
             return false;
 
-        var seal = EventSealChain.Seal(last, rows, rows.Count < capacity ? state.Revision.Number : rows[^1].Revision, now, signer);
+        var seal = EventSealChain.Seal(
+            last,
+            rows,
+            rows.Count < capacity ? state.Revision.Number : rows[^1].Revision,
+            now,
+            signer
+        );
         var isPut = await store.UpdateAsync(
             tx =>
             {
@@ -67,7 +74,8 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
                     tx.Put(seal);
                 return follows;
             },
-            ct);
+            ct
+        );
         try
         {
             if (isPut)
@@ -75,7 +83,11 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
         }
         catch (IOException ex)
         {
-            throw new StoreUnavailableException(StoreFailureReason.Io, $"Cannot write to the directory of the encryption keys: {ex.Message}", ex);
+            throw new StoreUnavailableException(
+                StoreFailureReason.Io,
+                $"Cannot write to the directory of the encryption keys: {ex.Message}",
+                ex
+            );
         }
 
         return true;
@@ -99,7 +111,8 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
 
                 return tx.State.EventSeals.FirstOrDefault()?.After ?? 0;
             },
-            ct);
+            ct
+        );
         if (start > removed)
             await store.RemoveEventsAsync(start, ct);
         return start;

@@ -6,5 +6,6 @@ namespace Gantry.Manager.Features.Events;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class EventsFeature
 {
-    public static IServiceCollection AddEvents(this IServiceCollection services) => services.AddSingleton<IApiRoutes, EventRoutes>();
+    public static IServiceCollection AddEvents(this IServiceCollection services) =>
+        services.AddSingleton<IApiRoutes, EventRoutes>();
 }

@@ -12,7 +12,12 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Features.Images;
 
 /// <summary>Asks registries, through a worker, which digests image tags currently point to.</summary>
-internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher cipher, WorkerStreamOpener streams, TimeProvider time)
+internal sealed class ImageDigestLookup(
+    StateStore store,
+    DataKeyCipher cipher,
+    WorkerStreamOpener streams,
+    TimeProvider time
+)
 {
     /// <summary>
     /// Maximum concurrent look-ups. Each takes one or two requests to a registry; more at once could look like an
@@ -27,7 +32,11 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher cipher, 
 
     /// <param name="images">Names as written in files.</param>
     /// <param name="logins">Logins sent with the request; for other hosts those stored in the cluster are used.</param>
-    public async Task<ResolvedImages> FindAsync(IEnumerable<string> images, IReadOnlyList<RegistryLogin> logins, CancellationToken ct)
+    public async Task<ResolvedImages> FindAsync(
+        IEnumerable<string> images,
+        IReadOnlyList<RegistryLogin> logins,
+        CancellationToken ct
+    )
     {
         var requested = images.Distinct().Order(StringComparer.Ordinal).ToList();
         if (requested.Count == 0)
@@ -45,7 +54,9 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher cipher, 
             if (answer.Digest is { } digest)
                 digests[image] = digest;
             else
-                warnings.Add($"Could not resolve image {image} to a digest in its registry. Running tasks keep their image, and new tasks pull it by its tag. {answer.Problem}");
+                warnings.Add(
+                    $"Could not resolve image {image} to a digest in its registry. Running tasks keep their image, and new tasks pull it by its tag. {answer.Problem}"
+                );
         }
 
         return new ResolvedImages(digests, warnings);
@@ -72,18 +83,32 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher cipher, 
     }
 
     /// <param name="logins">See <see cref="FindAsync"/>.</param>
-    public async Task<ResolvedImage> ResolveAsync(string image, IReadOnlyList<RegistryLogin> logins, CancellationToken ct)
+    public async Task<ResolvedImage> ResolveAsync(
+        string image,
+        IReadOnlyList<RegistryLogin> logins,
+        CancellationToken ct
+    )
     {
         if (await WorkerStreamOpener.WaitForReachableNodeAsync(store, time, ct) is not { } node)
-            return new ResolvedImage(Digest: null, "No node is ready to query the registry. Run 'gantry node ls' to see why.");
+            return new ResolvedImage(
+                Digest: null,
+                "No node is ready to query the registry. Run 'gantry node ls' to see why."
+            );
 
         var host = ImageReferenceParser.GetRegistryHost(image);
-        var login = logins.FirstOrDefault(l => l.Host == host) ?? EncryptedRegistryLoginReader.Find(store.Current, host, cipher);
+        var login = logins.FirstOrDefault(l => l.Host == host)
+            ?? EncryptedRegistryLoginReader.Find(store.Current, host, cipher);
         try
         {
             var response = await streams.ReadAsync(
-                node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ResolveImage) { Image = image, Login = login }, MaxResponseBytes, ct);
-            return response.Length > 0 ? JsonWithoutDefaults.Read<ResolvedImage>(response.Span) : CreateNoResponseResult(node);
+                node.Id,
+                id => new WorkerStreamRequest(id, WorkerStreamType.ResolveImage) { Image = image, Login = login },
+                MaxResponseBytes,
+                ct
+            );
+            return response.Length > 0
+                ? JsonWithoutDefaults.Read<ResolvedImage>(response.Span)
+                : CreateNoResponseResult(node);
         }
         catch (Exception ex) when (ex is WorkerConnectionException or IOException or JsonException)
         {
@@ -93,11 +118,16 @@ internal sealed class ImageDigestLookup(StateStore store, DataKeyCipher cipher, 
 
     // An older worker closes streams of a kind that it does not know.
     private static ResolvedImage CreateNoResponseResult(Node node) =>
-        new(Digest: null, $"Node {node.Name} did not respond. If it runs an older version of Gantry than this server, upgrade it.");
+        new(
+            Digest: null,
+            $"Node {node.Name} did not respond. If it runs an older version of Gantry than this server, upgrade it."
+        );
 }
 
 /// <summary>What registries reported about images.</summary>
-/// <param name="Digests">Digests by image name as written in the files. Images that could not be resolved are missing.</param>
+/// <param name="Digests">
+/// Digests by image name as written in the files. Images that could not be resolved are missing.
+/// </param>
 /// <param name="Warnings">Which images could not be resolved and why, one sentence per image.</param>
 internal sealed record ResolvedImages(IReadOnlyDictionary<string, string> Digests, IReadOnlyList<string> Warnings)
 {

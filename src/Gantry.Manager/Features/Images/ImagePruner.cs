@@ -18,10 +18,12 @@ internal sealed class ImagePruner(ControlApiDependencies api)
             api,
             id => new WorkerStreamRequest(id, WorkerStreamType.PruneImages) { IsDryRun = isDryRun },
             MaxResponseBytes,
-            isDryRun ? ct : CancellationToken.None);
+            isDryRun ? ct : CancellationToken.None
+        );
         foreach (var (node, images) in results.All.Where(r => !isDryRun && r.Answer.Count > 0))
         {
-            var message = $"{actor} removed unused images from node {node.Name}: {string.Join(", ", images.Select(i => i.Name))}.";
+            var message =
+                $"{actor} removed unused images from node {node.Name}: {string.Join(", ", images.Select(i => i.Name))}.";
             var pruned = new ClusterEvent(api.Time.GetUtcNow(), EventType.ImagePruned, message)
             {
                 NodeId = node.Id,
@@ -31,6 +33,9 @@ internal sealed class ImagePruner(ControlApiDependencies api)
             await api.Store.UpdateAsync(tx => tx.AddEvent(pruned), CancellationToken.None);
         }
 
-        return new ImagePruneResponse([.. results.All.SelectMany(r => r.Answer.Select(i => i with { Node = r.Node.Name }))], results.Missing);
+        return new ImagePruneResponse(
+            [.. results.All.SelectMany(r => r.Answer.Select(i => i with { Node = r.Node.Name }))],
+            results.Missing
+        );
     }
 }

@@ -12,11 +12,16 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/images", "Returns all images that services use or that are on a node.", _ => ImageLists.Create());
+        routes.List("/v1/images", "Returns all images that services use or that are on a node.", _ =>
+            ImageLists.Create()
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/images/prune",
-            new RouteMetadata(AccessLevel.Operate, "Removes the images that Gantry put on the nodes and that no container or stored revision uses.")
+            new RouteMetadata(
+                AccessLevel.Operate,
+                "Removes the images that Gantry put on the nodes and that no container or stored revision uses."
+            )
             {
                 Response = typeof(ImagePruneResponse),
             },
@@ -24,10 +29,15 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
             {
                 request.RejectPrecondition("An image");
                 var pruned = await new ImagePruner(api).PruneAsync(request.Actor, request.IsDryRun, request.Aborted);
-                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(pruned, ApiJsonContext.Default.ImagePruneResponse));
-            });
+                return new ApiResponse(
+                    200,
+                    JsonSerializer.SerializeToUtf8Bytes(pruned, ApiJsonContext.Default.ImagePruneResponse)
+                );
+            }
+        );
 
-        // A node asks the registry, which can be any address that it reaches: this is for those who may let nodes pull from it.
+        // A node asks the registry, which can be any address that it reaches: this is for those who may let nodes pull
+        // from it.
         routes.Read(
             AccessLevel.Write,
             StackScopedRoleAccess.Any,
@@ -35,16 +45,25 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
             "Returns the digest that an image's tag points to in its registry, or why it is unknown.",
             async (http, ct) =>
             {
-                var image = http.GetQueryText("name") ?? throw ApiProblemFactory.CreateInvalidRequest("name is missing.");
-                ApiProblemFactory.ThrowIf(http.Caller.CheckHostAccess(StackHostPrivilegeDetector.InspectImage(api.Store.Current, $"image {image}", image)));
+                var image = http.GetQueryText("name")
+                    ?? throw ApiProblemFactory.CreateInvalidRequest("name is missing.");
+                ApiProblemFactory.ThrowIf(
+                    http.Caller.CheckHostAccess(
+                        StackHostPrivilegeDetector.InspectImage(api.Store.Current, $"image {image}", image)
+                    )
+                );
                 var found = await digests.ResolveAsync(image, [], ct);
                 return new ImageTagResolution(found.Digest, found.Problem);
             },
             ApiJsonContext.Default.ImageTagResolution,
-            ("name", "Image name and tag, for example ghcr.io/org/app:1.2."));
+            ("name", "Image name and tag, for example ghcr.io/org/app:1.2.")
+        );
         routes.MapStream(
             "/v1/images/upload",
-            new RouteMetadata(AccessLevel.Write, $"Stores an image on a node. Send the image over a WebSocket with sub-protocol {ImageOffer.Protocol}.")
+            new RouteMetadata(
+                AccessLevel.Write,
+                $"Stores an image on a node. Send the image over a WebSocket with sub-protocol {ImageOffer.Protocol}."
+            )
             {
                 ForStacks = StackScopedRoleAccess.Any,
                 ContentType = "application/octet-stream",
@@ -52,12 +71,16 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
                 Query =
                 [
                     ("id", "ID of the image. If a node already has this image, that node is preferred."),
-                    ("name", "Name and tag that the image gets on the node. Without the role operator or the allow rule image.name it gets none, and the result has a warning."),
+                    (
+                        "name",
+                        "Name and tag that the image gets on the node. Without the role operator or the allow rule image.name it gets none, and the result has a warning."
+                    ),
                     ("node", "Node that receives the image (default: the one with the most free disk space)."),
                 ],
             },
             new ImageUploadRelay(api).RunAsync,
             HttpMethods.Get,
-            HttpMethods.Connect);
+            HttpMethods.Connect
+        );
     }
 }

@@ -15,42 +15,69 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
 
     public async Task RunAsync(HttpContext http, CancellationToken ct)
     {
-        if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(ImageOffer.Protocol))
-            throw ApiProblemFactory.CreateInvalidRequest($"Images are sent over a WebSocket with sub-protocol {ImageOffer.Protocol}: use 'gantry image push'.");
+        if (
+            !http.WebSockets.IsWebSocketRequest
+            || !http.WebSockets.WebSocketRequestedProtocols.Contains(ImageOffer.Protocol)
+        )
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"Images are sent over a WebSocket with sub-protocol {ImageOffer.Protocol}: use 'gantry image push'."
+            );
         var requested = http.GetQueryText("name");
         var unnamed = requested is null ? null : http.Caller.CheckImageName(requested);
         var name = unnamed is null ? requested : null;
-        var node = http.GetQueryText("node") is { } wanted ? api.Store.Current.ResolveNode(wanted) : Choose(api.Store.Current, http.GetQueryText("id"));
-        await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveImage) { Image = name }, ct);
+        var node = http.GetQueryText("node") is { } wanted
+            ? api.Store.Current.ResolveNode(wanted)
+            : Choose(api.Store.Current, http.GetQueryText("id"));
+        await using var worker = await api.Streams.OpenAsync(
+            node.Id,
+            id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveImage) { Image = name },
+            ct
+        );
         using var socket = await http.WebSockets.AcceptWebSocketAsync(ImageOffer.Protocol);
         await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
-        await ClientUploadRelay.RelayAsync(client, worker, async clientLeft =>
-        {
-            await client.WriteMessageAsync(await worker.ReadMessageAsync<ImageOfferResponse>(clientLeft), ct);
-            var result = await worker.ReadMessageAsync<ImageTransferResult>(clientLeft);
-            if (result.Problem is null)
-                await WaitUntilListedAsync(node.Id, name ?? result.Id, result.Id, ct);
-            await client.WriteMessageAsync(result with { Node = node.Name, Warning = unnamed }, ct);
-        }, api.Time, ct);
+        await ClientUploadRelay.RelayAsync(
+            client,
+            worker,
+            async clientLeft =>
+            {
+                await client.WriteMessageAsync(await worker.ReadMessageAsync<ImageOfferResponse>(clientLeft), ct);
+                var result = await worker.ReadMessageAsync<ImageTransferResult>(clientLeft);
+                if (result.Problem is null)
+                    await WaitUntilListedAsync(node.Id, name ?? result.Id, result.Id, ct);
+                await client.WriteMessageAsync(result with { Node = node.Name, Warning = unnamed }, ct);
+            },
+            api.Time,
+            ct
+        );
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
 
     /// <returns>A node that has the image already, or else the one with the most free disk space.</returns>
     private static Node Choose(Snapshot state, string? id) =>
-        state.Nodes
-            .Where(n => n.State == NodeState.Ready)
+        state
+            .Nodes.Where(n => n.State == NodeState.Ready)
             .OrderByDescending(n => id is not null && state.FindImageInventory(n.Id)?.Find(id) is not null)
             .ThenBy(n => n.IsDiskFull || n.Availability != NodeAvailability.Active)
             .ThenByDescending(n => n.Facts.DiskBytes - n.Usage.DiskUsedBytes)
             .FirstOrDefault()
-        ?? throw ApiProblemFactory.CreateRefused("No node is ready to receive the image. Run 'gantry node ls' to see why.");
+        ?? throw ApiProblemFactory.CreateRefused(
+            "No node is ready to receive the image. Run 'gantry node ls' to see why."
+        );
 
     // Other nodes find it only then, and a deploy may follow at once.
     private async Task WaitUntilListedAsync(NodeId node, string image, string id, CancellationToken ct)
     {
         using var timeoutCts = new CancellationTokenSource(ListingTimeout, api.Time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
-        while (api.Store.Current is var state && state.FindImageInventory(node)?.Find(image)?.Id != id && !timeoutCts.IsCancellationRequested)
-            await api.Store.WaitForChangeAsync(state.Revision, linkedCts.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        while (
+            api.Store.Current is var state
+            && state.FindImageInventory(node)?.Find(image)?.Id != id
+            && !timeoutCts.IsCancellationRequested
+        )
+            await api
+                .Store.WaitForChangeAsync(state.Revision, linkedCts.Token)
+                .ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                );
     }
 }

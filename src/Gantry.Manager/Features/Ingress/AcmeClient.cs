@@ -27,8 +27,11 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     private string? _account;
     private string? _nonce;
 
-    /// <summary>What a host must answer to a challenge with this token: it proves that the account controls the host.</summary>
-    public string GetKeyAuthorization(string token) => $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(GetPublicJwk().ToJsonString())))}";
+    /// <summary>
+    /// What a host must answer to a challenge with this token: it proves that the account controls the host.
+    /// </summary>
+    public string GetKeyAuthorization(string token) =>
+        $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(GetPublicJwk().ToJsonString())))}";
 
     /// <summary>Obtains a certificate for one host.</summary>
     /// <param name="way"><see cref="HttpChallenge"/> or <see cref="TlsAlpnChallenge"/>.</param>
@@ -37,14 +40,33 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     /// <returns>The certificate and its intermediates, PEM.</returns>
     /// <exception cref="AcmeException">The server refused.</exception>
     /// <exception cref="HttpRequestException">The server cannot be reached.</exception>
-    public async Task<string> ObtainAsync(string host, string? email, string way, Func<string, Task> publishChallenge, byte[] request, CancellationToken ct)
+    public async Task<string> ObtainAsync(
+        string host,
+        string? email,
+        string way,
+        Func<string, Task> publishChallenge,
+        byte[] request,
+        CancellationToken ct
+    )
     {
         await OpenAccountAsync(email, ct);
-        var (order, address) = await PostAsync(await GetEndpointAsync("newOrder", ct), new JsonObject { ["identifiers"] = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host }) }, ct);
+        var (order, address) = await PostAsync(
+            await GetEndpointAsync("newOrder", ct),
+            new JsonObject { ["identifiers"] = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host }) },
+            ct
+        );
         foreach (var authorization in GetStrings(order["authorizations"]))
             await AuthorizeAsync(authorization, way, publishChallenge, ct);
-        await PostAsync(GetRequiredString(order, "finalize"), new JsonObject { ["csr"] = Base64Url.EncodeToString(request) }, ct);
-        var issued = await WaitForStatusAsync(address ?? throw new AcmeException("The ACME server returned no URL for the order."), "valid", ct);
+        await PostAsync(
+            GetRequiredString(order, "finalize"),
+            new JsonObject { ["csr"] = Base64Url.EncodeToString(request) },
+            ct
+        );
+        var issued = await WaitForStatusAsync(
+            address ?? throw new AcmeException("The ACME server returned no URL for the order."),
+            "valid",
+            ct
+        );
         return await DownloadAsync(GetRequiredString(issued, "certificate"), ct);
     }
 
@@ -53,23 +75,40 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         if (_account is not null)
             return;
         JsonArray contact = email is null ? [] : [(JsonNode)$"mailto:{email}"];
-        (_, _account) = await PostAsync(await GetEndpointAsync("newAccount", ct), new JsonObject { ["termsOfServiceAgreed"] = true, ["contact"] = contact }, ct);
+        (_, _account) = await PostAsync(
+            await GetEndpointAsync("newAccount", ct),
+            new JsonObject { ["termsOfServiceAgreed"] = true, ["contact"] = contact },
+            ct
+        );
     }
 
-    private async Task AuthorizeAsync(string address, string way, Func<string, Task> publishChallenge, CancellationToken ct)
+    private async Task AuthorizeAsync(
+        string address,
+        string way,
+        Func<string, Task> publishChallenge,
+        CancellationToken ct
+    )
     {
         var (authorization, _) = await PostAsync(address, null, ct);
         if (GetRequiredString(authorization, "status") == "valid")
             return;
         var challenge = authorization["challenges"]?.AsArray().FirstOrDefault(c => c?["type"]?.ToString() == way)
-            ?? throw new AcmeException($"The ACME server does not offer the challenge {way} for this host.") { IsUnproven = true };
+            ?? throw new AcmeException($"The ACME server does not offer the challenge {way} for this host.")
+            {
+                IsUnproven = true,
+            };
         await publishChallenge(GetRequiredString(challenge, "token"));
         await PostAsync(GetRequiredString(challenge, "url"), [], ct);
         await WaitForStatusAsync(address, "valid", ct, isProof: true);
     }
 
     /// <summary>Waits until an order or authorization has a state.</summary>
-    private async Task<JsonNode> WaitForStatusAsync(string address, string expected, CancellationToken ct, bool isProof = false)
+    private async Task<JsonNode> WaitForStatusAsync(
+        string address,
+        string expected,
+        CancellationToken ct,
+        bool isProof = false
+    )
     {
         var since = time.GetTimestamp();
         while (true)
@@ -78,8 +117,16 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
             var status = GetRequiredString(found, "status");
             if (status == expected)
                 return found;
-            if (status is "invalid" or "deactivated" or "expired" or "revoked" || time.GetElapsedTime(since) > PollTimeout)
-                throw new AcmeException(FindErrorDetail(found) ?? $"The ACME server did not complete the request: the status is {status}.") { IsUnproven = isProof };
+            if (
+                status is "invalid" or "deactivated" or "expired" or "revoked"
+                || time.GetElapsedTime(since) > PollTimeout
+            )
+                throw new AcmeException(
+                    FindErrorDetail(found) ?? $"The ACME server did not complete the request: the status is {status}."
+                )
+                {
+                    IsUnproven = isProof,
+                };
             await Task.Delay(PollInterval, time, ct);
         }
     }
@@ -90,7 +137,11 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         return await response.Content.ReadAsStringAsync(ct);
     }
 
-    private async Task<(JsonNode Body, string? Location)> PostAsync(string address, JsonObject? payload, CancellationToken ct)
+    private async Task<(JsonNode Body, string? Location)> PostAsync(
+        string address,
+        JsonObject? payload,
+        CancellationToken ct
+    )
     {
         using var response = await SendAsync(address, payload, ct);
         var text = await response.Content.ReadAsStringAsync(ct);
@@ -104,7 +155,10 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         {
             var nonce = _nonce ?? await FetchNonceAsync(ct);
             _nonce = null;
-            using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = new StringContent(Sign(address, payload, nonce)) };
+            using var request = new HttpRequestMessage(HttpMethod.Post, address)
+            {
+                Content = new StringContent(Sign(address, payload, nonce)),
+            };
             request.Content.Headers.ContentType = new("application/jose+json");
             var response = await http.SendAsync(request, ct);
             _nonce = ReadNonce(response);
@@ -125,7 +179,9 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     private AcmeException ToException(HttpResponseMessage response, JsonNode problem)
     {
         var wait = response.Headers.RetryAfter is { } after ? after.Delta ?? after.Date - time.GetUtcNow() : null;
-        return new AcmeException(problem["detail"]?.ToString() ?? $"The ACME server responded with status {(int)response.StatusCode}.")
+        return new AcmeException(
+            problem["detail"]?.ToString() ?? $"The ACME server responded with status {(int)response.StatusCode}."
+        )
         {
             RetryAfter = wait ?? (response.StatusCode == HttpStatusCode.TooManyRequests ? TimeSpan.FromHours(1) : null),
         };
@@ -140,32 +196,50 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
 
     private async Task<string> GetEndpointAsync(string name, CancellationToken ct)
     {
-        _addresses ??= ParseJson(await http.GetStringAsync(directory, ct)) ?? throw new AcmeException($"{directory} is not the directory URL of an ACME server.");
+        _addresses ??= ParseJson(await http.GetStringAsync(directory, ct))
+            ?? throw new AcmeException($"{directory} is not the directory URL of an ACME server.");
         return GetRequiredString(_addresses, name);
     }
 
     private string Sign(string address, JsonObject? payload, string nonce)
     {
-        var header = new JsonObject { ["alg"] = "ES256", ["nonce"] = nonce, ["url"] = address };
+        var header = new JsonObject
+        {
+            ["alg"] = "ES256",
+            ["nonce"] = nonce,
+            ["url"] = address,
+        };
         if (_account is null)
             header["jwk"] = GetPublicJwk();
         else
             header["kid"] = _account;
         var (head, body) = (Encode(header.ToJsonString()), payload is null ? "" : Encode(payload.ToJsonString()));
         var signature = key.SignData(Encoding.ASCII.GetBytes($"{head}.{body}"), HashAlgorithmName.SHA256);
-        return new JsonObject { ["protected"] = head, ["payload"] = body, ["signature"] = Base64Url.EncodeToString(signature) }.ToJsonString();
+        return new JsonObject
+        {
+            ["protected"] = head,
+            ["payload"] = body,
+            ["signature"] = Base64Url.EncodeToString(signature),
+        }.ToJsonString();
     }
 
     // In the order in which the key's hash is defined (RFC 7638).
     private JsonObject GetPublicJwk()
     {
         var point = key.ExportParameters(false).Q;
-        return new JsonObject { ["crv"] = "P-256", ["kty"] = "EC", ["x"] = Base64Url.EncodeToString(point.X), ["y"] = Base64Url.EncodeToString(point.Y) };
+        return new JsonObject
+        {
+            ["crv"] = "P-256",
+            ["kty"] = "EC",
+            ["x"] = Base64Url.EncodeToString(point.X),
+            ["y"] = Base64Url.EncodeToString(point.Y),
+        };
     }
 
     private static string Encode(string text) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(text));
 
-    private static string? ReadNonce(HttpResponseMessage response) => response.Headers.TryGetValues("Replay-Nonce", out var values) ? values.FirstOrDefault() : null;
+    private static string? ReadNonce(HttpResponseMessage response) =>
+        response.Headers.TryGetValues("Replay-Nonce", out var values) ? values.FirstOrDefault() : null;
 
     private static JsonNode? ParseJson(string text)
     {
@@ -179,10 +253,15 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         }
     }
 
-    private static string GetRequiredString(JsonNode node, string name) => node[name]?.ToString() ?? throw new AcmeException($"The ACME server's response has no {name}.");
+    private static string GetRequiredString(JsonNode node, string name) =>
+        node[name]?.ToString() ?? throw new AcmeException($"The ACME server's response has no {name}.");
 
-    private static IEnumerable<string> GetStrings(JsonNode? node) => (node as JsonArray ?? []).Select(t => t?.ToString()).OfType<string>();
+    private static IEnumerable<string> GetStrings(JsonNode? node) =>
+        (node as JsonArray ?? []).Select(t => t?.ToString()).OfType<string>();
 
     private static string? FindErrorDetail(JsonNode node) =>
-        node["error"]?["detail"]?.ToString() ?? (node["challenges"] as JsonArray ?? []).Select(c => c?["error"]?["detail"]?.ToString()).FirstOrDefault(d => d is not null);
+        node["error"]?["detail"]?.ToString()
+        ?? (node["challenges"] as JsonArray ?? [])
+            .Select(c => c?["error"]?["detail"]?.ToString())
+            .FirstOrDefault(d => d is not null);
 }

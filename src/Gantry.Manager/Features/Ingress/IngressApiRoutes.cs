@@ -12,75 +12,164 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Ingress;
 
 /// <summary>The API routes for the ingress and its certificates.</summary>
-internal sealed class IngressApiRoutes(ControlApiDependencies api, StoreCertificateOperation storeCertificate, RemoveCertificateOperation removeCertificate, PauseServiceIngressOperation pauseIngress) : IApiRoutes
+internal sealed class IngressApiRoutes(
+    ControlApiDependencies api,
+    StoreCertificateOperation storeCertificate,
+    RemoveCertificateOperation removeCertificate,
+    PauseServiceIngressOperation pauseIngress
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/ingress-routes", "Returns the hosts and paths of the ingress, with the services that receive their requests.", _ => CreateRouteList());
+        routes.List(
+            "/v1/ingress-routes",
+            "Returns the hosts and paths of the ingress, with the services that receive their requests.",
+            _ => CreateRouteList()
+        );
         routes.List("/v1/certificates", "Returns the TLS certificates of the ingress.", _ => CreateCertificateList());
-        routes.MapItem("/v1/certificates/{name}", "Returns a certificate, without its private key.", Read, ApiJsonContext.Default.IngressCertificateItem);
+        routes.MapItem(
+            "/v1/certificates/{name}",
+            "Returns a certificate, without its private key.",
+            Read,
+            ApiJsonContext.Default.IngressCertificateItem
+        );
         routes.MapMutation(
             HttpMethods.Put,
             "/v1/certificates/{name}",
-            new RouteMetadata(AccessLevel.Admin, "Stores a TLS certificate with its private key, or replaces a stored one. With If-Match: *, it must exist.") { Headers = ApiRouteTable.CreationHeaders, Request = typeof(PutCertificateRequest), Response = typeof(IngressCertificateItem) },
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Stores a TLS certificate with its private key, or replaces a stored one. With If-Match: *, it must exist."
+            )
+            {
+                Headers = ApiRouteTable.CreationHeaders,
+                Request = typeof(PutCertificateRequest),
+                Response = typeof(IngressCertificateItem),
+            },
             async request =>
             {
                 request.RejectPrecondition("A certificate");
-                return ToResponse(await storeCertificate.RunAsync(request.Http.GetRouteText("name"), request.Read<PutCertificateRequest>(), request.ExistenceCondition, request.Actor, request.IsDryRun, request.Aborted));
-            });
+                return ToResponse(
+                    await storeCertificate.RunAsync(
+                        request.Http.GetRouteText("name"),
+                        request.Read<PutCertificateRequest>(),
+                        request.ExistenceCondition,
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
+                    )
+                );
+            }
+        );
         routes.MapMutation(
             HttpMethods.Delete,
             "/v1/certificates/{name}",
-            new RouteMetadata(AccessLevel.Admin, "Removes a certificate. Fails if a route uses it.") { Response = typeof(IngressCertificateItem) },
+            new RouteMetadata(AccessLevel.Admin, "Removes a certificate. Fails if a route uses it.")
+            {
+                Response = typeof(IngressCertificateItem),
+            },
             async request =>
             {
                 request.RejectPrecondition("A certificate");
-                return ToResponse(await removeCertificate.RunAsync(request.Http.GetRouteText("name"), request.Actor, request.IsDryRun, request.Aborted));
-            });
+                return ToResponse(
+                    await removeCertificate.RunAsync(
+                        request.Http.GetRouteText("name"),
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
+                    )
+                );
+            }
+        );
         foreach (var isPaused in (bool[])[true, false])
         {
             routes.MapMutation(
                 HttpMethods.Post,
                 $"/v1/services/{{service}}/ingress/{(isPaused ? "pause" : "resume")}",
-                new RouteMetadata(AccessLevel.Write, isPaused ? "Pauses the ingress of a service. Requests wait up to 30 s for it to resume, then get a 503 response." : "Resumes the ingress of a paused service.") { Response = typeof(ServiceItem) },
+                new RouteMetadata(
+                    AccessLevel.Write,
+                    isPaused
+                        ? "Pauses the ingress of a service. Requests wait up to 30 s for it to resume, then get a 503 response."
+                        : "Resumes the ingress of a paused service."
+                )
+                {
+                    Response = typeof(ServiceItem),
+                },
                 async request =>
                 {
                     var id = api.Store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
-                    var service = ChangeResponseMapper.GetResultOrThrow(await pauseIngress.RunAsync(id, isPaused, request.ServiceCondition, request.Actor, request.IsDryRun, request.Aborted));
-                    return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(ServiceItemMapper.ToItem(api.Store.Current, service), ApiJsonContext.Default.ServiceItem));
-                });
+                    var service = ChangeResponseMapper.GetResultOrThrow(
+                        await pauseIngress.RunAsync(
+                            id,
+                            isPaused,
+                            request.ServiceCondition,
+                            request.Actor,
+                            request.IsDryRun,
+                            request.Aborted
+                        )
+                    );
+                    return new ApiResponse(
+                        200,
+                        JsonSerializer.SerializeToUtf8Bytes(
+                            ServiceItemMapper.ToItem(api.Store.Current, service),
+                            ApiJsonContext.Default.ServiceItem
+                        )
+                    );
+                }
+            );
         }
     }
 
     private static (IngressCertificateItem, string?) Read(HttpContext http, Snapshot state) =>
-        (CreateCertificateList().Find(state, http.GetRouteText("name")) ?? throw ApiProblemFactory.CreateNotFound($"Certificate '{http.GetRouteText("name")}' not found. List certificates with 'gantry certificate ls'."), null);
+        (
+            CreateCertificateList().Find(state, http.GetRouteText("name"))
+                ?? throw ApiProblemFactory.CreateNotFound(
+                    $"Certificate '{http.GetRouteText("name")}' not found. List certificates with 'gantry certificate ls'."
+                ),
+            null
+        );
 
     private static ApiResponse ToResponse(ObjectChangeOutcome<StoredIngressCertificate> outcome) =>
-        new(200, JsonSerializer.SerializeToUtf8Bytes(IngressItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome)), ApiJsonContext.Default.IngressCertificateItem));
+        new(
+            200,
+            JsonSerializer.SerializeToUtf8Bytes(
+                IngressItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome)),
+                ApiJsonContext.Default.IngressCertificateItem
+            )
+        );
 
-    private static WatchableList<IngressCertificateItem> CreateCertificateList() => new(
-        IngressItemMapper.ListCertificates,
-        item => item.Name,
-        (state, name) => IngressItemMapper.ListCertificates(state).FirstOrDefault(c => c.Name == name),
-        (_, change) => change is ObjectChange.Of<StoredIngressCertificate> { Latest: var certificate } ? [certificate.Name] : [],
-        ApiJsonContext.Default.ListResponseIngressCertificateItem,
-        ApiJsonContext.Default.WatchEventIngressCertificateItem);
+    private static WatchableList<IngressCertificateItem> CreateCertificateList() =>
+        new(
+            IngressItemMapper.ListCertificates,
+            item => item.Name,
+            (state, name) => IngressItemMapper.ListCertificates(state).FirstOrDefault(c => c.Name == name),
+            (_, change) =>
+                change is ObjectChange.Of<StoredIngressCertificate> { Latest: var certificate }
+                    ? [certificate.Name]
+                    : [],
+            ApiJsonContext.Default.ListResponseIngressCertificateItem,
+            ApiJsonContext.Default.WatchEventIngressCertificateItem
+        );
 
-    private static WatchableList<IngressRouteItem> CreateRouteList() => new(
-        IngressItemMapper.ListRoutes,
-        item => item.Route,
-        (state, route) => IngressItemMapper.ListRoutes(state).FirstOrDefault(r => r.Route == route),
-        (state, change) => change switch
+    private static WatchableList<IngressRouteItem> CreateRouteList() =>
+        new(
+            IngressItemMapper.ListRoutes,
+            item => item.Route,
+            (state, route) => IngressItemMapper.ListRoutes(state).FirstOrDefault(r => r.Route == route),
+            (state, change) =>
+                change switch
+                {
+                    ObjectChange.Of<Service> { Old: var old, New: var service } => GetClaims(old)
+                        .Union(GetClaims(service)),
+                    ObjectChange.Of<ServiceTask> { Latest: var task } => GetClaims(state.Find(task.ServiceId)),
+                    _ => [],
+                },
+            ApiJsonContext.Default.ListResponseIngressRouteItem,
+            ApiJsonContext.Default.WatchEventIngressRouteItem
+        )
         {
-            ObjectChange.Of<Service> { Old: var old, New: var service } => GetClaims(old).Union(GetClaims(service)),
-            ObjectChange.Of<ServiceTask> { Latest: var task } => GetClaims(state.Find(task.ServiceId)),
-            _ => [],
-        },
-        ApiJsonContext.Default.ListResponseIngressRouteItem,
-        ApiJsonContext.Default.WatchEventIngressRouteItem)
-    {
-        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
-    };
+            PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
+        };
 
-    private static IEnumerable<string> GetClaims(Service? service) => service?.Spec.Ingress.SelectMany(r => r.Claims) ?? [];
+    private static IEnumerable<string> GetClaims(Service? service) =>
+        service?.Spec.Ingress.SelectMany(r => r.Claims) ?? [];
 }

@@ -19,25 +19,62 @@ internal static class IngressCertificateFactory
         using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=Gantry ingress CA", keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
+        request.CertificateExtensions.Add(
+            new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true)
+        );
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
-        using var created = request.CreateSelfSigned(now - ClusterCertificateAuthority.BackdateMargin, now + AuthorityLifetime);
-        return Read(new StoredIngressCertificate(GeneratedIngressCertificateNames.Authority, IngressCertificateSource.Authority, now), created.ExportCertificatePem(), keyPair.ExportPkcs8PrivateKeyPem(), cipher);
+        using var created = request.CreateSelfSigned(
+            now - ClusterCertificateAuthority.BackdateMargin,
+            now + AuthorityLifetime
+        );
+        return Read(
+            new StoredIngressCertificate(
+                GeneratedIngressCertificateNames.Authority,
+                IngressCertificateSource.Authority,
+                now
+            ),
+            created.ExportCertificatePem(),
+            keyPair.ExportPkcs8PrivateKeyPem(),
+            cipher
+        );
     }
 
     /// <summary>A certificate signed by that CA, for the next version of one that may exist.</summary>
-    public static StoredIngressCertificate Sign(StoredIngressCertificate before, string host, StoredIngressCertificate authority, DataKeyCipher cipher, DateTimeOffset now)
+    public static StoredIngressCertificate Sign(
+        StoredIngressCertificate before,
+        string host,
+        StoredIngressCertificate authority,
+        DataKeyCipher cipher,
+        DateTimeOffset now
+    )
     {
-        using var issuer = X509Certificate2.CreateFromPem(authority.Chain, Encoding.ASCII.GetString(cipher.Open(authority.SealedKey)));
+        using var issuer = X509Certificate2.CreateFromPem(
+            authority.Chain,
+            Encoding.ASCII.GetString(cipher.Open(authority.SealedKey))
+        );
         using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = CreateRequest(host, keyPair);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ServerAuthOid)], false));
-        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        request.CertificateExtensions.Add(
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+                issuer,
+                includeKeyIdentifier: true,
+                includeIssuerAndSerial: false
+            )
+        );
         var until = now + Lifetime < authority.ValidUntil ? now + Lifetime : authority.ValidUntil;
-        using var signed = request.Create(issuer, now - ClusterCertificateAuthority.BackdateMargin, until, RandomNumberGenerator.GetBytes(16));
-        return Read(before, signed.ExportCertificatePem(), keyPair.ExportPkcs8PrivateKeyPem(), cipher) with { UpdatedAt = now };
+        using var signed = request.Create(
+            issuer,
+            now - ClusterCertificateAuthority.BackdateMargin,
+            until,
+            RandomNumberGenerator.GetBytes(16)
+        );
+        return Read(before, signed.ExportCertificatePem(), keyPair.ExportPkcs8PrivateKeyPem(), cipher) with
+        {
+            UpdatedAt = now,
+        };
     }
 
     /// <summary>A request for a certificate with one name.</summary>
@@ -57,10 +94,18 @@ internal static class IngressCertificateFactory
     /// <param name="key">Unencrypted, PEM.</param>
     /// <exception cref="CryptographicException">They are not PEM, or do not belong together.</exception>
     /// <exception cref="ArgumentException">As above.</exception>
-    public static StoredIngressCertificate Read(StoredIngressCertificate before, string chain, string key, DataKeyCipher cipher)
+    public static StoredIngressCertificate Read(
+        StoredIngressCertificate before,
+        string chain,
+        string key,
+        DataKeyCipher cipher
+    )
     {
         using var certificate = X509Certificate2.CreateFromPem(chain, key);
-        var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(e => e.EnumerateDnsNames()).Select(n => n.ToLowerInvariant());
+        var names = certificate
+            .Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .SelectMany(e => e.EnumerateDnsNames())
+            .Select(n => n.ToLowerInvariant());
         return before with
         {
             Version = before.Version + 1,

@@ -12,10 +12,16 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Features.Ingress;
 
 /// <summary>
-/// Obtains and renews the certificates that routes need, once for the whole cluster: from an ACME server, or signed by the
-/// cluster's own CA.
+/// Obtains and renews the certificates that routes need, once for the whole cluster: from an ACME server, or signed by
+/// the cluster's own CA.
 /// </summary>
-internal sealed partial class IngressCertificateRenewalLoop(StateStore store, DataKeyCipher cipher, AcmeSettings acme, TimeProvider time, ILogger<IngressCertificateRenewalLoop> log) : LeaderLoop(time, log)
+internal sealed partial class IngressCertificateRenewalLoop(
+    StateStore store,
+    DataKeyCipher cipher,
+    AcmeSettings acme,
+    TimeProvider time,
+    ILogger<IngressCertificateRenewalLoop> log
+) : LeaderLoop(time, log)
 {
     private const int HttpPort = 80;
     private const int HttpsPort = 443;
@@ -50,7 +56,9 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
                     if (obtaining.IsCompleted)
                     {
                         await obtaining;
-                        obtaining = due.FirstOrDefault(n => n.Source == IngressCertificateSource.Acme) is { } next ? ObtainAsync(next, leadership) : Task.CompletedTask;
+                        obtaining = due.FirstOrDefault(n => n.Source == IngressCertificateSource.Acme) is { } next
+                            ? ObtainAsync(next, leadership)
+                            : Task.CompletedTask;
                     }
 
                     await DropUnneededAsync(state, leadership);
@@ -66,29 +74,48 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
         }
     }
 
-    /// <summary>Waits for a change of the store, for the end of an attempt that runs, and no longer than <see cref="MaxInterval"/>.</summary>
+    /// <summary>
+    /// Waits for a change of the store, for the end of an attempt that runs, and no longer than
+    /// <see cref="MaxInterval"/>.
+    /// </summary>
     private async Task WaitForChangeAsync(Snapshot state, Task obtaining, CancellationToken ct)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeoutCts.CancelAfter(MaxInterval);
         var changed = store.WaitForChangeAsync(state.Revision, timeoutCts.Token);
-        await (obtaining.IsCompleted ? changed : Task.WhenAny(changed, obtaining)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (obtaining.IsCompleted ? changed : Task.WhenAny(changed, obtaining)).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing
+        );
         await timeoutCts.CancelAsync();
     }
 
-    private async Task SignAsync(RequiredIngressCertificate required, CancellationToken ct) => await store.UpdateAsync(
-        tx =>
-        {
-            var now = _time.GetUtcNow();
-            if (tx.State.FindCertificate(GeneratedIngressCertificateNames.Authority) is not { } authority || authority.ValidUntil <= now)
+    private async Task SignAsync(RequiredIngressCertificate required, CancellationToken ct) =>
+        await store.UpdateAsync(
+            tx =>
             {
-                authority = IngressCertificateFactory.CreateAuthority(cipher, now);
-                tx.Put(authority);
-            }
+                var now = _time.GetUtcNow();
+                if (
+                    tx.State.FindCertificate(GeneratedIngressCertificateNames.Authority) is not { } authority
+                    || authority.ValidUntil <= now
+                )
+                {
+                    authority = IngressCertificateFactory.CreateAuthority(cipher, now);
+                    tx.Put(authority);
+                }
 
-            tx.Put(IngressCertificateFactory.Sign(tx.State.FindCertificate(required.Name) ?? new StoredIngressCertificate(required.Name, required.Source, now), required.Host, authority, cipher, now));
-        },
-        ct);
+                tx.Put(
+                    IngressCertificateFactory.Sign(
+                        tx.State.FindCertificate(required.Name)
+                            ?? new StoredIngressCertificate(required.Name, required.Source, now),
+                        required.Host,
+                        authority,
+                        cipher,
+                        now
+                    )
+                );
+            },
+            ct
+        );
 
     private async Task ObtainAsync(RequiredIngressCertificate required, CancellationToken ct)
     {
@@ -97,34 +124,78 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
             using var account = await GetOrCreateAccountKeyAsync(ct);
             using var http = CreateHttpClient(acme);
             using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var chain = await ObtainAsync(required, new AcmeClient(http, acme.Directory, account, _time), IngressCertificateFactory.CreateRequest(required.Host, keyPair).CreateSigningRequest(), ct);
-            await ChangeAsync(required, existing => IngressCertificateFactory.Read(existing, chain, keyPair.ExportPkcs8PrivateKeyPem(), cipher), EventType.CertificateIssued, _ => $"The certificate for {required.Host} was issued.", ct);
+            var chain = await ObtainAsync(
+                required,
+                new AcmeClient(http, acme.Directory, account, _time),
+                IngressCertificateFactory.CreateRequest(required.Host, keyPair).CreateSigningRequest(),
+                ct
+            );
+            await ChangeAsync(
+                required,
+                existing => IngressCertificateFactory.Read(existing, chain, keyPair.ExportPkcs8PrivateKeyPem(), cipher),
+                EventType.CertificateIssued,
+                _ => $"The certificate for {required.Host} was issued.",
+                ct
+            );
             LogIssued(required.Host);
         }
         catch (Exception ex) when (ex is not StoreUnavailableException && !ct.IsCancellationRequested)
         {
             // Whatever the server responded: without a pause it would be asked again every second.
             var (reason, requested) = (DescribeFailure(ex), (ex as AcmeException)?.RetryAfter ?? TimeSpan.Zero);
-            await ChangeAsync(required, existing => WithFailure(existing, reason, requested), EventType.CertificateFailed, existing => $"Could not get a certificate for {required.Host}: {reason} The next attempt is at {existing.RetryAt:u}.", ct);
+            await ChangeAsync(
+                required,
+                existing => WithFailure(existing, reason, requested),
+                EventType.CertificateFailed,
+                existing =>
+                    $"Could not get a certificate for {required.Host}: {reason} The next attempt is at {existing.RetryAt:u}.",
+                ct
+            );
             LogFailed(required.Host, reason);
         }
     }
 
-    /// <summary>Lets the server check the host over HTTP, and if that fails over TLS: one of the ports may be closed.</summary>
-    private async Task<string> ObtainAsync(RequiredIngressCertificate required, AcmeClient client, byte[] request, CancellationToken ct)
+    /// <summary>
+    /// Lets the server check the host over HTTP, and if that fails over TLS: one of the ports may be closed.
+    /// </summary>
+    private async Task<string> ObtainAsync(
+        RequiredIngressCertificate required,
+        AcmeClient client,
+        byte[] request,
+        CancellationToken ct
+    )
     {
         var failures = new List<string>();
-        foreach (var (way, port) in new[] { (AcmeClient.HttpChallenge, HttpPort), (AcmeClient.TlsAlpnChallenge, HttpsPort) })
+        foreach (
+            var (way, port) in new[] { (AcmeClient.HttpChallenge, HttpPort), (AcmeClient.TlsAlpnChallenge, HttpsPort) }
+        )
         {
             if (RequiredIngressCertificateFinder.FindPublisher(store.Current, port) is { } other)
             {
-                failures.Add($"Port {port} is published by service {other}, so the ACME server cannot reach the ingress.");
+                failures.Add(
+                    $"Port {port} is published by service {other}, so the ACME server cannot reach the ingress."
+                );
                 continue;
             }
 
             try
             {
-                return await client.ObtainAsync(required.Host, acme.Email, way, token => PublishChallengeAsync(required, new AcmeChallenge(token, client.GetKeyAuthorization(token)) { TlsHost = way == AcmeClient.TlsAlpnChallenge ? required.Host : null }, ct), request, ct);
+                return await client.ObtainAsync(
+                    required.Host,
+                    acme.Email,
+                    way,
+                    token =>
+                        PublishChallengeAsync(
+                            required,
+                            new AcmeChallenge(token, client.GetKeyAuthorization(token))
+                            {
+                                TlsHost = way == AcmeClient.TlsAlpnChallenge ? required.Host : null,
+                            },
+                            ct
+                        ),
+                    request,
+                    ct
+                );
             }
             catch (AcmeException ex) when (ex.IsUnproven)
             {
@@ -135,9 +206,16 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
         throw new AcmeException(string.Join(' ', failures));
     }
 
-    private async Task PublishChallengeAsync(RequiredIngressCertificate required, AcmeChallenge challenge, CancellationToken ct)
+    private async Task PublishChallengeAsync(
+        RequiredIngressCertificate required,
+        AcmeChallenge challenge,
+        CancellationToken ct
+    )
     {
-        await store.UpdateAsync(tx => tx.Put(GetOrCreateCertificate(tx, required) with { Challenges = [challenge] }), ct);
+        await store.UpdateAsync(
+            tx => tx.Put(GetOrCreateCertificate(tx, required) with { Challenges = [challenge] }),
+            ct
+        );
         await Task.Delay(PropagationDelay, _time, ct);
     }
 
@@ -149,7 +227,11 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
             OperationCanceledException => "The ACME server did not respond in time",
 
             // The outer exception only reports that TLS failed.
-            HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: { } inner } => inner.Message,
+            HttpRequestException
+            {
+                HttpRequestError: HttpRequestError.SecureConnectionError,
+                InnerException: { } inner
+            } => inner.Message,
             _ => failure.Message,
         };
         return reason.EndsWith('.') ? reason : $"{reason}.";
@@ -159,23 +241,40 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
     {
         var wait = InitialRetryDelay * Math.Pow(2, Math.Min(existing.Failures, 10));
         wait = wait > MaxRetryDelay ? MaxRetryDelay : wait;
-        return existing with { Problem = reason, Failures = existing.Failures + 1, RetryAt = _time.GetUtcNow() + (requested > wait ? requested : wait), Challenges = [] };
+        return existing with
+        {
+            Problem = reason,
+            Failures = existing.Failures + 1,
+            RetryAt = _time.GetUtcNow() + (requested > wait ? requested : wait),
+            Challenges = [],
+        };
     }
 
-    private async Task ChangeAsync(RequiredIngressCertificate required, Func<StoredIngressCertificate, StoredIngressCertificate> change, string type, Func<StoredIngressCertificate, string> message, CancellationToken ct) => await store.UpdateAsync(
-        tx =>
-        {
-            var now = _time.GetUtcNow();
-            var next = change(GetOrCreateCertificate(tx, required)) with { UpdatedAt = now };
-            tx.Put(next);
-            tx.AddEvent(new ClusterEvent(now, type, message(next)));
-        },
-        ct);
+    private async Task ChangeAsync(
+        RequiredIngressCertificate required,
+        Func<StoredIngressCertificate, StoredIngressCertificate> change,
+        string type,
+        Func<StoredIngressCertificate, string> message,
+        CancellationToken ct
+    ) =>
+        await store.UpdateAsync(
+            tx =>
+            {
+                var now = _time.GetUtcNow();
+                var next = change(GetOrCreateCertificate(tx, required)) with { UpdatedAt = now };
+                tx.Put(next);
+                tx.AddEvent(new ClusterEvent(now, type, message(next)));
+            },
+            ct
+        );
 
     private StoredIngressCertificate GetOrCreateCertificate(Transaction tx, RequiredIngressCertificate required) =>
-        tx.State.FindCertificate(required.Name) ?? new StoredIngressCertificate(required.Name, required.Source, _time.GetUtcNow());
+        tx.State.FindCertificate(required.Name)
+        ?? new StoredIngressCertificate(required.Name, required.Source, _time.GetUtcNow());
 
-    /// <summary>The key of the cluster's account: made once, so that limits and notices of the server stay in one place.</summary>
+    /// <summary>
+    /// The key of the cluster's account: made once, so that limits and notices of the server stay in one place.
+    /// </summary>
     private async Task<ECDsa> GetOrCreateAccountKeyAsync(CancellationToken ct)
     {
         var name = GeneratedIngressCertificateNames.GetAccountName(acme.Directory);
@@ -188,11 +287,19 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
             account = await store.UpdateAsync(
                 tx =>
                 {
-                    var created = new StoredIngressCertificate(name, IngressCertificateSource.AcmeAccount, _time.GetUtcNow()) { SealedKey = cipher.Seal(pem) };
+                    var created = new StoredIngressCertificate(
+                        name,
+                        IngressCertificateSource.AcmeAccount,
+                        _time.GetUtcNow()
+                    )
+                    {
+                        SealedKey = cipher.Seal(pem),
+                    };
                     tx.Put(created);
                     return created;
                 },
-                ct);
+                ct
+            );
         }
 
         var key = ECDsa.Create();
@@ -210,7 +317,8 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
                     foreach (var name in unneeded)
                         tx.Remove(StoredObjectKey.FromCertificate(name));
                 },
-                ct);
+                ct
+            );
         }
     }
 
@@ -224,7 +332,11 @@ internal sealed partial class IngressCertificateRenewalLoop(StateStore store, Da
             handler.SslOptions.CertificateChainPolicy = ClusterCertificateValidator.CreatePolicy([.. roots]);
         }
 
-        return new HttpClient(handler) { Timeout = TimeSpan.FromSeconds(30), DefaultRequestHeaders = { { "User-Agent", "gantry" } } };
+        return new HttpClient(handler)
+        {
+            Timeout = TimeSpan.FromSeconds(30),
+            DefaultRequestHeaders = { { "User-Agent", "gantry" } },
+        };
     }
 
     [LoggerMessage(LogLevel.Information, "The certificate for {Host} was issued")]

@@ -6,5 +6,10 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class IngressFeature
 {
-    public static IServiceCollection AddIngress(this IServiceCollection services) => services.AddSingleton<PauseServiceIngressOperation>().AddSingleton<RemoveCertificateOperation>().AddSingleton<StoreCertificateOperation>().AddSingleton<IApiRoutes, IngressApiRoutes>();
+    public static IServiceCollection AddIngress(this IServiceCollection services) =>
+        services
+            .AddSingleton<PauseServiceIngressOperation>()
+            .AddSingleton<RemoveCertificateOperation>()
+            .AddSingleton<StoreCertificateOperation>()
+            .AddSingleton<IApiRoutes, IngressApiRoutes>();
 }

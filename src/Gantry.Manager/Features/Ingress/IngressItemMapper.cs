@@ -10,13 +10,23 @@ internal static class IngressItemMapper
 {
     /// <summary>Ordered by route.</summary>
     public static IEnumerable<IngressRouteItem> ListRoutes(Snapshot state) =>
-        state.Services.Where(s => !s.IsRemoved).SelectMany(s => ListServiceRoutes(state, s)).OrderBy(r => r.Route, StringComparer.Ordinal);
+        state
+            .Services.Where(s => !s.IsRemoved)
+            .SelectMany(s => ListServiceRoutes(state, s))
+            .OrderBy(r => r.Route, StringComparer.Ordinal);
 
     public static IEnumerable<IngressRouteItem> ListServiceRoutes(Snapshot state, Service service) =>
         from route in service.Spec.Ingress
-        let backends = state.GetTasks(service.Id).Where(t => t.IsInService && t.Observed.Addresses.Count > 0).Select(t => $"{t.Observed.Addresses[0].Address}:{route.Port}").ToList()
+        let backends = state
+            .GetTasks(service.Id)
+            .Where(t => t.IsInService && t.Observed.Addresses.Count > 0)
+            .Select(t => $"{t.Observed.Addresses[0].Address}:{route.Port}")
+            .ToList()
         from claim in route.Claims
-        select new IngressRouteItem(claim, service.FullName, service.IsIngressPaused, route, backends) { Stack = service.Stack };
+        select new IngressRouteItem(claim, service.FullName, service.IsIngressPaused, route, backends)
+        {
+            Stack = service.Stack,
+        };
 
     /// <summary>Without the keys of accounts, which are no certificates.</summary>
     public static IEnumerable<IngressCertificateItem> ListCertificates(Snapshot state) =>
@@ -26,7 +36,15 @@ internal static class IngressItemMapper
     {
         var isIssued = certificate.Version > 0;
         return new IngressCertificateItem(
-            certificate.Name, certificate.Source, certificate.Version, certificate.Hosts, isIssued ? certificate.ValidFrom : null, isIssued ? certificate.ValidUntil : null,
-            certificate.Chain, certificate.Problem, certificate.RetryAt);
+            certificate.Name,
+            certificate.Source,
+            certificate.Version,
+            certificate.Hosts,
+            isIssued ? certificate.ValidFrom : null,
+            isIssued ? certificate.ValidUntil : null,
+            certificate.Chain,
+            certificate.Problem,
+            certificate.RetryAt
+        );
     }
 }

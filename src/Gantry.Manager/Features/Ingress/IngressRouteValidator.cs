@@ -11,15 +11,27 @@ internal static class IngressRouteValidator
     public static IEnumerable<string> Validate(Snapshot state, StackSpec stack)
     {
         var routes = stack.Services.SelectMany(s => s.Ingress.Select(r => (Service: s.Name, Route: r))).ToList();
-        foreach (var group in routes.SelectMany(r => r.Route.Claims.Select(c => (r.Service, Claim: c))).GroupBy(c => c.Claim).Where(g => g.Count() > 1))
+        foreach (
+            var group in routes
+                .SelectMany(r => r.Route.Claims.Select(c => (r.Service, Claim: c)))
+                .GroupBy(c => c.Claim)
+                .Where(g => g.Count() > 1)
+        )
             yield return $"The route {group.Key} is defined more than once, by {string.Join(" and ", group.Select(s => $"'{s.Service}'").Distinct())}. Keep only one of these routes.";
         foreach (var (service, route) in routes)
         {
-            if (route.Tls is { } name and not (IngressTlsKeywords.Auto or IngressTlsKeywords.Internal) && state.FindCertificate(name) is null)
+            if (
+                route.Tls is { } name and not (IngressTlsKeywords.Auto or IngressTlsKeywords.Internal)
+                && state.FindCertificate(name) is null
+            )
                 yield return $"Service '{service}' needs the certificate '{name}', which does not exist. Store it with 'gantry certificate create {name} --cert FILE --key FILE', or use tls: auto or internal.";
             if (stack.Secrets.Any(s => s.Name == route.BasicAuth && s.Driver is not null))
                 yield return $"Service '{service}' uses the secret '{route.BasicAuth}' for basic_auth, but it has a driver, and plug-ins give values only to tasks. Declare it with 'file', 'environment' or 'external'.";
-            else if (route.BasicAuth is { } secret && state.FindSecret(SecretKind.Secret, secret) is null && !stack.Secrets.Any(s => s.Name == secret && !s.External))
+            else if (
+                route.BasicAuth is { } secret
+                && state.FindSecret(SecretKind.Secret, secret) is null
+                && !stack.Secrets.Any(s => s.Name == secret && !s.External)
+            )
                 yield return $"Service '{service}' needs the secret '{secret}' for basic_auth, which does not exist. Store it with: htpasswd -nB NAME | gantry secret set {secret}";
         }
     }

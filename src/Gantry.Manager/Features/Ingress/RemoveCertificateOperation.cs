@@ -8,21 +8,42 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>Removes a certificate. Refused while a route names it.</summary>
 internal sealed class RemoveCertificateOperation(StateStore store, TimeProvider time)
 {
-    public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, name, actor), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(
+        string name,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, name, actor), dryRun, ct);
 
     private ObjectChangeOutcome<StoredIngressCertificate> Apply(Transaction tx, string name, Actor actor)
     {
         if (tx.State.FindCertificate(name) is not { } existing)
-            return new ObjectChangeOutcome<StoredIngressCertificate>.NotFound($"Certificate '{name}' not found. List certificates with 'gantry certificate ls'.");
+            return new ObjectChangeOutcome<StoredIngressCertificate>.NotFound(
+                $"Certificate '{name}' not found. List certificates with 'gantry certificate ls'."
+            );
         if (tx.State.FindDeclaredServices(service => service.Ingress.Any(route => route.Tls == name)) is [var user, ..])
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"Certificate {name} is used by service {user}. Remove it from the compose file of the service and deploy again first.");
+            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(
+                $"Certificate {name} is used by service {user}. Remove it from the compose file of the service and deploy again first."
+            );
         tx.Remove(existing);
 
         // A new CA follows at once, and signs them again.
-        foreach (var signed in tx.State.Certificates.Where(c => existing.Source == IngressCertificateSource.Authority && c.Source == IngressCertificateSource.Internal).ToList())
+        foreach (
+            var signed in tx
+                .State.Certificates.Where(c =>
+                    existing.Source == IngressCertificateSource.Authority
+                    && c.Source == IngressCertificateSource.Internal
+                )
+                .ToList()
+        )
             tx.Remove(signed);
-        tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.CertificateRemoved, $"{actor} removed the certificate {name}.") { Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(
+            new ClusterEvent(time.GetUtcNow(), EventType.CertificateRemoved, $"{actor} removed the certificate {name}.")
+            {
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<StoredIngressCertificate>.Succeeded(existing);
     }
 }

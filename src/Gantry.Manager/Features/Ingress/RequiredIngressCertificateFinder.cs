@@ -7,41 +7,81 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>Which certificates the routes of a snapshot need. Pure.</summary>
 internal static class RequiredIngressCertificateFinder
 {
-    /// <returns>Those that are missing or have a third of their life left, unless an attempt failed a short time ago.</returns>
+    /// <returns>
+    /// Those that are missing or have a third of their life left, unless an attempt failed a short time ago.
+    /// </returns>
     public static IReadOnlyList<RequiredIngressCertificate> FindDue(Snapshot state, DateTimeOffset now) =>
-        [.. FindAll(state).Where(n => state.FindCertificate(n.Name) is not { } existing || ((existing.Version == 0 || existing.RenewAt <= now) && !(existing.RetryAt > now)))];
+        [
+            .. FindAll(state)
+                .Where(n =>
+                    state.FindCertificate(n.Name) is not { } existing
+                    || ((existing.Version == 0 || existing.RenewAt <= now) && !(existing.RetryAt > now))
+                ),
+        ];
 
     /// <returns>
-    /// Names of those that were made for routes which are gone. One from an ACME server is kept until it expires, because servers
-    /// limit how often they issue the same again.
+    /// Names of those that were made for routes which are gone. One from an ACME server is kept until it expires,
+    /// because servers limit how often they issue the same again.
     /// </returns>
     public static IEnumerable<string> FindUnneeded(Snapshot state, DateTimeOffset now)
     {
         var needed = FindAll(state).Select(n => n.Name).ToHashSet();
-        return state.Certificates
-            .Where(c => !needed.Contains(c.Name) && (c.Source == IngressCertificateSource.Internal || (c.Source == IngressCertificateSource.Acme && c.ValidUntil <= now)))
+        return state
+            .Certificates.Where(c =>
+                !needed.Contains(c.Name)
+                && (
+                    c.Source == IngressCertificateSource.Internal
+                    || (c.Source == IngressCertificateSource.Acme && c.ValidUntil <= now)
+                )
+            )
             .Select(c => c.Name);
     }
 
-    /// <returns>Full name of a service that publishes the port, so that the ingress does not get its requests.</returns>
+    /// <returns>
+    /// Full name of a service that publishes the port, so that the ingress does not get its requests.
+    /// </returns>
     public static string? FindPublisher(Snapshot state, int port) =>
-        state.Services.FirstOrDefault(s => s is { IsRemoved: false, IsStopped: false } && s.PublishedPorts.Concat(s.Spec.Container.HostPorts).Any(p => p.Protocol == "tcp" && p.Published == port))?.FullName;
+        state
+            .Services.FirstOrDefault(s =>
+                s is { IsRemoved: false, IsStopped: false }
+                && s.PublishedPorts.Concat(s.Spec.Container.HostPorts)
+                    .Any(p => p.Protocol == "tcp" && p.Published == port)
+            )
+            ?.FullName;
 
     private static IEnumerable<RequiredIngressCertificate> FindAll(Snapshot state)
     {
         foreach (var host in GetHosts(state, IngressTlsKeywords.Auto))
         {
-            yield return new RequiredIngressCertificate(GeneratedIngressCertificateNames.GetAcmeName(host), host, IngressCertificateSource.Acme);
+            yield return new RequiredIngressCertificate(
+                GeneratedIngressCertificateNames.GetAcmeName(host),
+                host,
+                IngressCertificateSource.Acme
+            );
 
             // Served until the ACME certificate is issued.
             if (state.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName(host)) is not { Version: > 0 })
-                yield return new RequiredIngressCertificate(GeneratedIngressCertificateNames.GetInternalName(host), host, IngressCertificateSource.Internal);
+                yield return new RequiredIngressCertificate(
+                    GeneratedIngressCertificateNames.GetInternalName(host),
+                    host,
+                    IngressCertificateSource.Internal
+                );
         }
 
         foreach (var host in GetHosts(state, IngressTlsKeywords.Internal))
-            yield return new RequiredIngressCertificate(GeneratedIngressCertificateNames.GetInternalName(host), host, IngressCertificateSource.Internal);
+            yield return new RequiredIngressCertificate(
+                GeneratedIngressCertificateNames.GetInternalName(host),
+                host,
+                IngressCertificateSource.Internal
+            );
     }
 
     private static IEnumerable<string> GetHosts(Snapshot state, string tls) =>
-        state.Services.Where(s => !s.IsRemoved).SelectMany(s => s.Spec.Ingress).Where(r => r.Tls == tls).SelectMany(r => r.Hosts).Distinct().Order(StringComparer.Ordinal);
+        state
+            .Services.Where(s => !s.IsRemoved)
+            .SelectMany(s => s.Spec.Ingress)
+            .Where(r => r.Tls == tls)
+            .SelectMany(r => r.Hosts)
+            .Distinct()
+            .Order(StringComparer.Ordinal);
 }

@@ -14,28 +14,78 @@ namespace Gantry.Manager.Features.Ingress;
 internal sealed partial class StoreCertificateOperation(StateStore store, DataKeyCipher cipher, TimeProvider time)
 {
     public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(
-        string name, PutCertificateRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => precondition.Check("certificate", name, tx.State.FindCertificate(name)) ?? Apply(tx, name, request, actor), dryRun, ct);
+        string name,
+        PutCertificateRequest request,
+        ExistencePrecondition precondition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
+        store.UpdateAsync(
+            tx =>
+                precondition.Check("certificate", name, tx.State.FindCertificate(name))
+                ?? Apply(tx, name, request, actor),
+            dryRun,
+            ct
+        );
 
-    private ObjectChangeOutcome<StoredIngressCertificate> Apply(Transaction tx, string name, PutCertificateRequest request, Actor actor)
+    private ObjectChangeOutcome<StoredIngressCertificate> Apply(
+        Transaction tx,
+        string name,
+        PutCertificateRequest request,
+        Actor actor
+    )
     {
         var now = time.GetUtcNow();
-        if (!NameRegex().IsMatch(name) || name is IngressTlsKeywords.Auto or IngressTlsKeywords.Internal or IngressTlsKeywords.Off or GeneratedIngressCertificateNames.Authority)
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"'{name}' is not a valid certificate name: use letters, digits and . _ - only. The names {IngressTlsKeywords.Auto}, {IngressTlsKeywords.Internal}, {IngressTlsKeywords.Off} and {GeneratedIngressCertificateNames.Authority} are reserved.");
+        if (
+            !NameRegex().IsMatch(name)
+            || name
+                is IngressTlsKeywords.Auto
+                    or IngressTlsKeywords.Internal
+                    or IngressTlsKeywords.Off
+                    or GeneratedIngressCertificateNames.Authority
+        )
+            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(
+                $"'{name}' is not a valid certificate name: use letters, digits and . _ - only. The names {IngressTlsKeywords.Auto}, {IngressTlsKeywords.Internal}, {IngressTlsKeywords.Off} and {GeneratedIngressCertificateNames.Authority} are reserved."
+            );
         StoredIngressCertificate next;
         try
         {
-            next = IngressCertificateFactory.Read(tx.State.FindCertificate(name) ?? new StoredIngressCertificate(name, IngressCertificateSource.File, now), request.Chain, request.Key, cipher) with { UpdatedAt = now };
+            next = IngressCertificateFactory.Read(
+                tx.State.FindCertificate(name)
+                    ?? new StoredIngressCertificate(name, IngressCertificateSource.File, now),
+                request.Chain,
+                request.Key,
+                cipher
+            ) with
+            {
+                UpdatedAt = now,
+            };
         }
-        catch (Exception ex) when (ex is CryptographicException and not AuthenticationTagMismatchException or ArgumentException)
+        catch (Exception ex)
+            when (ex is CryptographicException and not AuthenticationTagMismatchException or ArgumentException)
         {
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"Cannot read the certificate or its key: {ex.Message} Both must be in PEM format, and the key must not be encrypted.");
+            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(
+                $"Cannot read the certificate or its key: {ex.Message} Both must be in PEM format, and the key must not be encrypted."
+            );
         }
 
         if (next.ValidUntil <= now)
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected($"The certificate expired at {next.ValidUntil:u}.");
+            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(
+                $"The certificate expired at {next.ValidUntil:u}."
+            );
         tx.Put(next);
-        tx.AddEvent(new ClusterEvent(now, EventType.CertificateStored, $"{actor} stored the certificate {name}, which is valid until {next.ValidUntil:u}.") { Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(
+            new ClusterEvent(
+                now,
+                EventType.CertificateStored,
+                $"{actor} stored the certificate {name}, which is valid until {next.ValidUntil:u}."
+            )
+            {
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<StoredIngressCertificate>.Succeeded(next);
     }
 

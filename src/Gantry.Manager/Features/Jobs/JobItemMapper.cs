@@ -12,7 +12,8 @@ internal static class JobItemMapper
     {
         var last = state.GetRuns(service.Id).LastOrDefault();
         var cron = service.Spec.Cron;
-        var next = cron is null || service.IsCronSuspended || service.IsStopped ? null : GetNextRunTime(service, cron, now);
+        var next =
+            cron is null || service.IsCronSuspended || service.IsStopped ? null : GetNextRunTime(service, cron, now);
         return new JobItem(
             service.Id,
             service.Stack,
@@ -23,9 +24,11 @@ internal static class JobItemMapper
             cron is null ? null : cron.TimeZone ?? "UTC",
             service.IsCronSuspended,
             next,
-            last)
+            last
+        )
         {
-            ClockChangeRuns = next is null || cron is null ? [] : CronSchedule.FromPolicy(cron)?.GetRunsAtClockChange(now) ?? [],
+            ClockChangeRuns =
+                next is null || cron is null ? [] : CronSchedule.FromPolicy(cron)?.GetRunsAtClockChange(now) ?? [],
         };
     }
 

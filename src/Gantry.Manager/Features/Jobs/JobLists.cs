@@ -12,29 +12,54 @@ namespace Gantry.Manager.Features.Jobs;
 internal static class JobLists
 {
     /// <param name="stack">Null: all.</param>
-    public static WatchableList<JobItem> Create(string? stack, bool isScheduled, TimeProvider time) => new(
-        state => (stack is null ? state.Services.OrderBy(s => s.FullName, StringComparer.Ordinal) : state.GetServices(stack)).Where(s => IsJob(s, isScheduled)).Select(s => JobItemMapper.ToItem(state, s, time.GetUtcNow())),
-        item => item.Id.ToString(),
-        (state, id) => state.Find(ServiceId.Parse(id)) is { } service && IsJob(service, isScheduled) ? JobItemMapper.ToItem(state, service, time.GetUtcNow()) : null,
-        (_, change) => change switch
+    public static WatchableList<JobItem> Create(string? stack, bool isScheduled, TimeProvider time) =>
+        new(
+            state =>
+                (
+                    stack is null
+                        ? state.Services.OrderBy(s => s.FullName, StringComparer.Ordinal)
+                        : state.GetServices(stack)
+                )
+                    .Where(s => IsJob(s, isScheduled))
+                    .Select(s => JobItemMapper.ToItem(state, s, time.GetUtcNow())),
+            item => item.Id.ToString(),
+            (state, id) =>
+                state.Find(ServiceId.Parse(id)) is { } service && IsJob(service, isScheduled)
+                    ? JobItemMapper.ToItem(state, service, time.GetUtcNow())
+                    : null,
+            (_, change) =>
+                change switch
+                {
+                    ObjectChange.Of<Service> { Latest: var service } when (stack is null || service.Stack == stack) =>
+                    [
+                        service.Id.ToString(),
+                    ],
+                    ObjectChange.Of<JobRun> { Latest: var run } when (stack is null || run.Stack == stack) =>
+                    [
+                        run.ServiceId.ToString(),
+                    ],
+                    _ => [],
+                },
+            ApiJsonContext.Default.ListResponseJobItem,
+            ApiJsonContext.Default.WatchEventJobItem
+        )
         {
-            ObjectChange.Of<Service> { Latest: var service } when (stack is null || service.Stack == stack) => [service.Id.ToString()],
-            ObjectChange.Of<JobRun> { Latest: var run } when (stack is null || run.Stack == stack) => [run.ServiceId.ToString()],
-            _ => [],
-        },
-        ApiJsonContext.Default.ListResponseJobItem,
-        ApiJsonContext.Default.WatchEventJobItem)
-    {
-        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
-    };
+            PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
+        };
 
-    public static WatchableList<JobRun> CreateRunList(ServiceId service) => new(
-        state => state.GetRuns(service),
-        run => $"{run.Number}",
-        (state, number) => state.FindRun(service, int.Parse(number, CultureInfo.InvariantCulture)),
-        (_, change) => change is ObjectChange.Of<JobRun> { Latest: var run } && run.ServiceId == service ? [$"{run.Number}"] : [],
-        ApiJsonContext.Default.ListResponseJobRun,
-        ApiJsonContext.Default.WatchEventJobRun);
+    public static WatchableList<JobRun> CreateRunList(ServiceId service) =>
+        new(
+            state => state.GetRuns(service),
+            run => $"{run.Number}",
+            (state, number) => state.FindRun(service, int.Parse(number, CultureInfo.InvariantCulture)),
+            (_, change) =>
+                change is ObjectChange.Of<JobRun> { Latest: var run } && run.ServiceId == service
+                    ? [$"{run.Number}"]
+                    : [],
+            ApiJsonContext.Default.ListResponseJobRun,
+            ApiJsonContext.Default.WatchEventJobRun
+        );
 
-    private static bool IsJob(Service service, bool isScheduled) => service.Spec.Mode.IsJob && (!isScheduled || service.Spec.Cron is not null);
+    private static bool IsJob(Service service, bool isScheduled) =>
+        service.Spec.Mode.IsJob && (!isScheduled || service.Spec.Cron is not null);
 }

@@ -7,85 +7,178 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Jobs;
 
-/// <summary>What users do with jobs and schedules besides deploying them. Safe to repeat, except for a new run.</summary>
+/// <summary>
+/// What users do with jobs and schedules besides deploying them. Safe to repeat, except for a new run.
+/// </summary>
 internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvider time)
 {
     /// <summary>Starts another run of a job, with its current revision.</summary>
-    public ValueTask<ObjectChangeOutcome<JobRun>> RunAsync(ServiceId id, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Run(new ChangeContext(tx, actor, time.GetUtcNow(), ids), id, condition), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<JobRun>> RunAsync(
+        ServiceId id,
+        ServiceEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Run(new ChangeContext(tx, actor, time.GetUtcNow(), ids), id, condition), dryRun, ct);
 
     /// <summary>Cancels one run, or all that have not finished.</summary>
     /// <param name="number">Null: all.</param>
-    public ValueTask<ObjectChangeOutcome<Service>> CancelAsync(ServiceId id, int? number, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Cancel(new ChangeContext(tx, actor, time.GetUtcNow(), ids), id, number, condition), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<Service>> CancelAsync(
+        ServiceId id,
+        int? number,
+        ServiceEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
+        store.UpdateAsync(
+            tx => Cancel(new ChangeContext(tx, actor, time.GetUtcNow(), ids), id, number, condition),
+            dryRun,
+            ct
+        );
 
     /// <summary>Suspends the schedule of a service, or resumes it.</summary>
-    public ValueTask<ObjectChangeOutcome<Service>> SuspendAsync(ServiceId id, bool suspend, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Suspend(new ChangeContext(tx, actor, time.GetUtcNow(), ids), id, suspend, condition), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<Service>> SuspendAsync(
+        ServiceId id,
+        bool suspend,
+        ServiceEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
+        store.UpdateAsync(
+            tx => Suspend(new ChangeContext(tx, actor, time.GetUtcNow(), ids), id, suspend, condition),
+            dryRun,
+            ct
+        );
 
-    internal static ObjectChangeOutcome<JobRun> Run(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition)
+    internal static ObjectChangeOutcome<JobRun> Run(
+        ChangeContext context,
+        ServiceId id,
+        ServiceEtagPrecondition condition
+    )
     {
         var (service, rejection) = ResolveJob<JobRun>(context, id, condition);
         if (rejection is not null)
             return rejection;
         if (service.IsStopped)
-            return new ObjectChangeOutcome<JobRun>.Rejected($"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'.");
+            return new ObjectChangeOutcome<JobRun>.Rejected(
+                $"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'."
+            );
         if (service.WantedReplicas == 0)
-            return new ObjectChangeOutcome<JobRun>.Rejected($"Service '{service.FullName}' has 0 completions: there is nothing to run. Scale it with 'gantry service scale {service.FullName}=1'.");
+            return new ObjectChangeOutcome<JobRun>.Rejected(
+                $"Service '{service.FullName}' has 0 completions: there is nothing to run. Scale it with 'gantry service scale {service.FullName}=1'."
+            );
 
-        var run = JobRunQueries.CreateNextRun(context.Tx.State, service, JobTrigger.Manual, context.Now) with { CreatedBy = context.Actor.Name };
+        var run = JobRunQueries.CreateNextRun(context.Tx.State, service, JobTrigger.Manual, context.Now) with
+        {
+            CreatedBy = context.Actor.Name,
+        };
         context.Tx.Put(run);
-        context.RecordEvent(EventType.JobRequested, $"{context.Actor} requested {run.Name}.", service.Stack, service.Name);
+        context.RecordEvent(
+            EventType.JobRequested,
+            $"{context.Actor} requested {run.Name}.",
+            service.Stack,
+            service.Name
+        );
         return new ObjectChangeOutcome<JobRun>.Succeeded(run);
     }
 
-    internal static ObjectChangeOutcome<Service> Cancel(ChangeContext context, ServiceId id, int? number, ServiceEtagPrecondition condition)
+    internal static ObjectChangeOutcome<Service> Cancel(
+        ChangeContext context,
+        ServiceId id,
+        int? number,
+        ServiceEtagPrecondition condition
+    )
     {
         var (service, rejection) = ResolveJob<Service>(context, id, condition);
         if (rejection is not null)
             return rejection;
-        var runs = context.Tx.State.GetRuns(id).Where(r => !r.HasFinished && (number is null || r.Number == number)).ToList();
+        var runs = context
+            .Tx.State.GetRuns(id)
+            .Where(r => !r.HasFinished && (number is null || r.Number == number))
+            .ToList();
         if (runs.Count == 0)
         {
-            return new ObjectChangeOutcome<Service>.Rejected(number is null
-                ? $"No run of '{service.FullName}' is in progress."
-                : $"Run {number} of '{service.FullName}' is not in progress. List its runs with 'gantry job history {service.FullName}'.");
+            return new ObjectChangeOutcome<Service>.Rejected(
+                number is null
+                    ? $"No run of '{service.FullName}' is in progress."
+                    : $"Run {number} of '{service.FullName}' is not in progress. List its runs with 'gantry job history {service.FullName}'."
+            );
         }
 
         foreach (var run in runs)
         {
-            context.Tx.Put(run with { State = JobRunState.Cancelled, Reason = $"Cancelled by {context.Actor}.", FinishedAt = context.Now });
-            context.RecordEvent(EventType.FromFinalState(JobRunState.Cancelled), $"{context.Actor} cancelled {run.Name}.", service.Stack, service.Name);
+            context.Tx.Put(
+                run with
+                {
+                    State = JobRunState.Cancelled,
+                    Reason = $"Cancelled by {context.Actor}.",
+                    FinishedAt = context.Now,
+                }
+            );
+            context.RecordEvent(
+                EventType.FromFinalState(JobRunState.Cancelled),
+                $"{context.Actor} cancelled {run.Name}.",
+                service.Stack,
+                service.Name
+            );
         }
 
         return new ObjectChangeOutcome<Service>.Succeeded(service);
     }
 
-    internal static ObjectChangeOutcome<Service> Suspend(ChangeContext context, ServiceId id, bool suspend, ServiceEtagPrecondition condition)
+    internal static ObjectChangeOutcome<Service> Suspend(
+        ChangeContext context,
+        ServiceId id,
+        bool suspend,
+        ServiceEtagPrecondition condition
+    )
     {
         var (service, rejection) = ResolveJob<Service>(context, id, condition);
         if (rejection is not null)
             return rejection;
         if (service.Spec.Cron is null)
-            return new ObjectChangeOutcome<Service>.Rejected($"Service '{service.FullName}' has no schedule. Add x-gantry.cron to the service in the compose file.");
+            return new ObjectChangeOutcome<Service>.Rejected(
+                $"Service '{service.FullName}' has no schedule. Add x-gantry.cron to the service in the compose file."
+            );
         if (service.IsCronSuspended == suspend)
             return new ObjectChangeOutcome<Service>.Succeeded(service);
         var next = service with { IsCronSuspended = suspend };
         context.Tx.Put(next);
-        context.RecordEvent(suspend ? EventType.CronSuspended : EventType.CronResumed, $"{context.Actor} {(suspend ? "suspended" : "resumed")} the schedule of {service.FullName}.", service.Stack, service.Name);
+        context.RecordEvent(
+            suspend ? EventType.CronSuspended : EventType.CronResumed,
+            $"{context.Actor} {(suspend ? "suspended" : "resumed")} the schedule of {service.FullName}.",
+            service.Stack,
+            service.Name
+        );
         return new ObjectChangeOutcome<Service>.Succeeded(next);
     }
 
     /// <returns>The service, or why it cannot be used.</returns>
-    private static (Service Service, ObjectChangeOutcome<T>? Refusal) ResolveJob<T>(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition)
+    private static (Service Service, ObjectChangeOutcome<T>? Refusal) ResolveJob<T>(
+        ChangeContext context,
+        ServiceId id,
+        ServiceEtagPrecondition condition
+    )
     {
         var state = context.Tx.State;
         if (state.Find(id) is not { IsRemoved: false } service)
-            return (null!, new ObjectChangeOutcome<T>.NotFound($"Service '{state.Find(id)?.FullName ?? id.ToString()}' was removed."));
+            return (
+                null!,
+                new ObjectChangeOutcome<T>.NotFound(
+                    $"Service '{state.Find(id)?.FullName ?? id.ToString()}' was removed."
+                )
+            );
         if (condition.Check(state, service) is { } conflict)
             return (service, new ObjectChangeOutcome<T>.PreconditionFailed(conflict));
         return service.Spec.Mode.IsJob
             ? (service, null)
-            : (service, new ObjectChangeOutcome<T>.Rejected($"Service '{service.FullName}' is not a job. Set deploy.mode to replicated-job in the compose file, or restart the service with 'gantry service restart {service.FullName}'."));
+            : (
+                service,
+                new ObjectChangeOutcome<T>.Rejected(
+                    $"Service '{service.FullName}' is not a job. Set deploy.mode to replicated-job in the compose file, or restart the service with 'gantry service restart {service.FullName}'."
+                )
+            );
     }
 }

@@ -10,43 +10,130 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Jobs;
 
 /// <summary>The API routes for jobs.</summary>
-internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, OneOffCommandOperation runOnce) : IApiRoutes
+internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, OneOffCommandOperation runOnce)
+    : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/jobs", "Returns all jobs, with their schedules and last runs.", http => JobLists.Create(api.Store.Current.GetStackFilter(http), http.GetQueryFlag("scheduled"), api.Time), [404], ("stack", "Only return jobs of this stack."), ("scheduled", "If true, only return jobs with a schedule."));
-        routes.List("/v1/services/{service}/runs", "Returns the runs of a job, oldest first.", http => JobLists.CreateRunList(api.Store.Current.ResolveService(http.GetRouteText("service")).Id), [404, 409]);
+        routes.List(
+            "/v1/jobs",
+            "Returns all jobs, with their schedules and last runs.",
+            http => JobLists.Create(api.Store.Current.GetStackFilter(http), http.GetQueryFlag("scheduled"), api.Time),
+            [404],
+            ("stack", "Only return jobs of this stack."),
+            ("scheduled", "If true, only return jobs with a schedule.")
+        );
+        routes.List(
+            "/v1/services/{service}/runs",
+            "Returns the runs of a job, oldest first.",
+            http => JobLists.CreateRunList(api.Store.Current.ResolveService(http.GetRouteText("service")).Id),
+            [404, 409]
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/services/{service}/runs",
             new RouteMetadata(AccessLevel.Write, "Starts a new run of a job.") { Response = typeof(JobRun) },
-            async request => ToRunResponse(ChangeResponseMapper.GetResultOrThrow(await jobs.RunAsync(ResolveServiceId(request), request.ServiceCondition, request.Actor, request.IsDryRun, request.Aborted))));
+            async request =>
+                ToRunResponse(
+                    ChangeResponseMapper.GetResultOrThrow(
+                        await jobs.RunAsync(
+                            ResolveServiceId(request),
+                            request.ServiceCondition,
+                            request.Actor,
+                            request.IsDryRun,
+                            request.Aborted
+                        )
+                    )
+                )
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/services/{service}/runs/cancel",
-            new RouteMetadata(AccessLevel.Write, "Cancels one run of a job, or all unfinished runs.") { Request = typeof(CancelJobRunsRequest), Response = typeof(JobItem) },
-            async request => ToResponse(await jobs.CancelAsync(
-                ResolveServiceId(request), request.Read<CancelJobRunsRequest>().Run, request.ServiceCondition, request.Actor, request.IsDryRun, request.Aborted)));
+            new RouteMetadata(AccessLevel.Write, "Cancels one run of a job, or all unfinished runs.")
+            {
+                Request = typeof(CancelJobRunsRequest),
+                Response = typeof(JobItem),
+            },
+            async request =>
+                ToResponse(
+                    await jobs.CancelAsync(
+                        ResolveServiceId(request),
+                        request.Read<CancelJobRunsRequest>().Run,
+                        request.ServiceCondition,
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
+                    )
+                )
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/services/{service}/run-once",
-            new RouteMetadata(AccessLevel.Write, "Runs a command once, as a separate job, in a new container with the image and settings of a service.") { Request = typeof(OneOffCommandRequest), Response = typeof(JobRun) },
-            async request => ToRunResponse(ChangeResponseMapper.GetResultOrThrow(await runOnce.RunAsync(
-                ResolveServiceId(request), request.Read<OneOffCommandRequest>(), request.ServiceCondition, request.Caller, request.IsDryRun, request.Aborted))));
+            new RouteMetadata(
+                AccessLevel.Write,
+                "Runs a command once, as a separate job, in a new container with the image and settings of a service."
+            )
+            {
+                Request = typeof(OneOffCommandRequest),
+                Response = typeof(JobRun),
+            },
+            async request =>
+                ToRunResponse(
+                    ChangeResponseMapper.GetResultOrThrow(
+                        await runOnce.RunAsync(
+                            ResolveServiceId(request),
+                            request.Read<OneOffCommandRequest>(),
+                            request.ServiceCondition,
+                            request.Caller,
+                            request.IsDryRun,
+                            request.Aborted
+                        )
+                    )
+                )
+        );
         foreach (var suspend in (bool[])[true, false])
         {
             routes.MapMutation(
                 HttpMethods.Post,
                 $"/v1/services/{{service}}/{(suspend ? "suspend" : "resume")}",
-                new RouteMetadata(AccessLevel.Write, suspend ? "Suspends the schedule of a job." : "Resumes the schedule of a job.") { Response = typeof(JobItem) },
-                async request => ToResponse(await jobs.SuspendAsync(ResolveServiceId(request), suspend, request.ServiceCondition, request.Actor, request.IsDryRun, request.Aborted)));
+                new RouteMetadata(
+                    AccessLevel.Write,
+                    suspend ? "Suspends the schedule of a job." : "Resumes the schedule of a job."
+                )
+                {
+                    Response = typeof(JobItem),
+                },
+                async request =>
+                    ToResponse(
+                        await jobs.SuspendAsync(
+                            ResolveServiceId(request),
+                            suspend,
+                            request.ServiceCondition,
+                            request.Actor,
+                            request.IsDryRun,
+                            request.Aborted
+                        )
+                    )
+            );
         }
 
-        ServiceId ResolveServiceId(MutatingApiRequest request) => api.Store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
+        ServiceId ResolveServiceId(MutatingApiRequest request) =>
+            api.Store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
 
         ApiResponse ToResponse(ObjectChangeOutcome<Service> outcome) =>
-            new(200, JsonSerializer.SerializeToUtf8Bytes(JobItemMapper.ToItem(api.Store.Current, ChangeResponseMapper.GetResultOrThrow(outcome), api.Time.GetUtcNow()), ApiJsonContext.Default.JobItem));
+            new(
+                200,
+                JsonSerializer.SerializeToUtf8Bytes(
+                    JobItemMapper.ToItem(
+                        api.Store.Current,
+                        ChangeResponseMapper.GetResultOrThrow(outcome),
+                        api.Time.GetUtcNow()
+                    ),
+                    ApiJsonContext.Default.JobItem
+                )
+            );
     }
 
-    private static ApiResponse ToRunResponse(JobRun run) => new(200, JsonSerializer.SerializeToUtf8Bytes(run, ApiJsonContext.Default.JobRun));
+    private static ApiResponse ToRunResponse(JobRun run) =>
+        new(200, JsonSerializer.SerializeToUtf8Bytes(run, ApiJsonContext.Default.JobRun));
 }

@@ -6,5 +6,9 @@ namespace Gantry.Manager.Features.Jobs;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class JobsFeature
 {
-    public static IServiceCollection AddJobs(this IServiceCollection services) => services.AddSingleton<JobOperations>().AddSingleton<OneOffCommandOperation>().AddSingleton<IApiRoutes, JobRoutes>();
+    public static IServiceCollection AddJobs(this IServiceCollection services) =>
+        services
+            .AddSingleton<JobOperations>()
+            .AddSingleton<OneOffCommandOperation>()
+            .AddSingleton<IApiRoutes, JobRoutes>();
 }

@@ -16,7 +16,8 @@ internal static class NetworkItemMapper
             n.Spec.External,
             n.Spec.Internal,
             NodeNameMapper.IndexByName(state, n.Subnets),
-            NodeNameMapper.IndexByName(state, n.Problems))
+            NodeNameMapper.IndexByName(state, n.Problems)
+        )
         {
             Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Detect(state, n.Spec)),
         });

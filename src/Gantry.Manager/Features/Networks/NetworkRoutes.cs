@@ -14,12 +14,19 @@ internal sealed class NetworkRoutes(ControlApiDependencies api) : IApiRoutes
             "Returns the current network status of each node: its connections to other nodes, and the container addresses to which it routes the traffic for each service.",
             (http, ct) => new NodeConnectivityCollector(api).ReadAsync(http.GetQueryText("service"), ct),
             ApiJsonContext.Default.ClusterNetworkStatus,
-            ("service", "Only report problems of this service (full name), and problems that affect whole nodes."));
+            ("service", "Only report problems of this service (full name), and problems that affect whole nodes.")
+        );
         routes.List("/v1/networks", "Returns the networks of the cluster.", _ => networks);
         routes.MapItem(
             "/v1/networks/{network}",
             "Returns the network with this full name, for example shop_default.",
-            (http, state) => (networks.Find(state, http.GetRouteText("network")) ?? throw ApiProblemFactory.CreateFullNameNotFound("network", http.GetRouteText("network")), null),
-            ApiJsonContext.Default.NetworkItem);
+            (http, state) =>
+                (
+                    networks.Find(state, http.GetRouteText("network"))
+                        ?? throw ApiProblemFactory.CreateFullNameNotFound("network", http.GetRouteText("network")),
+                    null
+                ),
+            ApiJsonContext.Default.NetworkItem
+        );
     }
 }

@@ -6,5 +6,6 @@ namespace Gantry.Manager.Features.Networks;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class NetworksFeature
 {
-    public static IServiceCollection AddNetworks(this IServiceCollection services) => services.AddSingleton<IApiRoutes, NetworkRoutes>();
+    public static IServiceCollection AddNetworks(this IServiceCollection services) =>
+        services.AddSingleton<IApiRoutes, NetworkRoutes>();
 }

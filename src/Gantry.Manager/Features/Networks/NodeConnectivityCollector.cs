@@ -13,11 +13,21 @@ internal sealed class NodeConnectivityCollector(ControlApiDependencies api)
     /// <param name="service">Full name; null: all services.</param>
     public async Task<ClusterNetworkStatus> ReadAsync(string? service, CancellationToken ct)
     {
-        var results = await NodeQueryResults<NodeNetworkStatus>.ReadAsync(api, id => new WorkerStreamRequest(id, WorkerStreamType.NetworkStatus), MaxResponseBytes, ct);
+        var results = await NodeQueryResults<NodeNetworkStatus>.ReadAsync(
+            api,
+            id => new WorkerStreamRequest(id, WorkerStreamType.NetworkStatus),
+            MaxResponseBytes,
+            ct
+        );
         var known = results.All.Select(a => a.Answer with { Node = a.Node.Name }).ToList();
         return new ClusterNetworkStatus(
             known,
-            [.. NetworkConsistencyCheck.Check(api.Store.Current, known).Where(f => service is null || f.Service is null || f.Service == service)],
-            results.Missing);
+            [
+                .. NetworkConsistencyCheck
+                    .Check(api.Store.Current, known)
+                    .Where(f => service is null || f.Service is null || f.Service == service),
+            ],
+            results.Missing
+        );
     }
 }

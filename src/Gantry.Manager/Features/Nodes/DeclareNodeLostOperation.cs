@@ -13,28 +13,56 @@ namespace Gantry.Manager.Features.Nodes;
 internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider time)
 {
     /// <param name="dryRun">Only returns the node as it would be.</param>
-    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(NodeId id, NodeEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, id, condition, actor, time.GetUtcNow()), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(
+        NodeId id,
+        NodeEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, id, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<Node> Apply(Transaction tx, NodeId id, NodeEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    internal static ObjectChangeOutcome<Node> Apply(
+        Transaction tx,
+        NodeId id,
+        NodeEtagPrecondition condition,
+        Actor actor,
+        DateTimeOffset now
+    )
     {
         if (tx.State.Find(id) is not { } node)
-            return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
+            return new ObjectChangeOutcome<Node>.NotFound(
+                $"Node '{id}' no longer exists. List nodes with 'gantry node ls'."
+            );
         if (condition.Check(node) is { } conflict)
             return new ObjectChangeOutcome<Node>.PreconditionFailed(conflict);
         if (node.State == NodeState.Down)
             return new ObjectChangeOutcome<Node>.Succeeded(node);
         if (node.State == NodeState.Unknown)
-            return new ObjectChangeOutcome<Node>.Rejected($"Node {node.Name} has never connected, so it has no tasks to replace. Remove it with 'gantry node rm {node.Name}'.");
+            return new ObjectChangeOutcome<Node>.Rejected(
+                $"Node {node.Name} has never connected, so it has no tasks to replace. Remove it with 'gantry node rm {node.Name}'."
+            );
         if (!NodeLossTracker.IsSilent(node))
         {
             var timeout = tx.State.Settings.Liveness.SuspectAfter.TotalSeconds;
-            return new ObjectChangeOutcome<Node>.Rejected($"Node {node.Name} has responded within the last {timeout:0.#} s, so it cannot be declared lost. To move its tasks to other nodes, drain it: gantry node drain {node.Name}");
+            return new ObjectChangeOutcome<Node>.Rejected(
+                $"Node {node.Name} has responded within the last {timeout:0.#} s, so it cannot be declared lost. To move its tasks to other nodes, drain it: gantry node drain {node.Name}"
+            );
         }
 
         var lost = NodeLossTracker.MarkDown(node, now);
         tx.Put(lost);
-        tx.AddEvent(new ClusterEvent(now, EventType.NodeDown, $"{actor} declared node {node.Name} lost: its tasks are replaced on other nodes.") { NodeId = id, Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(
+            new ClusterEvent(
+                now,
+                EventType.NodeDown,
+                $"{actor} declared node {node.Name} lost: its tasks are replaced on other nodes."
+            )
+            {
+                NodeId = id,
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<Node>.Succeeded(lost);
     }
 }

@@ -6,8 +6,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Nodes;
 
-/// <summary>Records which node tried to access something that belongs to another. Repeated attempts must not flood the events.</summary>
-internal sealed partial class DeniedNodeRequestRecorder(StateStore store, TimeProvider time, ILogger<DeniedNodeRequestRecorder> log)
+/// <summary>
+/// Records which node tried to access something that belongs to another. Repeated attempts must not flood the events.
+/// </summary>
+internal sealed partial class DeniedNodeRequestRecorder(
+    StateStore store,
+    TimeProvider time,
+    ILogger<DeniedNodeRequestRecorder> log
+)
 {
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(10);
 
@@ -32,8 +38,17 @@ internal sealed partial class DeniedNodeRequestRecorder(StateStore store, TimePr
     public void RecordForeignTasks(TaskStatusReport report)
     {
         var state = store.Current;
-        if (report.Tasks.Select(t => state.Find(t.Id)).FirstOrDefault(t => t?.NodeId is { } owner && owner != report.NodeId) is { } foreign)
-            Record(report.NodeId, "reports", $"The node reported the status of task {foreign.Name}, which does not run on it.");
+        if (
+            report
+                .Tasks.Select(t => state.Find(t.Id))
+                .FirstOrDefault(t => t?.NodeId is { } owner && owner != report.NodeId) is
+            { } foreign
+        )
+            Record(
+                report.NodeId,
+                "reports",
+                $"The node reported the status of task {foreign.Name}, which does not run on it."
+            );
     }
 
     private bool ShouldRecord(NodeId node, string kind)
@@ -60,9 +75,19 @@ internal sealed partial class DeniedNodeRequestRecorder(StateStore store, TimePr
                 tx =>
                 {
                     var name = tx.State.Find(node)?.Name ?? $"{node}";
-                    tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRefused, $"Request of node {name} rejected. {description}") { NodeId = node });
+                    tx.AddEvent(
+                        new ClusterEvent(
+                            time.GetUtcNow(),
+                            EventType.NodeRefused,
+                            $"Request of node {name} rejected. {description}"
+                        )
+                        {
+                            NodeId = node,
+                        }
+                    );
                 },
-                CancellationToken.None);
+                CancellationToken.None
+            );
         }
         catch (StoreUnavailableException)
         {

@@ -14,12 +14,22 @@ namespace Gantry.Manager.Features.Nodes;
 /// Receives heartbeats and answers them, one line each. The request that carries them may last for months, so the
 /// checks made at the start of a request are repeated for each heartbeat.
 /// </summary>
-internal sealed class HeartbeatEndpoint(IManagerClient managerClient, Func<HttpContext, Caller?> authenticate, ClusterCertificateAuthority authority, DeniedNodeRequestRecorder deniedRequests, NodeRateLimiter rateLimiter)
+internal sealed class HeartbeatEndpoint(
+    IManagerClient managerClient,
+    Func<HttpContext, Caller?> authenticate,
+    ClusterCertificateAuthority authority,
+    DeniedNodeRequestRecorder deniedRequests,
+    NodeRateLimiter rateLimiter
+)
 {
     private const int MaxHeartbeatLength = 1_024;
 
     private static readonly HeartbeatResponse Acknowledgement = new();
-    private static readonly byte[] AcknowledgementLine = [.. JsonWithoutDefaults.WriteBytes(Acknowledgement), (byte)'\n'];
+    private static readonly byte[] AcknowledgementLine =
+    [
+        .. JsonWithoutDefaults.WriteBytes(Acknowledgement),
+        (byte)'\n',
+    ];
 
     /// <summary>Returns when the worker has disconnected or must disconnect.</summary>
     public async Task HandleAsync(HttpContext http, NodeId node, CancellationToken ct)
@@ -47,7 +57,12 @@ internal sealed class HeartbeatEndpoint(IManagerClient managerClient, Func<HttpC
     }
 
     /// <returns>All current values, whether they have changed or not.</returns>
-    private async Task<HeartbeatResponse> RecordAsync(HttpContext http, NodeId node, ReadOnlySequence<byte> line, CancellationToken ct)
+    private async Task<HeartbeatResponse> RecordAsync(
+        HttpContext http,
+        NodeId node,
+        ReadOnlySequence<byte> line,
+        CancellationToken ct
+    )
     {
         try
         {
@@ -58,7 +73,11 @@ internal sealed class HeartbeatEndpoint(IManagerClient managerClient, Func<HttpC
                 return CreateRejection(NodeRateLimiter.RetryMessage);
             }
 
-            var response = await managerClient.SendHeartbeatAsync(node, JsonWithoutDefaults.Read<Heartbeat>(line.ToArray()), ct);
+            var response = await managerClient.SendHeartbeatAsync(
+                node,
+                JsonWithoutDefaults.Read<Heartbeat>(line.ToArray()),
+                ct
+            );
             return response with { Authorities = authority.Fingerprints };
         }
         catch (ApiProblemException ex)
@@ -84,11 +103,15 @@ internal sealed class HeartbeatEndpoint(IManagerClient managerClient, Func<HttpC
             return;
         }
 
-        JsonWithoutDefaults.Write(to, response with
-        {
-            Authorities = response.Authorities == lastResponse.Authorities ? null : response.Authorities,
-            HeartbeatEvery = response.HeartbeatEvery == lastResponse.HeartbeatEvery ? null : response.HeartbeatEvery,
-        });
+        JsonWithoutDefaults.Write(
+            to,
+            response with
+            {
+                Authorities = response.Authorities == lastResponse.Authorities ? null : response.Authorities,
+                HeartbeatEvery =
+                    response.HeartbeatEvery == lastResponse.HeartbeatEvery ? null : response.HeartbeatEvery,
+            }
+        );
         to.Write("\n"u8);
     }
 

@@ -14,18 +14,35 @@ namespace Gantry.Manager.Features.Nodes;
 /// node, another key another node, whatever the hostname and machine-id. A repeated request with the same token and key
 /// gets the same answer, because the first answer may have been lost.
 /// </summary>
-internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, ClusterCertificateAuthority authority, Func<IReadOnlyList<string>> managers, TimeProvider time)
+internal sealed class JoinNodeOperation(
+    StateStore store,
+    IdGenerator ids,
+    ClusterCertificateAuthority authority,
+    Func<IReadOnlyList<string>> managers,
+    TimeProvider time
+)
 {
     private const int MaxNameLength = 63;
 
-    private readonly NodeCertificateIssuer _signer = new(authority, () => store.Current.Settings.NodeCertificateLife, time);
+    private readonly NodeCertificateIssuer _signer = new(
+        authority,
+        () => store.Current.Settings.NodeCertificateLife,
+        time
+    );
 
     public async Task<NodeJoinOutcome> JoinAsync(JoinRequest request, CancellationToken ct)
     {
         if (NodeCertificateIssuer.ComputeKeyHash(request.SigningRequest) is not { } key)
-            return new NodeJoinOutcome.Invalid("The certificate signing request is invalid or not signed with its own key.");
-        if (request.Hostname.Length is 0 or > MaxNameLength || !request.Hostname.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_'))
-            return new NodeJoinOutcome.Invalid($"Invalid node name '{SanitizeName(request.Hostname)}': use at most {MaxNameLength} letters, digits, '.', '_' and '-' (set it with gantry worker --name).");
+            return new NodeJoinOutcome.Invalid(
+                "The certificate signing request is invalid or not signed with its own key."
+            );
+        if (
+            request.Hostname.Length is 0 or > MaxNameLength
+            || !request.Hostname.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_')
+        )
+            return new NodeJoinOutcome.Invalid(
+                $"Invalid node name '{SanitizeName(request.Hostname)}': use at most {MaxNameLength} letters, digits, '.', '_' and '-' (set it with gantry worker --name)."
+            );
 
         return await store.UpdateAsync(tx => Apply(tx, request, key), ct);
     }
@@ -35,7 +52,11 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
     public JoinResponse? Renew(NodeId id, CertificateRenewalRequest request)
     {
         var state = store.Current;
-        if (state.Find(id) is not { } node || node.KeyHash is null || NodeCertificateIssuer.ComputeKeyHash(request.SigningRequest) != node.KeyHash)
+        if (
+            state.Find(id) is not { } node
+            || node.KeyHash is null
+            || NodeCertificateIssuer.ComputeKeyHash(request.SigningRequest) != node.KeyHash
+        )
             return null;
         return CreateResponse(state, node, request.SigningRequest);
     }
@@ -56,81 +77,149 @@ internal sealed class JoinNodeOperation(StateStore store, IdGenerator ids, Clust
                     if (IsNews(tx.State) && tx.State.Find(id) is { } node)
                         tx.Put(node with { Authority = issuer });
                 },
-                ct);
+                ct
+            );
         }
         catch (StoreUnavailableException)
         {
             // The next request records it. A full disk on the manager is no reason to lose a node.
         }
 
-        bool IsNews(Snapshot state) => state.Find(id) is { } node && node.Authority != issuer && (node.Authority is null || issuer == authority.Fingerprint);
+        bool IsNews(Snapshot state) =>
+            state.Find(id) is { } node
+            && node.Authority != issuer
+            && (node.Authority is null || issuer == authority.Fingerprint);
     }
 
     internal NodeJoinOutcome Apply(Transaction tx, JoinRequest request, string key)
     {
         var now = time.GetUtcNow();
         if (tx.State.Find(request.TokenId) is not { } token || !Matches(token, request.Secret))
-            return Reject(tx, request, now, "Unknown join token: it was revoked or mistyped. Create a new one with gantry node token create.");
+            return Reject(
+                tx,
+                request,
+                now,
+                "Unknown join token: it was revoked or mistyped. Create a new one with gantry node token create."
+            );
         if (request.Role != token.Role)
-            return Reject(tx, request, now, $"This join token is for a {FormatRole(token.Role)}, but the machine wants to join as a {FormatRole(request.Role)}.");
+            return Reject(
+                tx,
+                request,
+                now,
+                $"This join token is for a {FormatRole(token.Role)}, but the machine wants to join as a {FormatRole(request.Role)}."
+            );
 
         var existing = tx.State.Nodes.FirstOrDefault(n => n.KeyHash == key);
         var isRepeated = existing?.JoinedWith == token.Id;
         if (now >= token.ExpiresAt)
-            return Reject(tx, request, now, $"This join token expired at {token.ExpiresAt:u}; the time on this manager is {now:u}. Create a new one with gantry node token create.");
+            return Reject(
+                tx,
+                request,
+                now,
+                $"This join token expired at {token.ExpiresAt:u}; the time on this manager is {now:u}. Create a new one with gantry node token create."
+            );
         if (token.UsesLeft <= 0 && !isRepeated)
-            return Reject(tx, request, now, "This join token has already been used. Create a new one with gantry node token create; --uses N allows several machines.");
+            return Reject(
+                tx,
+                request,
+                now,
+                "This join token has already been used. Create a new one with gantry node token create; --uses N allows several machines."
+            );
 
-        var node = existing ?? new Node(
-            ids.CreateNodeId(), tx.State.FindFreeNodeName(request.Hostname), NodeState.Unknown, NodeAvailability.Active,
-            request.Address, ReportedNodeProperties.Unknown, tx.State.FindFreeNodeIndex(), now);
+        var node = existing
+            ?? new Node(
+                ids.CreateNodeId(),
+                tx.State.FindFreeNodeName(request.Hostname),
+                NodeState.Unknown,
+                NodeAvailability.Active,
+                request.Address,
+                ReportedNodeProperties.Unknown,
+                tx.State.FindFreeNodeIndex(),
+                now
+            );
 
-        // Read before the certificate is issued: if the CA is replaced in between, the node is later recorded with the new one.
-        tx.Put(node with { KeyHash = key, JoinedWith = token.Id, Address = request.Address, Authority = authority.Fingerprint });
+        // Read before the certificate is issued: if the CA is replaced in between, the node is later recorded with the
+        // new one.
+        tx.Put(
+            node with
+            {
+                KeyHash = key,
+                JoinedWith = token.Id,
+                Address = request.Address,
+                Authority = authority.Fingerprint,
+            }
+        );
         if (!isRepeated)
         {
             tx.Put(token with { UsesLeft = token.UsesLeft - 1 });
             var again = existing is null ? "joined" : "joined again";
-            tx.AddEvent(new ClusterEvent(now, EventType.NodeJoined, $"Node {node.Name} ({request.Address}) {again} with token {token.Id.Value.Shown}.") { NodeId = node.Id });
+            tx.AddEvent(
+                new ClusterEvent(
+                    now,
+                    EventType.NodeJoined,
+                    $"Node {node.Name} ({request.Address}) {again} with token {token.Id.Value.Shown}."
+                )
+                {
+                    NodeId = node.Id,
+                }
+            );
         }
 
         return new NodeJoinOutcome.JoinAccepted(CreateResponse(tx.State, node, request.SigningRequest));
     }
 
-    private JoinResponse CreateResponse(Snapshot state, Node node, string signingRequest) => new(
-        node.Id, node.Name, state.Settings.ClusterId.ToString(), _signer.Issue(signingRequest, node.Id), authority.CertificatePem, managers())
-    {
-        IssuedAt = time.GetUtcNow(),
-    };
+    private JoinResponse CreateResponse(Snapshot state, Node node, string signingRequest) =>
+        new(
+            node.Id,
+            node.Name,
+            state.Settings.ClusterId.ToString(),
+            _signer.Issue(signingRequest, node.Id),
+            authority.CertificatePem,
+            managers()
+        )
+        {
+            IssuedAt = time.GetUtcNow(),
+        };
 
-    private static NodeJoinOutcome.Forbidden Reject(Transaction tx, JoinRequest request, DateTimeOffset now, string reason)
+    private static NodeJoinOutcome.Forbidden Reject(
+        Transaction tx,
+        JoinRequest request,
+        DateTimeOffset now,
+        string reason
+    )
     {
         // Nothing is recorded for an unknown token: guessing tokens would fill the events.
         if (tx.State.Find(request.TokenId) is not null)
-            tx.AddEvent(new ClusterEvent(now, EventType.NodeRefused, $"Rejected the join request of machine {SanitizeName(request.Hostname)}: {reason}"));
+            tx.AddEvent(
+                new ClusterEvent(
+                    now,
+                    EventType.NodeRefused,
+                    $"Rejected the join request of machine {SanitizeName(request.Hostname)}: {reason}"
+                )
+            );
         return new NodeJoinOutcome.Forbidden(reason);
     }
 
     private static bool Matches(JoinToken token, string secret) =>
         CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(secret)), token.SecretHash);
 
-    private static string FormatRole(NodeRole role) => role switch
-    {
-        NodeRole.Worker => "worker",
-        NodeRole.Manager => "manager",
-        NodeRole.Unrecognized => "role that this version of Gantry does not know",
-        _ => throw new ArgumentOutOfRangeException(nameof(role), role, "No such role."),
-    };
+    private static string FormatRole(NodeRole role) =>
+        role switch
+        {
+            NodeRole.Worker => "worker",
+            NodeRole.Manager => "manager",
+            NodeRole.Unrecognized => "role that this version of Gantry does not know",
+            _ => throw new ArgumentOutOfRangeException(nameof(role), role, "No such role."),
+        };
 
-    private static string SanitizeName(string name) => new([.. name.Take(MaxNameLength).Where(c => !char.IsControl(c))]);
+    private static string SanitizeName(string name) =>
+        new([.. name.Take(MaxNameLength).Where(c => !char.IsControl(c))]);
 }
 
 /// <summary>The result of a machine's request to join. A closed set: the constructor is private.</summary>
 internal abstract record NodeJoinOutcome
 {
-    private NodeJoinOutcome()
-    {
-    }
+    private NodeJoinOutcome() { }
 
     public sealed record JoinAccepted(JoinResponse Answer) : NodeJoinOutcome;
 

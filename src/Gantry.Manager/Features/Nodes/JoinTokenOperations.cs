@@ -10,7 +10,12 @@ using Gantry.Model.Nodes;
 namespace Gantry.Manager.Features.Nodes;
 
 /// <summary>Creates and revokes the tokens that let machines join.</summary>
-internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, ClusterCertificateAuthority authority, TimeProvider time)
+internal sealed class JoinTokenOperations(
+    StateStore store,
+    IdGenerator ids,
+    ClusterCertificateAuthority authority,
+    TimeProvider time
+)
 {
     private const int SecretBytes = 16;
     private const int MaxUses = 1_000;
@@ -19,14 +24,29 @@ internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, Clu
 
     /// <returns>The token and its text for the machine; the text is never shown again.</returns>
     public async ValueTask<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>> CreateAsync(
-        NodeRole role, TimeSpan lifetime, int uses, JoinTokenEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
+        NodeRole role,
+        TimeSpan lifetime,
+        int uses,
+        JoinTokenEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         if (Validate(role, lifetime, uses) is { } invalid)
             return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(invalid);
 
         var secret = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
         var now = time.GetUtcNow();
-        var token = new JoinToken(ids.CreateJoinTokenId(), role, SHA256.HashData(Encoding.UTF8.GetBytes(secret)), now, now + lifetime, uses, actor.Name);
+        var token = new JoinToken(
+            ids.CreateJoinTokenId(),
+            role,
+            SHA256.HashData(Encoding.UTF8.GetBytes(secret)),
+            now,
+            now + lifetime,
+            uses,
+            actor.Name
+        );
         return await store.UpdateAsync<ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>>(
             tx =>
             {
@@ -34,27 +54,59 @@ internal sealed class JoinTokenOperations(StateStore store, IdGenerator ids, Clu
                     return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.PreconditionFailed(conflict);
                 ForgetOld(tx, now);
                 tx.Put(token);
-                tx.AddEvent(new ClusterEvent(now, EventType.JoinTokenCreated, $"{actor} created join token {token.Id.Value.Shown} for {uses} {(uses == 1 ? "machine" : "machines")}, valid until {token.ExpiresAt:u}.") { Actor = actor.Name, Address = actor.Address });
-                return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Succeeded((token, new EncodedJoinToken(authority.Fingerprint, token.Id, secret)));
+                tx.AddEvent(
+                    new ClusterEvent(
+                        now,
+                        EventType.JoinTokenCreated,
+                        $"{actor} created join token {token.Id.Value.Shown} for {uses} {(uses == 1 ? "machine" : "machines")}, valid until {token.ExpiresAt:u}."
+                    )
+                    {
+                        Actor = actor.Name,
+                        Address = actor.Address,
+                    }
+                );
+                return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Succeeded(
+                    (token, new EncodedJoinToken(authority.Fingerprint, token.Id, secret))
+                );
             },
             dryRun,
-            ct);
+            ct
+        );
     }
 
-    public ValueTask<ObjectChangeOutcome<JoinToken>> RevokeAsync(JoinTokenId id, JoinTokenEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<ObjectChangeOutcome<JoinToken>> RevokeAsync(
+        JoinTokenId id,
+        JoinTokenEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
         store.UpdateAsync<ObjectChangeOutcome<JoinToken>>(
             tx =>
             {
                 if (tx.State.Find(id) is not { } token)
-                    return new ObjectChangeOutcome<JoinToken>.NotFound($"Join token '{id}' not found. List join tokens with 'gantry node token ls'.");
+                    return new ObjectChangeOutcome<JoinToken>.NotFound(
+                        $"Join token '{id}' not found. List join tokens with 'gantry node token ls'."
+                    );
                 if (condition.Check(tx.State, id) is { } conflict)
                     return new ObjectChangeOutcome<JoinToken>.PreconditionFailed(conflict);
                 tx.Remove(id);
-                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.JoinTokenRevoked, $"{actor} revoked join token {id.Value.Shown}.") { Actor = actor.Name, Address = actor.Address });
+                tx.AddEvent(
+                    new ClusterEvent(
+                        time.GetUtcNow(),
+                        EventType.JoinTokenRevoked,
+                        $"{actor} revoked join token {id.Value.Shown}."
+                    )
+                    {
+                        Actor = actor.Name,
+                        Address = actor.Address,
+                    }
+                );
                 return new ObjectChangeOutcome<JoinToken>.Succeeded(token);
             },
             dryRun,
-            ct);
+            ct
+        );
 
     private static string? Validate(NodeRole role, TimeSpan lifetime, int uses)
     {

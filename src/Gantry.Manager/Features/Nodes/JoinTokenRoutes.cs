@@ -11,32 +11,76 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/join-tokens", "Returns all join tokens, without the text that machines need to join.", _ => NodeLists.CreateJoinTokenList(api.Time));
+        routes.List("/v1/join-tokens", "Returns all join tokens, without the text that machines need to join.", _ =>
+            NodeLists.CreateJoinTokenList(api.Time)
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/join-tokens",
-            new RouteMetadata(AccessLevel.Admin, "Creates a join token. The complete token is only included in this response.") { Request = typeof(CreateJoinTokenRequest), Response = typeof(NewJoinToken) },
-            request => CreateAsync(request));
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Creates a join token. The complete token is only included in this response."
+            )
+            {
+                Request = typeof(CreateJoinTokenRequest),
+                Response = typeof(NewJoinToken),
+            },
+            request => CreateAsync(request)
+        );
         routes.MapMutation(
             HttpMethods.Delete,
             "/v1/join-tokens/{joinToken}",
-            new RouteMetadata(AccessLevel.Admin, "Revokes a join token. Machines that have already joined stay in the cluster.") { Response = typeof(JoinTokenItem) },
-            request => RevokeAsync(request));
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Revokes a join token. Machines that have already joined stay in the cluster."
+            )
+            {
+                Response = typeof(JoinTokenItem),
+            },
+            request => RevokeAsync(request)
+        );
     }
 
     private async Task<ApiResponse> CreateAsync(MutatingApiRequest request)
     {
         var body = request.Read<CreateJoinTokenRequest>();
-        var (token, text) = ChangeResponseMapper.GetResultOrThrow(await joinTokens.CreateAsync(
-            body.Role, TimeSpan.FromSeconds(body.LifeSeconds), body.Uses, request.JoinTokenCondition, request.Actor, request.IsDryRun, request.Aborted));
-        var created = new NewJoinToken(JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()), text.ToString(), api.Managers());
+        var (token, text) = ChangeResponseMapper.GetResultOrThrow(
+            await joinTokens.CreateAsync(
+                body.Role,
+                TimeSpan.FromSeconds(body.LifeSeconds),
+                body.Uses,
+                request.JoinTokenCondition,
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
+            )
+        );
+        var created = new NewJoinToken(
+            JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()),
+            text.ToString(),
+            api.Managers()
+        );
         return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(created, ApiJsonContext.Default.NewJoinToken));
     }
 
     private async Task<ApiResponse> RevokeAsync(MutatingApiRequest request)
     {
         var id = api.Store.Current.ResolveJoinToken(request.Http.GetRouteText("joinToken")).Id;
-        var token = ChangeResponseMapper.GetResultOrThrow(await joinTokens.RevokeAsync(id, request.JoinTokenCondition, request.Actor, request.IsDryRun, request.Aborted));
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()), ApiJsonContext.Default.JoinTokenItem));
+        var token = ChangeResponseMapper.GetResultOrThrow(
+            await joinTokens.RevokeAsync(
+                id,
+                request.JoinTokenCondition,
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
+            )
+        );
+        return new ApiResponse(
+            200,
+            JsonSerializer.SerializeToUtf8Bytes(
+                JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()),
+                ApiJsonContext.Default.JoinTokenItem
+            )
+        );
     }
 }

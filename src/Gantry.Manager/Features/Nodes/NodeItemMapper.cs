@@ -10,23 +10,25 @@ internal static class NodeItemMapper
 {
     /// <param name="current">The node of this server; null when it has no worker.</param>
     /// <param name="usages">The last reported resource usage of the nodes.</param>
-    public static NodeItem ToItem(Snapshot state, Node node, NodeId? current, NodeResourceUsageCache usages) => new(
-        node.Id,
-        node.Name,
-        node.State,
-        node.Availability,
-        node.Address,
-        node.IsManager,
-        node.Id == current,
-        node.Facts,
-        usages.GetUsage(node),
-        state.GetReservedResources(node.Id),
-        state.CountReservingTasks(node.Id),
-        NodeDiskPressureDetector.FindProblem(node),
-        node.Labels,
-        node.CreatedAt)
-    {
-        IngressProblem = node.IngressProblem,
-        CpuLastHour = usages.History.GetCpuLastHour(node.Id),
-    };
+    public static NodeItem ToItem(Snapshot state, Node node, NodeId? current, NodeResourceUsageCache usages) =>
+        new(
+            node.Id,
+            node.Name,
+            node.State,
+            node.Availability,
+            node.Address,
+            node.IsManager,
+            node.Id == current,
+            node.Facts,
+            usages.GetUsage(node),
+            state.GetReservedResources(node.Id),
+            state.CountReservingTasks(node.Id),
+            NodeDiskPressureDetector.FindProblem(node),
+            node.Labels,
+            node.CreatedAt
+        )
+        {
+            IngressProblem = node.IngressProblem,
+            CpuLastHour = usages.History.GetCpuLastHour(node.Id),
+        };
 }

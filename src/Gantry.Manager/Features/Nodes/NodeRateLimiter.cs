@@ -14,7 +14,9 @@ internal sealed class NodeRateLimiter(TimeProvider time)
     /// </summary>
     private const double RequestsPerSecond = 50;
 
-    /// <summary>Maximum burst: a node with hundreds of tasks that all end at once needs a few reports, not hundreds.</summary>
+    /// <summary>
+    /// Maximum burst: a node with hundreds of tasks that all end at once needs a few reports, not hundreds.
+    /// </summary>
     private const double MaxBurst = 200;
 
     public const string Flood = "The node sent too many requests and was throttled.";
@@ -28,7 +30,10 @@ internal sealed class NodeRateLimiter(TimeProvider time)
         var bucket = _buckets.GetOrAdd(node, _ => new TokenBucket(MaxBurst, now));
         lock (bucket)
         {
-            bucket.Left = Math.Min(MaxBurst, bucket.Left + (time.GetElapsedTime(bucket.At, now).TotalSeconds * RequestsPerSecond));
+            bucket.Left = Math.Min(
+                MaxBurst,
+                bucket.Left + (time.GetElapsedTime(bucket.At, now).TotalSeconds * RequestsPerSecond)
+            );
             bucket.At = now;
             if (bucket.Left < 1)
                 return false;

@@ -10,7 +10,12 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Nodes;
 
 /// <summary>The API routes for nodes.</summary>
-internal sealed class NodeRoutes(ControlApiDependencies api, DeclareNodeLostOperation declareNodeLost, RemoveNodeOperation removeNode, UpdateNodeSettingsOperation updateNode) : IApiRoutes
+internal sealed class NodeRoutes(
+    ControlApiDependencies api,
+    DeclareNodeLostOperation declareNodeLost,
+    RemoveNodeOperation removeNode,
+    UpdateNodeSettingsOperation updateNode
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -19,44 +24,109 @@ internal sealed class NodeRoutes(ControlApiDependencies api, DeclareNodeLostOper
             "/v1/nodes/{node}",
             "Returns a node. The ETag changes when the availability or labels of the node change.",
             (http, state) => ToItemWithETag(state, state.ResolveNode(http.GetRouteText("node"))),
-            ApiJsonContext.Default.NodeItem);
+            ApiJsonContext.Default.NodeItem
+        );
         routes.List(
             "/v1/nodes/{node}/leaving",
             "Returns the tasks that still have to move off a draining node, and why they have not moved yet. Empty when all of them have been replaced and the node can be removed.",
             http => NodeLists.CreateDrainList(api.Store.Current.ResolveNode(http.GetRouteText("node")).Id),
-            [404, 409]);
+            [404, 409]
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/nodes/{node}/update",
-            new RouteMetadata(AccessLevel.Operate, "Updates a node's availability and labels.") { Request = typeof(NodeUpdateRequest), Response = typeof(NodeItem) },
-            request => UpdateAsync(request));
+            new RouteMetadata(AccessLevel.Operate, "Updates a node's availability and labels.")
+            {
+                Request = typeof(NodeUpdateRequest),
+                Response = typeof(NodeItem),
+            },
+            request => UpdateAsync(request)
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/nodes/{node}/declare-lost",
-            new RouteMetadata(AccessLevel.Operate, "Marks an unreachable node as down immediately, so that its tasks are replaced on other nodes.") { Response = typeof(NodeItem) },
-            async request => ToResponse(ChangeResponseMapper.GetResultOrThrow(await declareNodeLost.RunAsync(
-                ResolveNodeId(request), request.NodeCondition, request.Actor, request.IsDryRun, request.Aborted))));
+            new RouteMetadata(
+                AccessLevel.Operate,
+                "Marks an unreachable node as down immediately, so that its tasks are replaced on other nodes."
+            )
+            {
+                Response = typeof(NodeItem),
+            },
+            async request =>
+                ToResponse(
+                    ChangeResponseMapper.GetResultOrThrow(
+                        await declareNodeLost.RunAsync(
+                            ResolveNodeId(request),
+                            request.NodeCondition,
+                            request.Actor,
+                            request.IsDryRun,
+                            request.Aborted
+                        )
+                    )
+                )
+        );
         routes.MapMutation(
             HttpMethods.Delete,
             "/v1/nodes/{node}",
-            new RouteMetadata(AccessLevel.Operate, "Removes a node and revokes its certificate. The node must be down, or drained and without tasks.")
+            new RouteMetadata(
+                AccessLevel.Operate,
+                "Removes a node and revokes its certificate. The node must be down, or drained and without tasks."
+            )
             {
-                Query = [("force", "If true, removes the node even if it runs tasks or has the only copy of a volume's data.")],
+                Query =
+                [
+                    (
+                        "force",
+                        "If true, removes the node even if it runs tasks or has the only copy of a volume's data."
+                    ),
+                ],
                 Response = typeof(NodeItem),
             },
-            async request => ToResponse(ChangeResponseMapper.GetResultOrThrow(await removeNode.RunAsync(
-                ResolveNodeId(request), request.Http.GetQueryFlag("force"), request.NodeCondition, request.Actor, request.IsDryRun, request.Aborted))));
+            async request =>
+                ToResponse(
+                    ChangeResponseMapper.GetResultOrThrow(
+                        await removeNode.RunAsync(
+                            ResolveNodeId(request),
+                            request.Http.GetQueryFlag("force"),
+                            request.NodeCondition,
+                            request.Actor,
+                            request.IsDryRun,
+                            request.Aborted
+                        )
+                    )
+                )
+        );
     }
 
     private (NodeItem, string?) ToItemWithETag(Snapshot state, Node node) =>
-        (NodeItemMapper.ToItem(state, node, api.System.NodeId(), api.Usages), $"\"{NodeEtagPrecondition.GetETag(node)}\"");
+        (
+            NodeItemMapper.ToItem(state, node, api.System.NodeId(), api.Usages),
+            $"\"{NodeEtagPrecondition.GetETag(node)}\""
+        );
 
-    private async Task<ApiResponse> UpdateAsync(MutatingApiRequest request) => ToResponse(ChangeResponseMapper.GetResultOrThrow(
-        await updateNode.RunAsync(
-            ResolveNodeId(request), request.Read<NodeUpdateRequest>(), request.NodeCondition, request.Actor, request.IsDryRun, request.Aborted)));
+    private async Task<ApiResponse> UpdateAsync(MutatingApiRequest request) =>
+        ToResponse(
+            ChangeResponseMapper.GetResultOrThrow(
+                await updateNode.RunAsync(
+                    ResolveNodeId(request),
+                    request.Read<NodeUpdateRequest>(),
+                    request.NodeCondition,
+                    request.Actor,
+                    request.IsDryRun,
+                    request.Aborted
+                )
+            )
+        );
 
-    private NodeId ResolveNodeId(MutatingApiRequest request) => api.Store.Current.ResolveNode(request.Http.GetRouteText("node")).Id;
+    private NodeId ResolveNodeId(MutatingApiRequest request) =>
+        api.Store.Current.ResolveNode(request.Http.GetRouteText("node")).Id;
 
     private ApiResponse ToResponse(Node node) =>
-        new(200, JsonSerializer.SerializeToUtf8Bytes(NodeItemMapper.ToItem(api.Store.Current, node, api.System.NodeId(), api.Usages), ApiJsonContext.Default.NodeItem));
+        new(
+            200,
+            JsonSerializer.SerializeToUtf8Bytes(
+                NodeItemMapper.ToItem(api.Store.Current, node, api.System.NodeId(), api.Usages),
+                ApiJsonContext.Default.NodeItem
+            )
+        );
 }

@@ -6,5 +6,13 @@ namespace Gantry.Manager.Features.Nodes;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class NodesFeature
 {
-    public static IServiceCollection AddNodes(this IServiceCollection services) => services.AddSingleton<DeclareNodeLostOperation>().AddSingleton<JoinNodeOperation>().AddSingleton<JoinTokenOperations>().AddSingleton<RemoveNodeOperation>().AddSingleton<UpdateNodeSettingsOperation>().AddSingleton<IApiRoutes, JoinTokenRoutes>().AddSingleton<IApiRoutes, NodeRoutes>();
+    public static IServiceCollection AddNodes(this IServiceCollection services) =>
+        services
+            .AddSingleton<DeclareNodeLostOperation>()
+            .AddSingleton<JoinNodeOperation>()
+            .AddSingleton<JoinTokenOperations>()
+            .AddSingleton<RemoveNodeOperation>()
+            .AddSingleton<UpdateNodeSettingsOperation>()
+            .AddSingleton<IApiRoutes, JoinTokenRoutes>()
+            .AddSingleton<IApiRoutes, NodeRoutes>();
 }

@@ -16,17 +16,34 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
 
     /// <param name="force">Remove it even if something would be lost.</param>
     /// <param name="dryRun">Only returns the node that would be removed.</param>
-    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(NodeId id, bool force, NodeEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, id, force, condition, actor, time.GetUtcNow()), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(
+        NodeId id,
+        bool force,
+        NodeEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, id, force, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<Node> Apply(Transaction tx, NodeId id, bool force, NodeEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    internal static ObjectChangeOutcome<Node> Apply(
+        Transaction tx,
+        NodeId id,
+        bool force,
+        NodeEtagPrecondition condition,
+        Actor actor,
+        DateTimeOffset now
+    )
     {
         if (tx.State.Find(id) is not { } node)
-            return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
+            return new ObjectChangeOutcome<Node>.NotFound(
+                $"Node '{id}' no longer exists. List nodes with 'gantry node ls'."
+            );
         if (condition.Check(node) is { } conflict)
             return new ObjectChangeOutcome<Node>.PreconditionFailed(conflict);
         if (node is { IsManager: true, KeyHash: null })
-            return new ObjectChangeOutcome<Node>.Rejected($"Node {node.Name} is the server's own worker and cannot be removed. To stop running tasks on it, drain it: gantry node drain {node.Name}");
+            return new ObjectChangeOutcome<Node>.Rejected(
+                $"Node {node.Name} is the server's own worker and cannot be removed. To stop running tasks on it, drain it: gantry node drain {node.Name}"
+            );
         if (!force && WouldLose(tx.State, node) is { } loss)
             return new ObjectChangeOutcome<Node>.Rejected(loss);
 
@@ -34,7 +51,14 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
         tx.Remove(StoredObjectKey.FromImages(id));
         var tasks = tx.Base.CountReservingTasks(id);
         var rest = tasks == 0 ? "" : $" Its {(tasks == 1 ? "task is" : $"{tasks} tasks are")} replaced on other nodes.";
-        tx.AddEvent(new ClusterEvent(now, EventType.NodeRemoved, $"{actor} removed node {node.Name}.{rest}") { NodeId = id, Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(
+            new ClusterEvent(now, EventType.NodeRemoved, $"{actor} removed node {node.Name}.{rest}")
+            {
+                NodeId = id,
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<Node>.Succeeded(node);
     }
 
@@ -52,7 +76,12 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
 
     private static string? DescribeVolumeData(Snapshot state, Node node)
     {
-        var volumes = state.Volumes.Where(v => !v.IsRemoved && v.FindHome(node.Id) is { } home && (home.Slots.Count > 0 || v.Homes.Count == 1)).Select(v => v.Name).ToList();
+        var volumes = state
+            .Volumes.Where(v =>
+                !v.IsRemoved && v.FindHome(node.Id) is { } home && (home.Slots.Count > 0 || v.Homes.Count == 1)
+            )
+            .Select(v => v.Name)
+            .ToList();
         if (volumes.Count == 0)
             return null;
         var (noun, pronoun) = volumes.Count == 1 ? ("volume", "it") : ("volumes", "them");

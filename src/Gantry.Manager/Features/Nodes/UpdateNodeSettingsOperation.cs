@@ -15,21 +15,41 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
     private const int MaxLabelLength = 256;
 
     /// <param name="dryRun">Only returns the node as it would be.</param>
-    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(NodeId id, NodeUpdateRequest request, NodeEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, id, request, condition, actor, time.GetUtcNow()), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(
+        NodeId id,
+        NodeUpdateRequest request,
+        NodeEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, id, request, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<Node> Apply(Transaction tx, NodeId id, NodeUpdateRequest request, NodeEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    internal static ObjectChangeOutcome<Node> Apply(
+        Transaction tx,
+        NodeId id,
+        NodeUpdateRequest request,
+        NodeEtagPrecondition condition,
+        Actor actor,
+        DateTimeOffset now
+    )
     {
         if (tx.State.Find(id) is not { } node)
-            return new ObjectChangeOutcome<Node>.NotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
+            return new ObjectChangeOutcome<Node>.NotFound(
+                $"Node '{id}' no longer exists. List nodes with 'gantry node ls'."
+            );
         if (condition.Check(node) is { } conflict)
             return new ObjectChangeOutcome<Node>.PreconditionFailed(conflict);
         if (FindAvailabilityProblem(tx.State, node, request, now) is { } problem)
             return new ObjectChangeOutcome<Node>.Rejected(problem);
 
         var labels = MergeLabels(node, request);
-        if (labels.Count > MaxLabels || labels.Any(l => l.Key.Length is 0 or > MaxLabelLength || l.Value.Length > MaxLabelLength))
-            return new ObjectChangeOutcome<Node>.Rejected($"A node can have at most {MaxLabels} labels, with names and values of at most {MaxLabelLength} characters and no empty names.");
+        if (
+            labels.Count > MaxLabels
+            || labels.Any(l => l.Key.Length is 0 or > MaxLabelLength || l.Value.Length > MaxLabelLength)
+        )
+            return new ObjectChangeOutcome<Node>.Rejected(
+                $"A node can have at most {MaxLabels} labels, with names and values of at most {MaxLabelLength} characters and no empty names."
+            );
 
         var next = node with { Availability = request.Availability ?? node.Availability };
         if (!labels.SequenceEqual(node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal)))
@@ -38,20 +58,35 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             return new ObjectChangeOutcome<Node>.Succeeded(node);
 
         tx.Put(next);
-        var text = next.Availability == node.Availability
-            ? $"{actor} changed the labels of node {node.Name}."
-            : $"{actor} set the availability of node {node.Name} to {next.Availability.ToString().ToLowerInvariant()}.";
-        tx.AddEvent(new ClusterEvent(now, EventType.NodeUpdated, text) { NodeId = id, Actor = actor.Name, Address = actor.Address });
+        var text =
+            next.Availability == node.Availability
+                ? $"{actor} changed the labels of node {node.Name}."
+                : $"{actor} set the availability of node {node.Name} to {next.Availability.ToString().ToLowerInvariant()}.";
+        tx.AddEvent(
+            new ClusterEvent(now, EventType.NodeUpdated, text)
+            {
+                NodeId = id,
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<Node>.Succeeded(next);
     }
 
-    private static string? FindAvailabilityProblem(Snapshot state, Node node, NodeUpdateRequest request, DateTimeOffset now)
+    private static string? FindAvailabilityProblem(
+        Snapshot state,
+        Node node,
+        NodeUpdateRequest request,
+        DateTimeOffset now
+    )
     {
         if (request.Availability is NodeAvailability.Unrecognized)
             return "The availability must be active, pause or drain.";
 
         // On a node that is down, the services have stopped anyway.
-        var stopsTasks = request is { Availability: NodeAvailability.Drain, Force: false } && node is { Availability: not NodeAvailability.Drain, State: not NodeState.Down };
+        var stopsTasks =
+            request is { Availability: NodeAvailability.Drain, Force: false }
+            && node is { Availability: not NodeAvailability.Drain, State: not NodeState.Down };
         return stopsTasks && DrainPlanBuilder.FindVolumes(state, node, now) is { Count: > 0 } volumes
             ? $"Draining {node.Name} would stop services that cannot run elsewhere without their data. {string.Join(' ', volumes.Select(v => v.Describe()))} "
                 + $"Move the volumes with 'gantry node drain {node.Name} --move-volumes', or stop these services with 'gantry node drain {node.Name} --force'."

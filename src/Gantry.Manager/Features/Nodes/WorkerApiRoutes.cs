@@ -20,51 +20,143 @@ namespace Gantry.Manager.Features.Nodes;
 /// match the node in the worker's certificate.
 /// </summary>
 internal sealed class WorkerApiRoutes(
-    IManagerClient managerClient, JoinNodeOperation joinOperation, ClusterCertificateAuthority authority, StateStore store, HeartbeatEndpoint heartbeatEndpoint, DeniedNodeRequestRecorder deniedRequests, NodeRateLimiter rateLimiter)
+    IManagerClient managerClient,
+    JoinNodeOperation joinOperation,
+    ClusterCertificateAuthority authority,
+    StateStore store,
+    HeartbeatEndpoint heartbeatEndpoint,
+    DeniedNodeRequestRecorder deniedRequests,
+    NodeRateLimiter rateLimiter
+)
 {
     private const string NodeRoutePrefix = "/v1/link/{node}";
     private static readonly byte[] NewLine = "\n"u8.ToArray();
 
     public void Map(ApiRouteTable routes)
     {
-        routes.MapWorkerRoute(HttpMethods.Get, "/v1/link/authority", AccessLevel.Public, "Returns the CA certificates of the cluster, starting with the one that signs. A joining machine checks them against its join token before it sends anything.", (http, ct) =>
-        {
-            http.Response.ContentType = MediaTypeNames.Text.Plain;
-            http.Response.Headers[ClusterIdHeader.Cluster] = store.Current.Settings.ClusterId.ToString();
-            return http.Response.WriteAsync(authority.CertificatePem, ct);
-        });
-        routes.MapWorkerRoute(HttpMethods.Post, "/v1/link/join", AccessLevel.Public, "Joins a machine to the cluster with a join token.", JoinAsync);
+        routes.MapWorkerRoute(
+            HttpMethods.Get,
+            "/v1/link/authority",
+            AccessLevel.Public,
+            "Returns the CA certificates of the cluster, starting with the one that signs. A joining machine checks them against its join token before it sends anything.",
+            (http, ct) =>
+            {
+                http.Response.ContentType = MediaTypeNames.Text.Plain;
+                http.Response.Headers[ClusterIdHeader.Cluster] = store.Current.Settings.ClusterId.ToString();
+                return http.Response.WriteAsync(authority.CertificatePem, ct);
+            }
+        );
+        routes.MapWorkerRoute(
+            HttpMethods.Post,
+            "/v1/link/join",
+            AccessLevel.Public,
+            "Joins a machine to the cluster with a join token.",
+            JoinAsync
+        );
         MapNodeRoute(routes, HttpMethods.Post, "renew", "Renews the node's certificate.", RenewAsync);
         MapNodeRoute(routes, HttpMethods.Post, "hello", "Opens a session.", async (http, _, ct) =>
-            await WriteJsonAsync(http, await managerClient.RegisterAsync(await ReadNodeBodyAsync<WorkerHello>(http, hello => hello.NodeId, ct), ct), ct));
-        MapNodeRoute(routes, HttpMethods.Get, "assignments", "Streams the tasks that the node should run: first the full set, then each change.", SendAsync);
-        MapNodeRoute(routes, HttpMethods.Post, "reports", "Reports the status of the node's tasks.", async (http, _, ct) =>
-        {
-            var report = await ReadNodeBodyAsync<TaskStatusReport>(http, report => report.NodeId, ct);
-            deniedRequests.RecordForeignTasks(report);
-            await RespondWhenDoneAsync(http, managerClient.ReportAsync(report, ct));
-        });
-        MapNodeRoute(routes, HttpMethods.Post, "pulse", "Streams heartbeats, one per line. The response has one line for each heartbeat, with the accepted CAs if they have changed.", async (http, node, ct) =>
-        {
-            await BeginBothWaysAsync(http, ct);
-            await heartbeatEndpoint.HandleAsync(http, node, ct);
-        });
-        MapNodeRoute(routes, HttpMethods.Post, "tell", "Reports the node's hardware, Docker version and resource usage.", async (http, _, ct) =>
-            await RespondWhenDoneAsync(http, managerClient.ReportAsync(await ReadNodeBodyAsync<NodeReport>(http, report => report.NodeId, ct), ct)));
-        MapNodeRoute(routes, HttpMethods.Get, "logins/{host}", "Returns the registry login for one image pull.", ServeRegistryLoginAsync);
-        MapNodeRoute(routes, HttpMethods.Get, "files/{kind}/{name}/{version}", "Returns a version of a secret or config for a task.", (http, node, ct) => ServeSecretAsync(http, node, expands: true, ct));
-        MapNodeRoute(routes, HttpMethods.Get, "secrets/{kind}/{name}/{version}", "Returns the value of one version of a secret or config. Only workers of older releases use it; they do not support templates.", (http, node, ct) => ServeSecretAsync(http, node, expands: false, ct));
-        MapNodeRoute(routes, HttpMethods.Post, "streams/{id}", "Opens a bidirectional stream that the manager has requested.", async (http, node, ct) =>
-            await JoinAsync(http, await managerClient.OpenStreamAsync(node, http.GetRouteText("id"), ct), ct));
-        MapNodeRoute(routes, HttpMethods.Post, "images", "Opens a bidirectional stream through which the node receives an image from another node.", async (http, node, ct) =>
-            await JoinAsync(http, await managerClient.OpenImageStreamAsync(node, ct), ct));
+            await WriteJsonAsync(
+                http,
+                await managerClient.RegisterAsync(
+                    await ReadNodeBodyAsync<WorkerHello>(http, hello => hello.NodeId, ct),
+                    ct
+                ),
+                ct
+            )
+        );
+        MapNodeRoute(
+            routes,
+            HttpMethods.Get,
+            "assignments",
+            "Streams the tasks that the node should run: first the full set, then each change.",
+            SendAsync
+        );
+        MapNodeRoute(
+            routes,
+            HttpMethods.Post,
+            "reports",
+            "Reports the status of the node's tasks.",
+            async (http, _, ct) =>
+            {
+                var report = await ReadNodeBodyAsync<TaskStatusReport>(http, report => report.NodeId, ct);
+                deniedRequests.RecordForeignTasks(report);
+                await RespondWhenDoneAsync(http, managerClient.ReportAsync(report, ct));
+            }
+        );
+        MapNodeRoute(
+            routes,
+            HttpMethods.Post,
+            "pulse",
+            "Streams heartbeats, one per line. The response has one line for each heartbeat, with the accepted CAs if they have changed.",
+            async (http, node, ct) =>
+            {
+                await BeginBothWaysAsync(http, ct);
+                await heartbeatEndpoint.HandleAsync(http, node, ct);
+            }
+        );
+        MapNodeRoute(
+            routes,
+            HttpMethods.Post,
+            "tell",
+            "Reports the node's hardware, Docker version and resource usage.",
+            async (http, _, ct) =>
+                await RespondWhenDoneAsync(
+                    http,
+                    managerClient.ReportAsync(
+                        await ReadNodeBodyAsync<NodeReport>(http, report => report.NodeId, ct),
+                        ct
+                    )
+                )
+        );
+        MapNodeRoute(
+            routes,
+            HttpMethods.Get,
+            "logins/{host}",
+            "Returns the registry login for one image pull.",
+            ServeRegistryLoginAsync
+        );
+        MapNodeRoute(
+            routes,
+            HttpMethods.Get,
+            "files/{kind}/{name}/{version}",
+            "Returns a version of a secret or config for a task.",
+            (http, node, ct) => ServeSecretAsync(http, node, expands: true, ct)
+        );
+        MapNodeRoute(
+            routes,
+            HttpMethods.Get,
+            "secrets/{kind}/{name}/{version}",
+            "Returns the value of one version of a secret or config. Only workers of older releases use it; they do not support templates.",
+            (http, node, ct) => ServeSecretAsync(http, node, expands: false, ct)
+        );
+        MapNodeRoute(
+            routes,
+            HttpMethods.Post,
+            "streams/{id}",
+            "Opens a bidirectional stream that the manager has requested.",
+            async (http, node, ct) =>
+                await JoinAsync(http, await managerClient.OpenStreamAsync(node, http.GetRouteText("id"), ct), ct)
+        );
+        MapNodeRoute(
+            routes,
+            HttpMethods.Post,
+            "images",
+            "Opens a bidirectional stream through which the node receives an image from another node.",
+            async (http, node, ct) => await JoinAsync(http, await managerClient.OpenImageStreamAsync(node, ct), ct)
+        );
     }
 
-    private void MapNodeRoute(ApiRouteTable routes, string method, string name, string summary, Func<HttpContext, NodeId, CancellationToken, Task> answer) =>
-        routes.MapWorkerRoute(method, $"{NodeRoutePrefix}/{name}", AccessLevel.Node, summary, async (http, ct) =>
+    private void MapNodeRoute(
+        ApiRouteTable routes,
+        string method,
+        string name,
+        string summary,
+        Func<HttpContext, NodeId, CancellationToken, Task> answer
+    ) => routes.MapWorkerRoute(method, $"{NodeRoutePrefix}/{name}", AccessLevel.Node, summary, async (http, ct) =>
         {
             var caller = http.Caller;
-            var node = caller.Node ?? throw new InvalidOperationException("The caller of a worker route is not a node.");
+            var node = caller.Node
+                ?? throw new InvalidOperationException("The caller of a worker route is not a node.");
             if (!rateLimiter.TryAcquire(node))
             {
                 deniedRequests.Record(node, nameof(NodeRateLimiter.Flood), NodeRateLimiter.Flood);
@@ -99,12 +191,19 @@ internal sealed class WorkerApiRoutes(
     }
 
     private async Task RenewAsync(HttpContext http, NodeId node, CancellationToken ct) =>
-        await WriteJsonAsync(http, joinOperation.Renew(node, await ReadAsync<CertificateRenewalRequest>(http, ct)) ?? throw RejectRenewal(node), ct);
+        await WriteJsonAsync(
+            http,
+            joinOperation.Renew(node, await ReadAsync<CertificateRenewalRequest>(http, ct))
+                ?? throw RejectRenewal(node),
+            ct
+        );
 
     private ApiProblemException RejectRenewal(NodeId node)
     {
         deniedRequests.Record(node, "renew", "The node requested a certificate for a different key.");
-        return ApiProblemFactory.CreateForbidden($"Node {node} requested a certificate for a different key. To use a new key, join the machine as a new node with a join token.");
+        return ApiProblemFactory.CreateForbidden(
+            $"Node {node} requested a certificate for a different key. To use a new key, join the machine as a new node with a join token."
+        );
     }
 
     private async Task SendAsync(HttpContext http, NodeId node, CancellationToken ct)
@@ -128,11 +227,18 @@ internal sealed class WorkerApiRoutes(
 
     private async Task ServeSecretAsync(HttpContext http, NodeId node, bool expands, CancellationToken ct)
     {
-        if (!Enum.TryParse<SecretKind>(http.GetRouteText("kind"), out var kind) || !int.TryParse(http.GetRouteText("version"), CultureInfo.InvariantCulture, out var version))
+        if (
+            !Enum.TryParse<SecretKind>(http.GetRouteText("kind"), out var kind)
+            || !int.TryParse(http.GetRouteText("version"), CultureInfo.InvariantCulture, out var version)
+        )
             throw ApiProblemFactory.CreateInvalidRequest("The path must contain a valid kind and a version number.");
 
-        if (!expands && SecretConsumerFinder.IsTemplateOn(store.Current, node, kind, http.GetRouteText("name"), version))
-            throw ApiProblemFactory.CreateConflict($"The {SecretKindNames.Format(kind)} {http.GetRouteText("name")} is a template, which needs a newer version of Gantry on this node. Upgrade Gantry on the node.");
+        if (
+            !expands && SecretConsumerFinder.IsTemplateOn(store.Current, node, kind, http.GetRouteText("name"), version)
+        )
+            throw ApiProblemFactory.CreateConflict(
+                $"The {SecretKindNames.Format(kind)} {http.GetRouteText("name")} is a template, which needs a newer version of Gantry on this node. Upgrade Gantry on the node."
+            );
         if (await managerClient.GetSecretAsync(node, kind, http.GetRouteText("name"), version, ct) is { } value)
             await WriteJsonAsync(http, value, ct);
         else
@@ -166,7 +272,10 @@ internal sealed class WorkerApiRoutes(
         var node = http.Caller.Node;
         if (getNode(body) == node)
             return body;
-        throw new WorkerConnectionException($"Node {node} sent a request for node {getNode(body)}.") { IsRefused = true };
+        throw new WorkerConnectionException($"Node {node} sent a request for node {getNode(body)}.")
+        {
+            IsRefused = true,
+        };
     }
 
     // Unknown members are ignored: the worker may be newer.

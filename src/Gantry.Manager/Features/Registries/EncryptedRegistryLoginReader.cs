@@ -10,5 +10,7 @@ internal static class EncryptedRegistryLoginReader
 {
     /// <returns>Null when there is no login for the host.</returns>
     public static RegistryLogin? Find(Snapshot state, string host, DataKeyCipher cipher) =>
-        state.FindRegistry(host) is { } registry ? JsonWithoutDefaults.Read<RegistryLogin>(cipher.Open(registry.Secret)) : null;
+        state.FindRegistry(host) is { } registry
+            ? JsonWithoutDefaults.Read<RegistryLogin>(cipher.Open(registry.Secret))
+            : null;
 }

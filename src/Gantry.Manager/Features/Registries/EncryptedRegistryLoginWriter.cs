@@ -7,12 +7,29 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Registries;
 
-/// <summary>Stores, encrypted, the registry logins that are sent along with a deploy or update, for the cluster's pulls.</summary>
+/// <summary>
+/// Stores, encrypted, the registry logins that are sent along with a deploy or update, for the cluster's pulls.
+/// </summary>
 internal sealed class EncryptedRegistryLoginWriter(DataKeyCipher cipher, TimeProvider time)
 {
-    /// <param name="caller">All stacks pull with a login: whoever may change one of them adds logins, but replaces none.</param>
-    public IReadOnlyList<StoredRegistryLogin> Encrypt(Snapshot state, IReadOnlyList<RegistryLogin> logins, Caller caller) =>
-        [.. logins.Where(l => caller.Stack is null || state.FindRegistry(l.Host) is null).Select(l => new StoredRegistryLogin(l.Host, l.Username, cipher.Seal(JsonWithoutDefaults.WriteBytes(l)), time.GetUtcNow()))];
+    /// <param name="caller">
+    /// All stacks pull with a login: whoever may change one of them adds logins, but replaces none.
+    /// </param>
+    public IReadOnlyList<StoredRegistryLogin> Encrypt(
+        Snapshot state,
+        IReadOnlyList<RegistryLogin> logins,
+        Caller caller
+    ) =>
+        [
+            .. logins
+                .Where(l => caller.Stack is null || state.FindRegistry(l.Host) is null)
+                .Select(l => new StoredRegistryLogin(
+                    l.Host,
+                    l.Username,
+                    cipher.Seal(JsonWithoutDefaults.WriteBytes(l)),
+                    time.GetUtcNow()
+                )),
+        ];
 
     // Encryption gives different bytes every time: a known login must not look like a change.
     public void Store(ChangeContext context, IReadOnlyList<StoredRegistryLogin> logins)

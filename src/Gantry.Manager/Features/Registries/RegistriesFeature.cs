@@ -6,5 +6,10 @@ namespace Gantry.Manager.Features.Registries;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class RegistriesFeature
 {
-    public static IServiceCollection AddRegistries(this IServiceCollection services) => services.AddSingleton<EncryptedRegistryLoginWriter>().AddSingleton<RemoveRegistryLoginOperation>().AddSingleton<StoreRegistryLoginOperation>().AddSingleton<IApiRoutes, RegistryRoutes>();
+    public static IServiceCollection AddRegistries(this IServiceCollection services) =>
+        services
+            .AddSingleton<EncryptedRegistryLoginWriter>()
+            .AddSingleton<RemoveRegistryLoginOperation>()
+            .AddSingleton<StoreRegistryLoginOperation>()
+            .AddSingleton<IApiRoutes, RegistryRoutes>();
 }

@@ -7,11 +7,16 @@ namespace Gantry.Manager.Features.Registries;
 /// <summary>Defines the watchable lists for registry logins, and the changes that affect them.</summary>
 internal static class RegistryLists
 {
-    public static WatchableList<RegistryItem> Create() => new(
-        RegistryItemMapper.GetAll,
-        item => item.Host,
-        (state, host) => RegistryItemMapper.GetAll(state).FirstOrDefault(r => r.Host == host),
-        (_, change) => change is ObjectChange.Of<Model.Registries.StoredRegistryLogin> { Latest: var registry } ? [registry.Host] : [],
-        ApiJsonContext.Default.ListResponseRegistryItem,
-        ApiJsonContext.Default.WatchEventRegistryItem);
+    public static WatchableList<RegistryItem> Create() =>
+        new(
+            RegistryItemMapper.GetAll,
+            item => item.Host,
+            (state, host) => RegistryItemMapper.GetAll(state).FirstOrDefault(r => r.Host == host),
+            (_, change) =>
+                change is ObjectChange.Of<Model.Registries.StoredRegistryLogin> { Latest: var registry }
+                    ? [registry.Host]
+                    : [],
+            ApiJsonContext.Default.ListResponseRegistryItem,
+            ApiJsonContext.Default.WatchEventRegistryItem
+        );
 }

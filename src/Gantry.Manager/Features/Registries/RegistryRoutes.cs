@@ -10,12 +10,22 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Registries;
 
 /// <summary>The API routes for registry logins.</summary>
-internal sealed class RegistryRoutes(StoreRegistryLoginOperation loginRegistry, RemoveRegistryLoginOperation removeRegistry) : IApiRoutes
+internal sealed class RegistryRoutes(
+    StoreRegistryLoginOperation loginRegistry,
+    RemoveRegistryLoginOperation removeRegistry
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/registries", "Returns the registries for which a login is stored.", _ => RegistryLists.Create());
-        routes.MapItem("/v1/registries/{host}", "Returns the login for a registry, without its password.", Read, ApiJsonContext.Default.RegistryItem);
+        routes.List("/v1/registries", "Returns the registries for which a login is stored.", _ =>
+            RegistryLists.Create()
+        );
+        routes.MapItem(
+            "/v1/registries/{host}",
+            "Returns the login for a registry, without its password.",
+            Read,
+            ApiJsonContext.Default.RegistryItem
+        );
         routes.MapMutation(
             HttpMethods.Put,
             "/v1/registries/{host}",
@@ -25,18 +35,27 @@ internal sealed class RegistryRoutes(StoreRegistryLoginOperation loginRegistry, 
                 Response = typeof(RegistryItem),
                 Headers = ApiRouteTable.CreationHeaders,
             },
-            request => LogInAsync(request));
+            request => LogInAsync(request)
+        );
         routes.MapMutation(
             HttpMethods.Delete,
             "/v1/registries/{host}",
-            new RouteMetadata(AccessLevel.Admin, "Removes the stored login for a registry.") { Response = typeof(RegistryItem), Headers = ApiRouteTable.CreationHeaders },
-            request => RemoveAsync(request));
+            new RouteMetadata(AccessLevel.Admin, "Removes the stored login for a registry.")
+            {
+                Response = typeof(RegistryItem),
+                Headers = ApiRouteTable.CreationHeaders,
+            },
+            request => RemoveAsync(request)
+        );
     }
 
     private static (RegistryItem, string?) Read(HttpContext http, Snapshot state)
     {
         var host = http.GetRouteText("host");
-        var item = RegistryLists.Create().Find(state, host) ?? throw ApiProblemFactory.CreateNotFound($"No login for registry '{host}' found. List logins with 'gantry registry ls'.");
+        var item = RegistryLists.Create().Find(state, host)
+            ?? throw ApiProblemFactory.CreateNotFound(
+                $"No login for registry '{host}' found. List logins with 'gantry registry ls'."
+            );
         return (item, $"\"{state.GetModifiedRevision(StoredObjectKey.FromRegistry(host))}\"");
     }
 
@@ -44,12 +63,27 @@ internal sealed class RegistryRoutes(StoreRegistryLoginOperation loginRegistry, 
     {
         var body = request.Read<RegistryLoginRequest>();
         var login = new RegistryLogin(request.Http.GetRouteText("host"), body.Username, body.Password);
-        return ToResponse(await loginRegistry.RunAsync(login, request.RegistryCondition, request.Actor, request.IsDryRun, request.Aborted));
+        return ToResponse(
+            await loginRegistry.RunAsync(
+                login,
+                request.RegistryCondition,
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
+            )
+        );
     }
 
     private async Task<ApiResponse> RemoveAsync(MutatingApiRequest request) =>
-        ToResponse(await removeRegistry.RunAsync(
-            request.Http.GetRouteText("host"), request.RegistryCondition, request.Actor, request.IsDryRun, request.Aborted));
+        ToResponse(
+            await removeRegistry.RunAsync(
+                request.Http.GetRouteText("host"),
+                request.RegistryCondition,
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
+            )
+        );
 
     private static ApiResponse ToResponse(ObjectChangeOutcome<StoredRegistryLogin> outcome)
     {

@@ -9,18 +9,37 @@ namespace Gantry.Manager.Features.Registries;
 internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvider time)
 {
     /// <param name="dryRun">Only returns the login that would be removed.</param>
-    public ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(string host, RegistryLoginEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, host, condition, actor, time.GetUtcNow()), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(
+        string host,
+        RegistryLoginEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, host, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<StoredRegistryLogin> Apply(Transaction tx, string host, RegistryLoginEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    internal static ObjectChangeOutcome<StoredRegistryLogin> Apply(
+        Transaction tx,
+        string host,
+        RegistryLoginEtagPrecondition condition,
+        Actor actor,
+        DateTimeOffset now
+    )
     {
         if (tx.State.FindRegistry(host) is not { } registry)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.NotFound($"No login for registry '{host}' found. List logins with 'gantry registry ls'.");
+            return new ObjectChangeOutcome<StoredRegistryLogin>.NotFound(
+                $"No login for registry '{host}' found. List logins with 'gantry registry ls'."
+            );
         if (condition.Check(tx.State, host) is { } conflict)
             return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
 
         tx.Remove(registry);
-        tx.AddEvent(new ClusterEvent(now, EventType.RegistryRemoved, $"{actor} removed the login for registry {host}.") { Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(
+            new ClusterEvent(now, EventType.RegistryRemoved, $"{actor} removed the login for registry {host}.")
+            {
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(registry);
     }
 }

@@ -10,7 +10,12 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Features.Registries;
 
 /// <summary>Tests a registry login on a node and stores it, encrypted, for pulls.</summary>
-internal sealed class StoreRegistryLoginOperation(StateStore store, DataKeyCipher cipher, WorkerStreamOpener streams, TimeProvider time)
+internal sealed class StoreRegistryLoginOperation(
+    StateStore store,
+    DataKeyCipher cipher,
+    WorkerStreamOpener streams,
+    TimeProvider time
+)
 {
     private const int MaxResponseBytes = 4_096;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
@@ -18,33 +23,63 @@ internal sealed class StoreRegistryLoginOperation(StateStore store, DataKeyCiphe
     /// <param name="dryRun">Validates the request and returns what would be stored, without testing the login.</param>
     /// <exception cref="WorkerConnectionException">No worker is available to test the login.</exception>
     public async ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(
-        RegistryLogin login, RegistryLoginEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
+        RegistryLogin login,
+        RegistryLoginEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         if (ValidateHost(login.Host) is { } unusable)
             return new ObjectChangeOutcome<StoredRegistryLogin>.Rejected(unusable);
         if (condition.Check(store.Current, login.Host) is { } conflict)
             return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
         if (dryRun)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(new StoredRegistryLogin(login.Host, login.Username, [], time.GetUtcNow()));
+            return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(
+                new StoredRegistryLogin(login.Host, login.Username, [], time.GetUtcNow())
+            );
         if (await TryAsync(login, ct) is { } rejection)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.LoginFailed($"Registry {login.Host} rejected the login of {login.Username}: {rejection}");
+            return new ObjectChangeOutcome<StoredRegistryLogin>.LoginFailed(
+                $"Registry {login.Host} rejected the login of {login.Username}: {rejection}"
+            );
 
-        var registry = new StoredRegistryLogin(login.Host, login.Username, cipher.Seal(JsonWithoutDefaults.WriteBytes(login)), time.GetUtcNow());
+        var registry = new StoredRegistryLogin(
+            login.Host,
+            login.Username,
+            cipher.Seal(JsonWithoutDefaults.WriteBytes(login)),
+            time.GetUtcNow()
+        );
         return await store.UpdateAsync(tx => Apply(tx, registry, condition, actor), ct);
     }
 
     internal static string? ValidateHost(string host) =>
-        host.Length is > 0 and < 256 && host.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or ':' or '[' or ']')
+        host.Length is > 0 and < 256
+        && host.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or ':' or '[' or ']')
             ? null
             : $"'{host}' is not a valid registry host: use a form such as ghcr.io or localhost:5000, without a path.";
 
     // Testing the login takes seconds: another change may have been committed meanwhile.
-    private static ObjectChangeOutcome<StoredRegistryLogin> Apply(Transaction tx, StoredRegistryLogin registry, RegistryLoginEtagPrecondition condition, Actor actor)
+    private static ObjectChangeOutcome<StoredRegistryLogin> Apply(
+        Transaction tx,
+        StoredRegistryLogin registry,
+        RegistryLoginEtagPrecondition condition,
+        Actor actor
+    )
     {
         if (condition.Check(tx.State, registry.Host) is { } conflict)
             return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
         tx.Put(registry);
-        tx.AddEvent(new ClusterEvent(registry.UpdatedAt, EventType.RegistryLogin, $"{actor} logged in to registry {registry.Host} as {registry.Username}.") { Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(
+            new ClusterEvent(
+                registry.UpdatedAt,
+                EventType.RegistryLogin,
+                $"{actor} logged in to registry {registry.Host} as {registry.Username}."
+            )
+            {
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(registry);
     }
 
@@ -52,19 +87,28 @@ internal sealed class StoreRegistryLoginOperation(StateStore store, DataKeyCiphe
     private async Task<string?> TryAsync(RegistryLogin login, CancellationToken ct)
     {
         if (await WorkerStreamOpener.WaitForReachableNodeAsync(store, time, ct) is not { } node)
-            throw new WorkerConnectionException("No node is ready, so the login cannot be checked. Run 'gantry node ls' to see why.");
+            throw new WorkerConnectionException(
+                "No node is ready, so the login cannot be checked. Run 'gantry node ls' to see why."
+            );
 
         using var timeoutCts = new CancellationTokenSource(RequestTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            var response = await streams.ReadAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.TryLogin) { Login = login }, MaxResponseBytes, linkedCts.Token);
+            var response = await streams.ReadAsync(
+                node.Id,
+                id => new WorkerStreamRequest(id, WorkerStreamType.TryLogin) { Login = login },
+                MaxResponseBytes,
+                linkedCts.Token
+            );
             var text = Encoding.UTF8.GetString(response.Span).Trim();
             return text.Length == 0 ? null : text;
         }
         catch (OperationCanceledException) when (timeoutCts.IsCancellationRequested && !ct.IsCancellationRequested)
         {
-            throw new WorkerConnectionException($"Node {node.Name} did not check the login within {RequestTimeout.TotalSeconds:0} s.");
+            throw new WorkerConnectionException(
+                $"Node {node.Name} did not check the login within {RequestTimeout.TotalSeconds:0} s."
+            );
         }
     }
 }

@@ -15,13 +15,36 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
     public IReadOnlyList<EncryptedSecretValue> Read(StackSpec stack, Bundle bundle, List<string> problems)
     {
         var pendingValues = new List<EncryptedSecretValue>();
-        foreach (var secret in stack.Secrets.Where(s => s is { External: false, Driver: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Secret, s.Name)))
-            Add(SecretKind.Secret, secret.Name, ReadValue(secret.File, secret.Environment, content: null), secret.Labels);
-        foreach (var config in stack.Configs.Where(c => !c.External && SecretVersionSelector.IsUsed(stack, SecretKind.Config, c.Name)))
-            Add(SecretKind.Config, config.Name, ReadValue(config.File, config.Environment, config.Content), config.Labels);
+        foreach (
+            var secret in stack.Secrets.Where(s =>
+                s is { External: false, Driver: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Secret, s.Name)
+            )
+        )
+            Add(
+                SecretKind.Secret,
+                secret.Name,
+                ReadValue(secret.File, secret.Environment, content: null),
+                secret.Labels
+            );
+        foreach (
+            var config in stack.Configs.Where(c =>
+                !c.External && SecretVersionSelector.IsUsed(stack, SecretKind.Config, c.Name)
+            )
+        )
+            Add(
+                SecretKind.Config,
+                config.Name,
+                ReadValue(config.File, config.Environment, config.Content),
+                config.Labels
+            );
         return pendingValues;
 
-        void Add(SecretKind kind, string name, (byte[]? Value, string Source) found, IReadOnlyDictionary<string, string> labels)
+        void Add(
+            SecretKind kind,
+            string name,
+            (byte[]? Value, string Source) found,
+            IReadOnlyDictionary<string, string> labels
+        )
         {
             var noun = SecretKindNames.Format(kind);
             if (found.Value is null)
@@ -37,7 +60,12 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
             if (content is not null)
                 return (System.Text.Encoding.UTF8.GetBytes(content), "");
             if (variable is not null)
-                return (bundle.Variables.TryGetValue(variable, out var value) ? System.Text.Encoding.UTF8.GetBytes(value) : null, $"the environment variable {variable} is not set");
+                return (
+                    bundle.Variables.TryGetValue(variable, out var value)
+                        ? System.Text.Encoding.UTF8.GetBytes(value)
+                        : null,
+                    $"the environment variable {variable} is not set"
+                );
             return (FindFile(bundle, file)?.GetBytes(), $"the file {file} was not uploaded");
         }
     }
@@ -48,13 +76,15 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
             ? $"The {SecretKindNames.Format(kind)} {name} has {value.Length} bytes; the limit is {limit}. Put large files into an image or a volume."
             : null;
 
-    public EncryptedSecretValue Encrypt(SecretKind kind, string name, byte[] value) => new(kind, name, cipher.Seal(value), cipher.ComputeFingerprint(value));
+    public EncryptedSecretValue Encrypt(SecretKind kind, string name, byte[] value) =>
+        new(kind, name, cipher.Seal(value), cipher.ComputeFingerprint(value));
 
     // Compose files may write nginx.conf as ./nginx.conf.
     private static BundleFile? FindFile(Bundle bundle, string? path)
     {
         return bundle.Files.FirstOrDefault(f => TrimDotPrefix(f.Path) == TrimDotPrefix(path));
 
-        static string? TrimDotPrefix(string? path) => path?.StartsWith("./", StringComparison.Ordinal) is true ? path[2..] : path;
+        static string? TrimDotPrefix(string? path) =>
+            path?.StartsWith("./", StringComparison.Ordinal) is true ? path[2..] : path;
     }
 }

@@ -6,15 +6,33 @@ using Gantry.Model.Secrets;
 
 namespace Gantry.Manager.Features.Secrets;
 
-/// <summary>Removes the versions of a secret or config that no task uses. The current version stays, unless all are unused and asked for.</summary>
+/// <summary>
+/// Removes the versions of a secret or config that no task uses. The current version stays, unless all are unused and
+/// asked for.
+/// </summary>
 internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvider time)
 {
     /// <param name="all">Also remove the current version if no service uses it.</param>
     /// <param name="dryRun">Only returns what would be removed.</param>
-    public ValueTask<ObjectChangeOutcome<SecretPruneResult>> RunAsync(SecretKind kind, string name, bool all, SecretEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, kind, name, all, condition, actor, time.GetUtcNow()), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<SecretPruneResult>> RunAsync(
+        SecretKind kind,
+        string name,
+        bool all,
+        SecretEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, kind, name, all, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<SecretPruneResult> Apply(Transaction tx, SecretKind kind, string name, bool all, SecretEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    internal static ObjectChangeOutcome<SecretPruneResult> Apply(
+        Transaction tx,
+        SecretKind kind,
+        string name,
+        bool all,
+        SecretEtagPrecondition condition,
+        Actor actor,
+        DateTimeOffset now
+    )
     {
         if (tx.State.FindSecret(kind, name) is not { } current)
             return new ObjectChangeOutcome<SecretPruneResult>.NotFound(SecretNotFoundMessages.Format(kind, name));
@@ -23,12 +41,29 @@ internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvide
 
         var needed = SecretConsumerFinder.GetNeededVersions(tx.State, kind, name);
         var isRemoved = all && needed.Count == 0;
-        var old = tx.State.GetSecretVersions(kind, name).Where(v => isRemoved || (v != current && !needed.Contains(v.Version))).ToList();
+        var old = tx
+            .State.GetSecretVersions(kind, name)
+            .Where(v => isRemoved || (v != current && !needed.Contains(v.Version)))
+            .ToList();
         foreach (var version in old)
             tx.Remove(version);
         var numbers = string.Join(", ", old.Select(v => v.Version));
         if (old.Count > 0)
-            tx.AddEvent(new ClusterEvent(now, EventType.SecretRemoved, isRemoved ? $"{actor} removed {SecretKindNames.Format(kind)} {name}." : $"{actor} removed old versions of {SecretKindNames.Format(kind)} {name}: {numbers}.") { Actor = actor.Name, Address = actor.Address });
-        return new ObjectChangeOutcome<SecretPruneResult>.Succeeded(new SecretPruneResult(name, [.. old.Select(v => v.Version)], isRemoved));
+            tx.AddEvent(
+                new ClusterEvent(
+                    now,
+                    EventType.SecretRemoved,
+                    isRemoved
+                        ? $"{actor} removed {SecretKindNames.Format(kind)} {name}."
+                        : $"{actor} removed old versions of {SecretKindNames.Format(kind)} {name}: {numbers}."
+                )
+                {
+                    Actor = actor.Name,
+                    Address = actor.Address,
+                }
+            );
+        return new ObjectChangeOutcome<SecretPruneResult>.Succeeded(
+            new SecretPruneResult(name, [.. old.Select(v => v.Version)], isRemoved)
+        );
     }
 }

@@ -9,24 +9,47 @@ namespace Gantry.Manager.Features.Secrets;
 internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
 {
     /// <param name="dryRun">Only returns what would be removed.</param>
-    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(SecretKind kind, string name, SecretEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, kind, name, condition, actor, time.GetUtcNow()), dryRun, ct);
+    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(
+        SecretKind kind,
+        string name,
+        SecretEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, kind, name, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(Transaction tx, SecretKind kind, string name, SecretEtagPrecondition condition, Actor actor, DateTimeOffset now)
+    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(
+        Transaction tx,
+        SecretKind kind,
+        string name,
+        SecretEtagPrecondition condition,
+        Actor actor,
+        DateTimeOffset now
+    )
     {
         var word = SecretKindNames.Format(kind);
         if (tx.State.FindSecret(kind, name) is not { } newest)
             return new ObjectChangeOutcome<StoredSecretVersion>.NotFound(SecretNotFoundMessages.Format(kind, name));
         if (condition.Check(kind, name, newest) is { } conflict)
             return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(conflict);
-        var users = tx.State.FindDeclaredServices(service => service.Container.GetGrants(kind).Any(mount => mount.Source == name)
-            || (kind == SecretKind.Secret && service.Ingress.Any(route => route.BasicAuth == name)));
+        var users = tx.State.FindDeclaredServices(service =>
+            service.Container.GetGrants(kind).Any(mount => mount.Source == name)
+            || (kind == SecretKind.Secret && service.Ingress.Any(route => route.BasicAuth == name))
+        );
         if (users.Count > 0)
-            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected($"The {word} {name} is used by {string.Join(", ", users)}. Remove it from the compose files of these services and deploy them first.");
+            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(
+                $"The {word} {name} is used by {string.Join(", ", users)}. Remove it from the compose files of these services and deploy them first."
+            );
 
         foreach (var version in tx.State.GetSecretVersions(kind, name).ToList())
             tx.Remove(version);
-        tx.AddEvent(new ClusterEvent(now, EventType.SecretRemoved, $"{actor} removed {word} {name}.") { Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(
+            new ClusterEvent(now, EventType.SecretRemoved, $"{actor} removed {word} {name}.")
+            {
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
     }
 }

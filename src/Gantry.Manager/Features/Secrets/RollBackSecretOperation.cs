@@ -7,18 +7,50 @@ using Gantry.Model.Secrets;
 
 namespace Gantry.Manager.Features.Secrets;
 
-/// <summary>Stores the value of an older version of a secret or config as a new version, and updates the services that use it.</summary>
-internal sealed class RollBackSecretOperation(StateStore store, DataKeyCipher cipher, IdGenerator ids, TimeProvider time)
+/// <summary>
+/// Stores the value of an older version of a secret or config as a new version, and updates the services that use it.
+/// </summary>
+internal sealed class RollBackSecretOperation(
+    StateStore store,
+    DataKeyCipher cipher,
+    IdGenerator ids,
+    TimeProvider time
+)
 {
     /// <param name="version">Null: the last version with another value than the current one.</param>
     /// <param name="dryRun">Only returns the version that would be stored.</param>
-    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(SecretKind kind, string name, int? version, SecretEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct) =>
+    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(
+        SecretKind kind,
+        string name,
+        int? version,
+        SecretEtagPrecondition condition,
+        Caller caller,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
         store.UpdateAsync(
-            tx => StoreSecretOperation.CheckAccess(tx.State, kind, name, caller) ?? Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), cipher, kind, name, version, condition),
+            tx =>
+                StoreSecretOperation.CheckAccess(tx.State, kind, name, caller)
+                ?? Apply(
+                    new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids),
+                    cipher,
+                    kind,
+                    name,
+                    version,
+                    condition
+                ),
             dryRun,
-            ct);
+            ct
+        );
 
-    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(ChangeContext context, DataKeyCipher cipher, SecretKind kind, string name, int? version, SecretEtagPrecondition condition)
+    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(
+        ChangeContext context,
+        DataKeyCipher cipher,
+        SecretKind kind,
+        string name,
+        int? version,
+        SecretEtagPrecondition condition
+    )
     {
         var word = SecretKindNames.Format(kind);
         var retained = context.Tx.State.GetSecretVersions(kind, name).ToList();
@@ -28,26 +60,38 @@ internal sealed class RollBackSecretOperation(StateStore store, DataKeyCipher ci
         if (condition.Check(kind, name, current) is { } conflict)
             return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(conflict);
 
-        var older = version is null ? retained.FindLast(v => v.Fingerprint != current.Fingerprint) : retained.Find(v => v.Version == version);
+        var older = version is null
+            ? retained.FindLast(v => v.Fingerprint != current.Fingerprint)
+            : retained.Find(v => v.Version == version);
         if (older is null)
         {
-            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(version is null
-                ? $"The {word} {name} has no previous version to roll back to. Set a new value with 'gantry {word} set {name} FILE'."
-                : $"Version {version} of the {word} {name} is not available. Available versions: {string.Join(", ", retained.Select(v => v.Version))}.");
+            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(
+                version is null
+                    ? $"The {word} {name} has no previous version to roll back to. Set a new value with 'gantry {word} set {name} FILE'."
+                    : $"Version {version} of the {word} {name} is not available. Available versions: {string.Join(", ", retained.Select(v => v.Version))}."
+            );
         }
 
         if (older.Fingerprint == current.Fingerprint)
         {
-            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(older == current
-                ? $"Version {older.Version} is already the current version of the {word} {name}."
-                : $"Version {older.Version} of the {word} {name} has the same value as the current version {current.Version}.");
+            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(
+                older == current
+                    ? $"Version {older.Version} is already the current version of the {word} {name}."
+                    : $"Version {older.Version} of the {word} {name} has the same value as the current version {current.Version}."
+            );
         }
 
-        var encrypted = new EncryptedSecretValue(kind, name, older.Sealed, older.Fingerprint) { RestoredVersion = older.Version };
+        var encrypted = new EncryptedSecretValue(kind, name, older.Sealed, older.Fingerprint)
+        {
+            RestoredVersion = older.Version,
+        };
         if (SecretTemplateChecks.Validate(context.Tx.State, cipher, encrypted) is { } problem)
             return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem);
         var newest = StoreSecretOperation.Store(context, current, encrypted);
-        context.RecordEvent(EventType.SecretSet, $"{context.Actor} rolled {word} {name} back to the value of version {older.Version}. The new version is {newest.Version}.");
+        context.RecordEvent(
+            EventType.SecretSet,
+            $"{context.Actor} rolled {word} {name} back to the value of version {older.Version}. The new version is {newest.Version}."
+        );
         return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
     }
 }

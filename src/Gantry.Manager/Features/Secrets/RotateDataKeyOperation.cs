@@ -8,19 +8,27 @@ using Gantry.Model.Stacks;
 namespace Gantry.Manager.Features.Secrets;
 
 /// <summary>
-/// Replaces the data key and encrypts everything in the store again. Whenever it is interrupted, both keys are kept, and
-/// the next start or rotation completes it. No other change may run at the same time: a value that it encrypted with the
-/// old key would be lost.
+/// Replaces the data key and encrypts everything in the store again. Whenever it is interrupted, both keys are kept,
+/// and the next start or rotation completes it. No other change may run at the same time: a value that it encrypted
+/// with the old key would be lost.
 /// </summary>
 internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cipher, TimeProvider time)
 {
     /// <param name="dryRun">Only returns what would be encrypted again.</param>
-    public async ValueTask<ObjectChangeOutcome<ReencryptionResult>> RunAsync(ClusterEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct)
+    public async ValueTask<ObjectChangeOutcome<ReencryptionResult>> RunAsync(
+        ClusterEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         var state = store.Current;
         if (condition.Check(state) is { } conflict)
             return new ObjectChangeOutcome<ReencryptionResult>.PreconditionFailed(conflict);
-        var rotation = new ReencryptionResult(state.EncryptedObjects.Count(o => o is not StackRevision), state.Stacks.Sum(s => state.GetRevisions(s.Name).Count()));
+        var rotation = new ReencryptionResult(
+            state.EncryptedObjects.Count(o => o is not StackRevision),
+            state.Stacks.Sum(s => state.GetRevisions(s.Name).Count())
+        );
         if (dryRun)
             return new ObjectChangeOutcome<ReencryptionResult>.Succeeded(rotation);
 
@@ -30,8 +38,20 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cip
         // Not cancelled with the request: it would only leave the rest for later.
         await FinishAsync(CancellationToken.None);
         await store.UpdateAsync(
-            tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.SecretKeyRotated, $"{actor} rotated the data key: all encrypted values now use a new key.") { Actor = actor.Name, Address = actor.Address }),
-            CancellationToken.None);
+            tx =>
+                tx.AddEvent(
+                    new ClusterEvent(
+                        time.GetUtcNow(),
+                        EventType.SecretKeyRotated,
+                        $"{actor} rotated the data key: all encrypted values now use a new key."
+                    )
+                    {
+                        Actor = actor.Name,
+                        Address = actor.Address,
+                    }
+                ),
+            CancellationToken.None
+        );
         return new ObjectChangeOutcome<ReencryptionResult>.Succeeded(rotation);
     }
 
@@ -52,7 +72,11 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cip
     private bool Renew(Transaction tx)
     {
         // What no key can decrypt is reported by the health check, and must not keep the old keys in use.
-        foreach (var stored in tx.Base.EncryptedObjects.Where(o => !cipher.IsCurrent(o.Ciphertext) && cipher.CanOpen(o.Ciphertext)))
+        foreach (
+            var stored in tx.Base.EncryptedObjects.Where(o =>
+                !cipher.IsCurrent(o.Ciphertext) && cipher.CanOpen(o.Ciphertext)
+            )
+        )
         {
             if (tx.IsFull)
                 return true;

@@ -17,8 +17,19 @@ internal static class SecretItemMapper
     {
         var users = SecretConsumerFinder.FindUses(state, kind, name).ToLookup(u => u.Version, u => u.Service.FullName);
         var current = state.FindSecret(kind, name)?.Version;
-        return state.GetSecretVersions(kind, name).Reverse()
-            .Select(v => new SecretVersionItem(v.Version, v.Version == current, v.CreatedAt, v.CreatedBy, [.. users[v.Version].Distinct()]) { RestoredVersion = v.RestoredVersion });
+        return state
+            .GetSecretVersions(kind, name)
+            .Reverse()
+            .Select(v => new SecretVersionItem(
+                v.Version,
+                v.Version == current,
+                v.CreatedAt,
+                v.CreatedBy,
+                [.. users[v.Version].Distinct()]
+            )
+            {
+                RestoredVersion = v.RestoredVersion,
+            });
     }
 
     /// <returns>The running deployments that were begun with this version. Jobs get it at their next run.</returns>
@@ -26,20 +37,35 @@ internal static class SecretItemMapper
         from service in SecretConsumerFinder.FindServices(state, version.Kind, version.Name)
         where !service.Spec.Mode.IsJob && service.WantedReplicas > 0
         from deployment in state.GetDeployments(service.Stack)
-        where deployment.Service == service.Name && deployment.CreatedAt == version.CreatedAt && deployment.State == DeploymentState.Running
+        where
+            deployment.Service == service.Name
+            && deployment.CreatedAt == version.CreatedAt
+            && deployment.State == DeploymentState.Running
         select new SecretRestart(service.FullName, deployment.Id);
 
     public static IEnumerable<SecretConsumerItem> ListConsumers(Snapshot state, SecretKind kind, string name) =>
         SecretConsumerFinder.FindUses(state, kind, name).Select(u => ToItem(state, u));
 
     /// <param name="key">As in <see cref="SecretConsumerItem.Key"/>.</param>
-    public static SecretConsumerItem? FindConsumer(Snapshot state, SecretKind kind, string name, string key) => state.Find(ServiceId.Parse(key.Split('/')[0])) is { } service
-        ? SecretConsumerFinder.FindServiceUses(state, service, kind, name).Select(u => ToItem(state, u)).FirstOrDefault(u => u.Key == key)
-        : null;
+    public static SecretConsumerItem? FindConsumer(Snapshot state, SecretKind kind, string name, string key) =>
+        state.Find(ServiceId.Parse(key.Split('/')[0])) is { } service
+            ? SecretConsumerFinder
+                .FindServiceUses(state, service, kind, name)
+                .Select(u => ToItem(state, u))
+                .FirstOrDefault(u => u.Key == key)
+            : null;
 
     private static SecretConsumerItem ToItem(Snapshot state, (Service Service, ServiceTask? Task, int Version) use)
     {
         var task = use.Task is { } found ? TaskItemMapper.ToItem(state, found) : null;
-        return new SecretConsumerItem(use.Service.Id, use.Service.FullName, use.Version, task?.Id, task?.Name, task?.Node, task?.State);
+        return new SecretConsumerItem(
+            use.Service.Id,
+            use.Service.FullName,
+            use.Version,
+            task?.Id,
+            task?.Name,
+            task?.Node,
+            task?.State
+        );
     }
 }

@@ -10,7 +10,16 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Secrets;
 
 /// <summary>The API routes for secrets.</summary>
-internal sealed class SecretRoutes(ControlApiDependencies api, UnlockSecretsOperation unlockSecrets, RotateDataKeyOperation rotateDataKey, StoreSecretOperation setSecret, RemoveSecretOperation removeSecret, RollBackSecretOperation rollbackSecret, PruneSecretVersionsOperation pruneSecret, DataKeyCipher cipher) : IApiRoutes
+internal sealed class SecretRoutes(
+    ControlApiDependencies api,
+    UnlockSecretsOperation unlockSecrets,
+    RotateDataKeyOperation rotateDataKey,
+    StoreSecretOperation setSecret,
+    RemoveSecretOperation removeSecret,
+    RollBackSecretOperation rollbackSecret,
+    PruneSecretVersionsOperation pruneSecret,
+    DataKeyCipher cipher
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -21,72 +30,209 @@ internal sealed class SecretRoutes(ControlApiDependencies api, UnlockSecretsOper
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/unlock",
-            new RouteMetadata(AccessLevel.Admin, "Unlocks the secrets with their passphrase, after the server was started without it. If-Match takes the ETag of /v1/cluster.") { Request = typeof(UnlockSecretsRequest), Response = typeof(SecretsLockStatus), IsExclusive = true },
-            async request => new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(
-                ChangeResponseMapper.GetResultOrThrow(await unlockSecrets.RunAsync(request.Read<UnlockSecretsRequest>(), request.ClusterCondition, request.Actor, request.IsDryRun)), ApiJsonContext.Default.SecretsLockStatus)));
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Unlocks the secrets with their passphrase, after the server was started without it. If-Match takes the ETag of /v1/cluster."
+            )
+            {
+                Request = typeof(UnlockSecretsRequest),
+                Response = typeof(SecretsLockStatus),
+                IsExclusive = true,
+            },
+            async request => new ApiResponse(
+                200,
+                JsonSerializer.SerializeToUtf8Bytes(
+                    ChangeResponseMapper.GetResultOrThrow(
+                        await unlockSecrets.RunAsync(
+                            request.Read<UnlockSecretsRequest>(),
+                            request.ClusterCondition,
+                            request.Actor,
+                            request.IsDryRun
+                        )
+                    ),
+                    ApiJsonContext.Default.SecretsLockStatus
+                )
+            )
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/data-key/rotate",
-            new RouteMetadata(AccessLevel.Admin, "Encrypts all secrets, configs, registry logins, certificate keys and access keys with a new data key. If-Match takes the ETag of /v1/cluster.") { Response = typeof(ReencryptionResult), IsExclusive = true },
-            async request => new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(
-                ChangeResponseMapper.GetResultOrThrow(await rotateDataKey.RunAsync(request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted)), ApiJsonContext.Default.ReencryptionResult)));
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Encrypts all secrets, configs, registry logins, certificate keys and access keys with a new data key. If-Match takes the ETag of /v1/cluster."
+            )
+            {
+                Response = typeof(ReencryptionResult),
+                IsExclusive = true,
+            },
+            async request => new ApiResponse(
+                200,
+                JsonSerializer.SerializeToUtf8Bytes(
+                    ChangeResponseMapper.GetResultOrThrow(
+                        await rotateDataKey.RunAsync(
+                            request.ClusterCondition,
+                            request.Actor,
+                            request.IsDryRun,
+                            request.Aborted
+                        )
+                    ),
+                    ApiJsonContext.Default.ReencryptionResult
+                )
+            )
+        );
     }
 
     private void MapKind(ApiRouteTable routes, SecretKind kind, string path)
     {
         var word = SecretKindNames.Format(kind);
         routes.List(path, $"All {word}s, without their values.", _ => SecretLists.Create(kind));
-        routes.MapItem($"{path}/{{name}}", kind == SecretKind.Config ? "A config with its content." : "A secret, without its value.", (http, state) => Read(state, kind, http.GetRouteText("name")), ApiJsonContext.Default.SecretItem);
+        routes.MapItem(
+            $"{path}/{{name}}",
+            kind == SecretKind.Config ? "A config with its content." : "A secret, without its value.",
+            (http, state) => Read(state, kind, http.GetRouteText("name")),
+            ApiJsonContext.Default.SecretItem
+        );
         routes.MapMutation(
             HttpMethods.Put,
             $"{path}/{{name}}",
-            new RouteMetadata(AccessLevel.Write, $"Creates a {word}, or stores a new version of an existing one. Services that use it are updated.") { Request = typeof(PutSecretRequest), Response = typeof(SecretItem), Headers = ApiRouteTable.CreationHeaders },
-            async request => ToResponse(await setSecret.RunAsync(
-                kind, request.Http.GetRouteText("name"), request.Read<PutSecretRequest>().Value, request.SecretCondition, request.Caller, request.IsDryRun, request.Aborted)));
+            new RouteMetadata(
+                AccessLevel.Write,
+                $"Creates a {word}, or stores a new version of an existing one. Services that use it are updated."
+            )
+            {
+                Request = typeof(PutSecretRequest),
+                Response = typeof(SecretItem),
+                Headers = ApiRouteTable.CreationHeaders,
+            },
+            async request =>
+                ToResponse(
+                    await setSecret.RunAsync(
+                        kind,
+                        request.Http.GetRouteText("name"),
+                        request.Read<PutSecretRequest>().Value,
+                        request.SecretCondition,
+                        request.Caller,
+                        request.IsDryRun,
+                        request.Aborted
+                    )
+                )
+        );
         routes.MapMutation(
             HttpMethods.Delete,
             $"{path}/{{name}}",
-            new RouteMetadata(AccessLevel.Write, $"Removes a {word}. Fails if a service uses it.") { Response = typeof(SecretItem), Headers = ApiRouteTable.CreationHeaders },
-            async request => ToResponse(await removeSecret.RunAsync(kind, request.Http.GetRouteText("name"), request.SecretCondition, request.Actor, request.IsDryRun, request.Aborted)));
+            new RouteMetadata(AccessLevel.Write, $"Removes a {word}. Fails if a service uses it.")
+            {
+                Response = typeof(SecretItem),
+                Headers = ApiRouteTable.CreationHeaders,
+            },
+            async request =>
+                ToResponse(
+                    await removeSecret.RunAsync(
+                        kind,
+                        request.Http.GetRouteText("name"),
+                        request.SecretCondition,
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
+                    )
+                )
+        );
     }
 
     private void MapHistory(ApiRouteTable routes, SecretKind kind, string path)
     {
         var word = SecretKindNames.Format(kind);
-        routes.List($"{path}/{{name}}/versions", $"The stored versions of a {word}, newest first.", http => SecretLists.CreateVersionList(kind, ResolveName(http)), [404]);
-        routes.List($"{path}/{{name}}/uses", $"The services and tasks that use a {word}.", http => SecretLists.CreateConsumerList(kind, ResolveName(http)), [404]);
+        routes.List(
+            $"{path}/{{name}}/versions",
+            $"The stored versions of a {word}, newest first.",
+            http => SecretLists.CreateVersionList(kind, ResolveName(http)),
+            [404]
+        );
+        routes.List(
+            $"{path}/{{name}}/uses",
+            $"The services and tasks that use a {word}.",
+            http => SecretLists.CreateConsumerList(kind, ResolveName(http)),
+            [404]
+        );
         routes.MapMutation(
             HttpMethods.Post,
             $"{path}/{{name}}/rollback",
-            new RouteMetadata(AccessLevel.Write, $"Stores the value of an older version of a {word} as a new version, and updates the services that use it.") { Request = typeof(SecretRollbackRequest), Response = typeof(SecretItem) },
-            async request => ToResponse(await rollbackSecret.RunAsync(
-                kind, request.Http.GetRouteText("name"), request.Read<SecretRollbackRequest>().Version, request.SecretCondition, request.Caller, request.IsDryRun, request.Aborted)));
+            new RouteMetadata(
+                AccessLevel.Write,
+                $"Stores the value of an older version of a {word} as a new version, and updates the services that use it."
+            )
+            {
+                Request = typeof(SecretRollbackRequest),
+                Response = typeof(SecretItem),
+            },
+            async request =>
+                ToResponse(
+                    await rollbackSecret.RunAsync(
+                        kind,
+                        request.Http.GetRouteText("name"),
+                        request.Read<SecretRollbackRequest>().Version,
+                        request.SecretCondition,
+                        request.Caller,
+                        request.IsDryRun,
+                        request.Aborted
+                    )
+                )
+        );
         routes.MapMutation(
             HttpMethods.Post,
             $"{path}/{{name}}/prune",
-            new RouteMetadata(AccessLevel.Write, $"Removes all old versions of a {word}, except those that a task still uses.") { Request = typeof(SecretPruneRequest), Response = typeof(SecretPruneResult) },
-            async request => new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(
-                ChangeResponseMapper.GetResultOrThrow(await pruneSecret.RunAsync(
-                    kind, request.Http.GetRouteText("name"), request.Read<SecretPruneRequest>().All, request.SecretCondition, request.Actor, request.IsDryRun, request.Aborted)),
-                ApiJsonContext.Default.SecretPruneResult)));
+            new RouteMetadata(
+                AccessLevel.Write,
+                $"Removes all old versions of a {word}, except those that a task still uses."
+            )
+            {
+                Request = typeof(SecretPruneRequest),
+                Response = typeof(SecretPruneResult),
+            },
+            async request => new ApiResponse(
+                200,
+                JsonSerializer.SerializeToUtf8Bytes(
+                    ChangeResponseMapper.GetResultOrThrow(
+                        await pruneSecret.RunAsync(
+                            kind,
+                            request.Http.GetRouteText("name"),
+                            request.Read<SecretPruneRequest>().All,
+                            request.SecretCondition,
+                            request.Actor,
+                            request.IsDryRun,
+                            request.Aborted
+                        )
+                    ),
+                    ApiJsonContext.Default.SecretPruneResult
+                )
+            )
+        );
 
-        string ResolveName(HttpContext http) => GetLatestVersion(api.Store.Current, kind, http.GetRouteText("name")).Name;
+        string ResolveName(HttpContext http) =>
+            GetLatestVersion(api.Store.Current, kind, http.GetRouteText("name")).Name;
     }
 
     private static StoredSecretVersion GetLatestVersion(Snapshot state, SecretKind kind, string name) =>
-        state.FindSecret(kind, name) ?? throw ApiProblemFactory.CreateNotFound(SecretNotFoundMessages.Format(kind, name));
+        state.FindSecret(kind, name)
+        ?? throw ApiProblemFactory.CreateNotFound(SecretNotFoundMessages.Format(kind, name));
 
     private (SecretItem, string?) Read(Snapshot state, SecretKind kind, string name)
     {
         var newest = GetLatestVersion(state, kind, name);
         var item = SecretLists.ToItem(state, newest);
-        return (kind == SecretKind.Config ? item with { Value = Convert.ToBase64String(cipher.Open(newest.Sealed)) } : item, $"\"{SecretEtagPrecondition.GetETag(newest)}\"");
+        return (
+            kind == SecretKind.Config ? item with { Value = Convert.ToBase64String(cipher.Open(newest.Sealed)) } : item,
+            $"\"{SecretEtagPrecondition.GetETag(newest)}\""
+        );
     }
 
     private ApiResponse ToResponse(ObjectChangeOutcome<StoredSecretVersion> outcome)
     {
         var (state, version) = (api.Store.Current, ChangeResponseMapper.GetResultOrThrow(outcome));
-        var item = SecretLists.ToItem(state, version) with { Restarts = [.. SecretItemMapper.FindRestarts(state, version)] };
+        var item = SecretLists.ToItem(state, version) with
+        {
+            Restarts = [.. SecretItemMapper.FindRestarts(state, version)],
+        };
         return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.SecretItem));
     }
 }

@@ -14,25 +14,59 @@ namespace Gantry.Manager.Features.Secrets;
 internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher cipher, IdGenerator ids, TimeProvider time)
 {
     /// <param name="dryRun">Only returns the version that would be stored.</param>
-    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(SecretKind kind, string name, byte[] value, SecretEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(
+        SecretKind kind,
+        string name,
+        byte[] value,
+        SecretEtagPrecondition condition,
+        Caller caller,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         var encrypted = new ComposeBundleSecretReader(cipher).Encrypt(kind, name, value);
         var problem = ComposeBundleSecretReader.ValidateSize(kind, name, value);
         return store.UpdateAsync(
-            tx => problem is not null
-                ? new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem)
-                : CheckAccess(tx.State, kind, name, caller) ?? Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), cipher, encrypted, condition),
+            tx =>
+                problem is not null
+                    ? new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem)
+                    : CheckAccess(tx.State, kind, name, caller)
+                        ?? Apply(
+                            new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids),
+                            cipher,
+                            encrypted,
+                            condition
+                        ),
             dryRun,
-            ct);
+            ct
+        );
     }
 
-    /// <summary>A config may be a script, or decide what a program does: like the environment, see <see cref="UpdateServiceOperation"/>.</summary>
-    internal static ObjectChangeOutcome<StoredSecretVersion>? CheckAccess(Snapshot state, SecretKind kind, string name, Caller caller) =>
-        caller.CheckPrivilegedUse(SecretConsumerFinder.FindServices(state, kind, name).SelectMany(s => StackHostPrivilegeDetector.Detect(state, s))) is { } forbidden
+    /// <summary>
+    /// A config may be a script, or decide what a program does: like the environment, see
+    /// <see cref="UpdateServiceOperation"/>.
+    /// </summary>
+    internal static ObjectChangeOutcome<StoredSecretVersion>? CheckAccess(
+        Snapshot state,
+        SecretKind kind,
+        string name,
+        Caller caller
+    ) =>
+        caller.CheckPrivilegedUse(
+            SecretConsumerFinder
+                .FindServices(state, kind, name)
+                .SelectMany(s => StackHostPrivilegeDetector.Detect(state, s))
+        )
+            is { } forbidden
             ? new ObjectChangeOutcome<StoredSecretVersion>.Forbidden(forbidden.Reason)
             : null;
 
-    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(ChangeContext context, DataKeyCipher cipher, EncryptedSecretValue encrypted, SecretEtagPrecondition condition)
+    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(
+        ChangeContext context,
+        DataKeyCipher cipher,
+        EncryptedSecretValue encrypted,
+        SecretEtagPrecondition condition
+    )
     {
         var existing = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name);
         if (condition.Check(encrypted.Kind, encrypted.Name, existing) is { } conflict)
@@ -41,22 +75,37 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
             return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem);
         var newest = Store(context, existing, encrypted);
         if (newest.Version != existing?.Version)
-            context.RecordEvent(EventType.SecretSet, $"{context.Actor} set {SecretKindNames.Format(encrypted.Kind)} {encrypted.Name} to version {newest.Version}.");
+            context.RecordEvent(
+                EventType.SecretSet,
+                $"{context.Actor} set {SecretKindNames.Format(encrypted.Kind)} {encrypted.Name} to version {newest.Version}."
+            );
         return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
     }
 
-    /// <summary>Stores the value as a new version, unless the newest one has it already, and gives it to the services.</summary>
+    /// <summary>
+    /// Stores the value as a new version, unless the newest one has it already, and gives it to the services.
+    /// </summary>
     /// <param name="existing">The newest version so far; null when there is none.</param>
     /// <returns>The newest version.</returns>
-    internal static StoredSecretVersion Store(ChangeContext context, StoredSecretVersion? existing, EncryptedSecretValue encrypted)
+    internal static StoredSecretVersion Store(
+        ChangeContext context,
+        StoredSecretVersion? existing,
+        EncryptedSecretValue encrypted
+    )
     {
         SecretVersionSelector.Put(context, existing?.Stack, [encrypted]);
         var newest = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name)!;
         if (newest.Version == existing?.Version)
             return newest;
-        foreach (var service in SecretConsumerFinder.FindServices(context.Tx.State, encrypted.Kind, encrypted.Name).ToList())
+        foreach (
+            var service in SecretConsumerFinder.FindServices(context.Tx.State, encrypted.Kind, encrypted.Name).ToList()
+        )
         {
-            var next = service with { FileSpec = service.FileSpec with { Container = With(service.FileSpec.Container, newest) }, UpdatedAt = context.Now };
+            var next = service with
+            {
+                FileSpec = service.FileSpec with { Container = With(service.FileSpec.Container, newest) },
+                UpdatedAt = context.Now,
+            };
             context.Tx.PutRevised(next, context.Now);
             context.Begin(DeploymentTrigger.Update, service);
         }
@@ -67,9 +116,16 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
     private static ContainerSpec With(ContainerSpec container, StoredSecretVersion newest)
     {
         return newest.Kind == SecretKind.Config
-            ? container with { Configs = UpdateMounts(container.Configs) }
-            : container with { Secrets = UpdateMounts(container.Secrets) };
+            ? container with
+            {
+                Configs = UpdateMounts(container.Configs),
+            }
+            : container with
+            {
+                Secrets = UpdateMounts(container.Secrets),
+            };
 
-        IReadOnlyList<SecretOrConfigMount> UpdateMounts(IReadOnlyList<SecretOrConfigMount> mounts) => [.. mounts.Select(g => g.Source == newest.Name ? g with { Version = newest.Version } : g)];
+        IReadOnlyList<SecretOrConfigMount> UpdateMounts(IReadOnlyList<SecretOrConfigMount> mounts) =>
+            [.. mounts.Select(g => g.Source == newest.Name ? g with { Version = newest.Version } : g)];
     }
 }

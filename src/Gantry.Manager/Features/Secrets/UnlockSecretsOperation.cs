@@ -8,11 +8,21 @@ using Gantry.Model.Events;
 namespace Gantry.Manager.Features.Secrets;
 
 /// <summary>Unlocks the secrets of a server that was started without their passphrase.</summary>
-internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher cipher, EncryptionKeyStore keys, TimeProvider time)
+internal sealed class UnlockSecretsOperation(
+    StateStore store,
+    DataKeyCipher cipher,
+    EncryptionKeyStore keys,
+    TimeProvider time
+)
 {
     /// <summary>Safe to repeat: does nothing when there is no passphrase.</summary>
     /// <param name="dryRun">Only checks the passphrase.</param>
-    public async ValueTask<ObjectChangeOutcome<SecretsLockStatus>> RunAsync(UnlockSecretsRequest request, ClusterEtagPrecondition condition, Actor actor, bool dryRun)
+    public async ValueTask<ObjectChangeOutcome<SecretsLockStatus>> RunAsync(
+        UnlockSecretsRequest request,
+        ClusterEtagPrecondition condition,
+        Actor actor,
+        bool dryRun
+    )
     {
         if (condition.Check(store.Current) is { } conflict)
             return new ObjectChangeOutcome<SecretsLockStatus>.PreconditionFailed(conflict);
@@ -39,9 +49,20 @@ internal sealed class UnlockSecretsOperation(StateStore store, DataKeyCipher cip
         if (request.Remove)
             keys.RemovePassphrase(cipher);
         var description = request.Remove ? "removed the passphrase of the secrets" : "unlocked the secrets";
-        await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{actor} {description}.") { Actor = actor.Name, Address = actor.Address }), CancellationToken.None);
+        await store.UpdateAsync(
+            tx =>
+                tx.AddEvent(
+                    new ClusterEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{actor} {description}.")
+                    {
+                        Actor = actor.Name,
+                        Address = actor.Address,
+                    }
+                ),
+            CancellationToken.None
+        );
         return CreateOutcome();
     }
 
-    private ObjectChangeOutcome<SecretsLockStatus>.Succeeded CreateOutcome() => new(new SecretsLockStatus(cipher.IsLocked, keys.HasPassphrase));
+    private ObjectChangeOutcome<SecretsLockStatus>.Succeeded CreateOutcome() =>
+        new(new SecretsLockStatus(cipher.IsLocked, keys.HasPassphrase));
 }

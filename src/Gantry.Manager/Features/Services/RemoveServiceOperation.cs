@@ -8,13 +8,23 @@ namespace Gantry.Manager.Features.Services;
 /// <summary>Removes one service; the next deploy of a file that names it brings it back.</summary>
 internal sealed class RemoveServiceOperation(ControlOperationExecutor executor)
 {
-    public ValueTask<StackChangeReport> RunAsync(ServiceId id, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        executor.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
+    public ValueTask<StackChangeReport> RunAsync(
+        ServiceId id,
+        ServiceEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => executor.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition) =>
         context.ChangeService(id, condition, service =>
         {
             context.Tx.Put(service with { IsRemoved = true, UpdatedAt = context.Now });
-            return context.RecordChange(service, DeploymentTrigger.Remove, EventType.ServiceRemoving, $"removed {service.FullName}");
+            return context.RecordChange(
+                service,
+                DeploymentTrigger.Remove,
+                EventType.ServiceRemoving,
+                $"removed {service.FullName}"
+            );
         });
 }

@@ -5,7 +5,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Services;
 
-/// <summary>How many tasks a service should have, and how many it has. A slot that several tasks hold counts once.</summary>
+/// <summary>
+/// How many tasks a service should have, and how many it has. A slot that several tasks hold counts once.
+/// </summary>
 /// <param name="Wanted">Without completed slots.</param>
 /// <param name="Running">Without lost tasks: another one is to run in their slot.</param>
 /// <param name="Completed">Slots whose task finished successfully.</param>
@@ -39,7 +41,13 @@ internal readonly record struct ReplicaCounts(int Wanted, int Running, int InSer
         }
 
         complete.ExceptWith(live);
-        return new ReplicaCounts(GetDesiredCount(service, live.Count, complete.Count), running.Count, inService.Count, complete.Count, crashLooping);
+        return new ReplicaCounts(
+            GetDesiredCount(service, live.Count, complete.Count),
+            running.Count,
+            inService.Count,
+            complete.Count,
+            crashLooping
+        );
     }
 
     private static int GetDesiredCount(Service service, int live, int complete)

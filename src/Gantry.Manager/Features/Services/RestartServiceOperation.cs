@@ -9,17 +9,35 @@ namespace Gantry.Manager.Features.Services;
 /// <summary>Replaces the containers of a service with new ones of the same spec, one slot after the other.</summary>
 internal sealed class RestartServiceOperation(ControlOperationExecutor executor)
 {
-    public ValueTask<StackChangeReport> RunAsync(ServiceId id, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        executor.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
+    public ValueTask<StackChangeReport> RunAsync(
+        ServiceId id,
+        ServiceEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => executor.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition) =>
         context.ChangeService(id, condition, service =>
         {
             if (service.IsStopped)
-                return new StackChangeOutcome.Rejected($"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'.");
+                return new StackChangeOutcome.Rejected(
+                    $"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'."
+                );
 
-            var next = service with { Generation = service.Generation + 1, HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now };
+            var next = service with
+            {
+                Generation = service.Generation + 1,
+                HaltedRevision = null,
+                HaltReason = null,
+                UpdatedAt = context.Now,
+            };
             context.Tx.PutRevised(next, context.Now);
-            return context.RecordChange(service, DeploymentTrigger.Restart, EventType.ServiceRestarted, $"restarted {service.FullName}");
+            return context.RecordChange(
+                service,
+                DeploymentTrigger.Restart,
+                EventType.ServiceRestarted,
+                $"restarted {service.FullName}"
+            );
         });
 }

@@ -9,19 +9,42 @@ namespace Gantry.Manager.Features.Services;
 /// <summary>Returns the containers of a service to the last revision that worked, until the next deploy.</summary>
 internal sealed class RollBackServiceOperation(ControlOperationExecutor executor)
 {
-    public ValueTask<StackChangeReport> RunAsync(ServiceId id, ServiceEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct) =>
-        executor.RunAsync(context => Apply(context, id, condition, caller), caller.Actor, dryRun, ct);
+    public ValueTask<StackChangeReport> RunAsync(
+        ServiceId id,
+        ServiceEtagPrecondition condition,
+        Caller caller,
+        bool dryRun,
+        CancellationToken ct
+    ) => executor.RunAsync(context => Apply(context, id, condition, caller), caller.Actor, dryRun, ct);
 
-    internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition, Caller caller) =>
-        context.ChangeService(id, condition, service =>
+    internal static StackChangeOutcome Apply(
+        ChangeContext context,
+        ServiceId id,
+        ServiceEtagPrecondition condition,
+        Caller caller
+    ) => context.ChangeService(id, condition, service =>
         {
             if (context.Tx.FindLastWorkingRevision(service) is not { } earlier)
-                return new StackChangeOutcome.Rejected($"Service '{service.FullName}' has no earlier working version to roll back to. To roll back the whole stack: gantry stack rollback {service.Stack} REVISION");
-            var privileges = StackHostPrivilegeDetector.Detect(context.Tx.State, service.Stack, service.Name, earlier.Container)
+                return new StackChangeOutcome.Rejected(
+                    $"Service '{service.FullName}' has no earlier working version to roll back to. To roll back the whole stack: gantry stack rollback {service.Stack} REVISION"
+                );
+            var privileges = StackHostPrivilegeDetector
+                .Detect(context.Tx.State, service.Stack, service.Name, earlier.Container)
                 .Concat(StackHostPrivilegeDetector.InspectCreation(context.Tx.State, service.Name, earlier.Container));
             if (caller.CheckHostAccess(privileges) is { } forbidden)
                 return forbidden;
-            context.Tx.RollBack(service, earlier, $"{context.Actor} requested the rollback.", context.Now, isRequested: true);
-            return context.RecordChange(service, DeploymentTrigger.Rollback, EventType.ServiceRolledBack, $"rolled {service.FullName} back to its version {earlier.Number}");
+            context.Tx.RollBack(
+                service,
+                earlier,
+                $"{context.Actor} requested the rollback.",
+                context.Now,
+                isRequested: true
+            );
+            return context.RecordChange(
+                service,
+                DeploymentTrigger.Rollback,
+                EventType.ServiceRolledBack,
+                $"rolled {service.FullName} back to its version {earlier.Number}"
+            );
         });
 }

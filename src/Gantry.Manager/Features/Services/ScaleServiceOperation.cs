@@ -11,24 +11,54 @@ namespace Gantry.Manager.Features.Services;
 /// <summary>Changes the number of replicas until the next deploy.</summary>
 internal sealed class ScaleServiceOperation(ControlOperationExecutor executor)
 {
-    public ValueTask<StackChangeReport> RunAsync(ServiceId id, int replicas, ServiceEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        executor.RunAsync(context => Apply(context, id, replicas, condition), actor, dryRun, ct);
+    public ValueTask<StackChangeReport> RunAsync(
+        ServiceId id,
+        int replicas,
+        ServiceEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => executor.RunAsync(context => Apply(context, id, replicas, condition), actor, dryRun, ct);
 
-    internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, int replicas, ServiceEtagPrecondition condition) =>
-        context.ChangeService(id, condition, service =>
+    internal static StackChangeOutcome Apply(
+        ChangeContext context,
+        ServiceId id,
+        int replicas,
+        ServiceEtagPrecondition condition
+    ) => context.ChangeService(id, condition, service =>
         {
             if (Validate(service, replicas) is { } reason)
                 return new StackChangeOutcome.Rejected(reason);
             if (service.Spec.Replicas == replicas)
-                return context.ReportUnchanged(service.Stack, service.Name, $"Service '{service.FullName}' already has {replicas} replicas.");
+                return context.ReportUnchanged(
+                    service.Stack,
+                    service.Name,
+                    $"Service '{service.FullName}' already has {replicas} replicas."
+                );
 
             // The number in the file is not an override.
             int? over = replicas == service.FileSpec.Replicas ? null : replicas;
-            var scaled = context.Tx.PutRevised(service with { Overrides = service.Overrides with { Replicas = over }, UpdatedAt = context.Now }, context.Now);
+            var scaled = context.Tx.PutRevised(
+                service with
+                {
+                    Overrides = service.Overrides with { Replicas = over },
+                    UpdatedAt = context.Now,
+                },
+                context.Now
+            );
             context.ScaleSidecars(scaled);
-            return context.RecordChange(service, DeploymentTrigger.Scale, EventType.ServiceScaled, $"scaled {service.FullName} from {service.Spec.Replicas} to {replicas}", replicas) with
+            return context.RecordChange(
+                service,
+                DeploymentTrigger.Scale,
+                EventType.ServiceScaled,
+                $"scaled {service.FullName} from {service.Spec.Replicas} to {replicas}",
+                replicas
+            ) with
             {
-                Warnings = [.. StorageSharing.FindWriterWarnings(scaled, name => context.Tx.State.FindVolume(name)?.Spec)],
+                Warnings =
+                [
+                    .. StorageSharing.FindWriterWarnings(scaled, name => context.Tx.State.FindVolume(name)?.Spec),
+                ],
             };
         });
 

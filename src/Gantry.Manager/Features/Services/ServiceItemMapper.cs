@@ -33,7 +33,8 @@ internal static class ServiceItemMapper
             GetBlockedReason(state, service, count),
             service.CreatedAt,
             service.UpdatedAt,
-            spec);
+            spec
+        );
     }
 
     public static string GetState(Snapshot state, Service service, ReplicaCounts count)
@@ -50,7 +51,12 @@ internal static class ServiceItemMapper
             return "complete";
         if (count.CrashLooping > 0)
             return ServiceTask.CrashLoop;
-        return count.InService >= count.Wanted && !service.IsHalted && ConflictingPortDetector.DescribeConflict(state, service) is null ? "running" : "degraded";
+        return
+            count.InService >= count.Wanted
+            && !service.IsHalted
+            && ConflictingPortDetector.DescribeConflict(state, service) is null
+            ? "running"
+            : "degraded";
     }
 
     private static Deployment? FindLatestDeployment(Snapshot state, Service service) =>

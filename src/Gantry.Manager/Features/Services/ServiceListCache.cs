@@ -17,6 +17,15 @@ internal sealed class ServiceListCache
     private readonly ConditionalWeakTable<Snapshot, ConcurrentDictionary<ServiceId, byte[]>> _pages = [];
 
     public byte[] GetOrSerialize(Snapshot state, Service service) =>
-        _pages.GetValue(state, static _ => new ConcurrentDictionary<ServiceId, byte[]>())
-            .GetOrAdd(service.Id, static (_, entry) => JsonSerializer.SerializeToUtf8Bytes(ServiceItemMapper.ToItem(entry.state, entry.service), ApiJsonContext.Default.ServiceItem), (state, service));
+        _pages
+            .GetValue(state, static _ => new ConcurrentDictionary<ServiceId, byte[]>())
+            .GetOrAdd(
+                service.Id,
+                static (_, entry) =>
+                    JsonSerializer.SerializeToUtf8Bytes(
+                        ServiceItemMapper.ToItem(entry.state, entry.service),
+                        ApiJsonContext.Default.ServiceItem
+                    ),
+                (state, service)
+            );
 }

@@ -13,23 +13,47 @@ namespace Gantry.Manager.Features.Services;
 internal static class ServiceLists
 {
     /// <param name="stack">Null: all.</param>
-    public static WatchableList<ServiceItem> Create(string? stack) => new(
-        state => (stack is null ? state.Services.OrderBy(s => s.FullName, StringComparer.Ordinal) : state.GetServices(stack))
-            .Where(s => !JobRunQueries.IsFinishedCommand(state, s)).Select(s => ServiceItemMapper.ToItem(state, s)),
-        item => item.Id.ToString(),
-        (state, id) => state.Find(ServiceId.Parse(id)) is { } service && !JobRunQueries.IsFinishedCommand(state, service) ? ServiceItemMapper.ToItem(state, service) : null,
-        (state, change) => change switch
+    public static WatchableList<ServiceItem> Create(string? stack) =>
+        new(
+            state =>
+                (
+                    stack is null
+                        ? state.Services.OrderBy(s => s.FullName, StringComparer.Ordinal)
+                        : state.GetServices(stack)
+                )
+                    .Where(s => !JobRunQueries.IsFinishedCommand(state, s))
+                    .Select(s => ServiceItemMapper.ToItem(state, s)),
+            item => item.Id.ToString(),
+            (state, id) =>
+                state.Find(ServiceId.Parse(id)) is { } service && !JobRunQueries.IsFinishedCommand(state, service)
+                    ? ServiceItemMapper.ToItem(state, service)
+                    : null,
+            (state, change) =>
+                change switch
+                {
+                    ObjectChange.Of<Service> { Latest: var service } when (stack is null || service.Stack == stack) =>
+                    [
+                        service.Id.ToString(),
+                    ],
+                    ObjectChange.Of<ServiceTask> { Latest: var task } when (stack is null || task.Stack == stack) =>
+                    [
+                        task.ServiceId.ToString(),
+                    ],
+                    ObjectChange.Of<JobRun> { Latest: var run } when (stack is null || run.Stack == stack) =>
+                    [
+                        run.ServiceId.ToString(),
+                    ],
+                    ObjectChange.Of<Deployment> { Latest: var deployment }
+                        when (stack is null || deployment.Stack == stack) => state
+                        .GetServices(deployment.Stack)
+                        .Where(s => deployment.Service is null || s.Name == deployment.Service)
+                        .Select(s => s.Id.ToString()),
+                    _ => [],
+                },
+            ApiJsonContext.Default.ListResponseServiceItem,
+            ApiJsonContext.Default.WatchEventServiceItem
+        )
         {
-            ObjectChange.Of<Service> { Latest: var service } when (stack is null || service.Stack == stack) => [service.Id.ToString()],
-            ObjectChange.Of<ServiceTask> { Latest: var task } when (stack is null || task.Stack == stack) => [task.ServiceId.ToString()],
-            ObjectChange.Of<JobRun> { Latest: var run } when (stack is null || run.Stack == stack) => [run.ServiceId.ToString()],
-            ObjectChange.Of<Deployment> { Latest: var deployment } when (stack is null || deployment.Stack == stack) =>
-                state.GetServices(deployment.Stack).Where(s => deployment.Service is null || s.Name == deployment.Service).Select(s => s.Id.ToString()),
-            _ => [],
-        },
-        ApiJsonContext.Default.ListResponseServiceItem,
-        ApiJsonContext.Default.WatchEventServiceItem)
-    {
-        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
-    };
+            PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
+        };
 }

@@ -8,50 +8,122 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Services;
 
 /// <summary>The API routes for services.</summary>
-internal sealed class ServiceRoutes(ControlApiDependencies api, ScaleServiceOperation scaleService, UpdateServiceOperation updateService, RestartServiceOperation restartService, RollBackServiceOperation rollBackService, RemoveServiceOperation removeService) : IApiRoutes
+internal sealed class ServiceRoutes(
+    ControlApiDependencies api,
+    ScaleServiceOperation scaleService,
+    UpdateServiceOperation updateService,
+    RestartServiceOperation restartService,
+    RollBackServiceOperation rollBackService,
+    RemoveServiceOperation removeService
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/services", "Returns all services.", http => ServiceLists.Create(api.Store.Current.GetStackFilter(http)), [404], ("stack", "Only return services of this stack."));
+        routes.List(
+            "/v1/services",
+            "Returns all services.",
+            http => ServiceLists.Create(api.Store.Current.GetStackFilter(http)),
+            [404],
+            ("stack", "Only return services of this stack.")
+        );
         var pages = new ServiceListCache();
-        routes.MapCached("/v1/services/{service}", "Returns a service.", typeof(ServiceItem), (http, state) => Read(http, state, pages));
+        routes.MapCached("/v1/services/{service}", "Returns a service.", typeof(ServiceItem), (http, state) =>
+            Read(http, state, pages)
+        );
         routes.Change<ScaleRequest>(
             HttpMethods.Post,
             "/v1/services/{service}/scale",
             "Sets the number of replicas of a service. The next deploy resets it to the value in the compose file.",
-            request => scaleService.RunAsync(
-                ResolveServiceId(request), request.Read<ScaleRequest>().Replicas, request.ServiceCondition, request.Actor, request.IsDryRun, request.Aborted));
+            request =>
+                scaleService.RunAsync(
+                    ResolveServiceId(request),
+                    request.Read<ScaleRequest>().Replicas,
+                    request.ServiceCondition,
+                    request.Actor,
+                    request.IsDryRun,
+                    request.Aborted
+                )
+        );
         routes.Change<ServiceUpdateRequest>(
             HttpMethods.Post,
             "/v1/services/{service}/update",
             "Changes the image, environment or number of replicas of a service. The next deploy resets them to the values in the compose file.",
-            request => updateService.RunAsync(
-                ResolveServiceId(request), request.Read<ServiceUpdateRequest>(), request.ServiceCondition, request.Caller, request.IsDryRun, request.Aborted));
+            request =>
+                updateService.RunAsync(
+                    ResolveServiceId(request),
+                    request.Read<ServiceUpdateRequest>(),
+                    request.ServiceCondition,
+                    request.Caller,
+                    request.IsDryRun,
+                    request.Aborted
+                )
+        );
         routes.Change<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/services/{service}/restart",
             "Restarts a service by replacing its tasks, one at a time unless update_config.parallelism is set.",
-            request => restartService.RunAsync(ResolveServiceId(request), request.ServiceCondition, request.Actor, request.IsDryRun, request.Aborted));
+            request =>
+                restartService.RunAsync(
+                    ResolveServiceId(request),
+                    request.ServiceCondition,
+                    request.Actor,
+                    request.IsDryRun,
+                    request.Aborted
+                )
+        );
         routes.Change<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/services/{service}/rollback",
             "Rolls a service back to the last version that worked. The next deploy uses the compose file again.",
-            request => rollBackService.RunAsync(ResolveServiceId(request), request.ServiceCondition, request.Caller, request.IsDryRun, request.Aborted));
+            request =>
+                rollBackService.RunAsync(
+                    ResolveServiceId(request),
+                    request.ServiceCondition,
+                    request.Caller,
+                    request.IsDryRun,
+                    request.Aborted
+                )
+        );
         routes.Change<EmptyRequestBody>(
             HttpMethods.Delete,
             "/v1/services/{service}",
             "Removes a service. The next deploy creates it again if it is still in the compose file.",
-            request => removeService.RunAsync(ResolveServiceId(request), request.ServiceCondition, request.Actor, request.IsDryRun, request.Aborted));
+            request =>
+                removeService.RunAsync(
+                    ResolveServiceId(request),
+                    request.ServiceCondition,
+                    request.Actor,
+                    request.IsDryRun,
+                    request.Aborted
+                )
+        );
 
-        routes.Read("/v1/services/{service}/explanation", "Explains why a service is pending, restarting or unhealthy, and how to fix it.", new ExplanationBuilder(api).ExplainServiceAsync, ApiJsonContext.Default.Explanation);
-        routes.MapStream("/v1/services/{service}/logs", TaskRoutes.CreateLogsMetadata("The merged logs of all tasks of a service.") with { Problems = [404, 409, 503], Query = [.. TaskLogResponseWriter.Query, ("run", "Only return the logs of this run of a job.")] }, new TaskLogResponseWriter(api).WriteServiceLogsAsync);
+        routes.Read(
+            "/v1/services/{service}/explanation",
+            "Explains why a service is pending, restarting or unhealthy, and how to fix it.",
+            new ExplanationBuilder(api).ExplainServiceAsync,
+            ApiJsonContext.Default.Explanation
+        );
+        routes.MapStream(
+            "/v1/services/{service}/logs",
+            TaskRoutes.CreateLogsMetadata("The merged logs of all tasks of a service.") with
+            {
+                Problems = [404, 409, 503],
+                Query = [.. TaskLogResponseWriter.Query, ("run", "Only return the logs of this run of a job.")],
+            },
+            new TaskLogResponseWriter(api).WriteServiceLogsAsync
+        );
 
-        ServiceId ResolveServiceId(MutatingApiRequest request) => api.Store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
+        ServiceId ResolveServiceId(MutatingApiRequest request) =>
+            api.Store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
     }
 
     private static (byte[], string) Read(HttpContext http, Snapshot state, ServiceListCache pages)
     {
         var service = state.ResolveService(http.GetRouteText("service"));
-        return (pages.GetOrSerialize(state, service), $"\"{state.GetModifiedRevision(StoredObjectKey.FromId(service.Id))}\"");
+        return (
+            pages.GetOrSerialize(state, service),
+            $"\"{state.GetModifiedRevision(StoredObjectKey.FromId(service.Id))}\""
+        );
     }
 }

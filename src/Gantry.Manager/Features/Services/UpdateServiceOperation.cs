@@ -18,24 +18,36 @@ namespace Gantry.Manager.Features.Services;
 internal sealed class UpdateServiceOperation(ControlOperationExecutor executor, EncryptedRegistryLoginWriter logins)
 {
     public ValueTask<StackChangeReport> RunAsync(
-        ServiceId id, ServiceUpdateRequest request, ServiceEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+        ServiceId id,
+        ServiceUpdateRequest request,
+        ServiceEtagPrecondition condition,
+        Caller caller,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         var specified = logins.Encrypt(executor.State, request.RegistryLogins ?? [], caller);
         return executor.RunAsync(
             context =>
             {
-                var outcome = CheckAccess(context.Tx.State, id, request, caller) ?? Apply(context, id, request, condition);
+                var outcome = CheckAccess(context.Tx.State, id, request, caller)
+                    ?? Apply(context, id, request, condition);
                 if (outcome is StackChangeOutcome.DeploymentStarted or StackChangeOutcome.Unchanged)
                     logins.Store(context, specified);
                 return outcome;
             },
             caller.Actor,
             dryRun,
-            ct);
+            ct
+        );
     }
 
-    internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceUpdateRequest request, ServiceEtagPrecondition condition) =>
-        context.ChangeService(id, condition, service =>
+    internal static StackChangeOutcome Apply(
+        ChangeContext context,
+        ServiceId id,
+        ServiceUpdateRequest request,
+        ServiceEtagPrecondition condition
+    ) => context.ChangeService(id, condition, service =>
         {
             if (Validate(service, request) is { } reason)
                 return new StackChangeOutcome.Rejected(reason);
@@ -47,21 +59,46 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor executor, 
                 UpdatedAt = context.Now,
             };
             if (!request.Force && !service.IsHalted && IsSame(service, next))
-                return context.ReportUnchanged(service.Stack, service.Name, $"Service '{service.FullName}' is already up to date. Use --force to replace its containers anyway.");
+                return context.ReportUnchanged(
+                    service.Stack,
+                    service.Name,
+                    $"Service '{service.FullName}' is already up to date. Use --force to replace its containers anyway."
+                );
 
-            context.ScaleSidecars(context.Tx.PutRevised(next with { HaltedRevision = null, HaltReason = null }, context.Now));
-            return context.RecordChange(service, DeploymentTrigger.Update, EventType.ServiceUpdated, $"updated {service.FullName}: {DescribeChanges(service, next)}") with
+            context.ScaleSidecars(
+                context.Tx.PutRevised(next with { HaltedRevision = null, HaltReason = null }, context.Now)
+            );
+            return context.RecordChange(
+                service,
+                DeploymentTrigger.Update,
+                EventType.ServiceUpdated,
+                $"updated {service.FullName}: {DescribeChanges(service, next)}"
+            ) with
             {
-                Warnings = [.. StorageSharing.FindWriterWarnings(next, name => context.Tx.State.FindVolume(name)?.Spec)],
+                Warnings =
+                [
+                    .. StorageSharing.FindWriterWarnings(next, name => context.Tx.State.FindVolume(name)?.Spec),
+                ],
             };
         });
 
     // The image and the environment control what a container does with its access to the node.
-    private static StackChangeOutcome.Forbidden? CheckAccess(Snapshot state, ServiceId id, ServiceUpdateRequest request, Caller caller) =>
-        request is { Image: null, EnvAdd: null, EnvRemove: null }
-        || state.Find(id) is not { IsRemoved: false } service
+    private static StackChangeOutcome.Forbidden? CheckAccess(
+        Snapshot state,
+        ServiceId id,
+        ServiceUpdateRequest request,
+        Caller caller
+    ) =>
+        request is { Image: null, EnvAdd: null, EnvRemove: null } || state.Find(id) is not { IsRemoved: false } service
             ? null
-            : caller.CheckPrivilegedUse(StackHostPrivilegeDetector.Detect(state, service)) ?? caller.CheckHostAccess(StackHostPrivilegeDetector.InspectImage(state, $"services.{service.Name}.image", request.Image ?? ""));
+            : caller.CheckPrivilegedUse(StackHostPrivilegeDetector.Detect(state, service))
+                ?? caller.CheckHostAccess(
+                    StackHostPrivilegeDetector.InspectImage(
+                        state,
+                        $"services.{service.Name}.image",
+                        request.Image ?? ""
+                    )
+                );
 
     private static string DescribeChanges(Service service, Service next)
     {
@@ -75,11 +112,16 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor executor, 
             return $"'{image}' is not a valid image: use a form such as name:tag.";
         if (request.Replicas is { } replicas && ScaleServiceOperation.Validate(service, replicas) is { } reason)
             return reason;
-        var unusable = (request.EnvAdd?.Keys ?? []).Concat(request.EnvRemove ?? []).FirstOrDefault(n => !IsVariableName(n));
-        return unusable is null ? null : $"'{unusable}' is not a valid name for an environment variable: it must not be empty or contain '='.";
+        var unusable = (request.EnvAdd?.Keys ?? [])
+            .Concat(request.EnvRemove ?? [])
+            .FirstOrDefault(n => !IsVariableName(n));
+        return unusable is null
+            ? null
+            : $"'{unusable}' is not a valid name for an environment variable: it must not be empty or contain '='.";
     }
 
-    private static bool IsImage(string text) => text.Length is > 0 and <= 512 && !text.Any(c => char.IsWhiteSpace(c) || char.IsControl(c));
+    private static bool IsImage(string text) =>
+        text.Length is > 0 and <= 512 && !text.Any(c => char.IsWhiteSpace(c) || char.IsControl(c));
 
     private static bool IsVariableName(string text) => text.Length > 0 && !text.Contains('=') && !text.Contains('\0');
 
@@ -107,7 +149,10 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor executor, 
         };
     }
 
-    private static (SortedDictionary<string, string> Added, SortedSet<string> Removed) MergeEnvironment(ServiceOverrides before, ServiceUpdateRequest request)
+    private static (SortedDictionary<string, string> Added, SortedSet<string> Removed) MergeEnvironment(
+        ServiceOverrides before,
+        ServiceUpdateRequest request
+    )
     {
         var added = new SortedDictionary<string, string>(before.EnvAdd.ToDictionary(), StringComparer.Ordinal);
         var removed = new SortedSet<string>(before.EnvRemove, StringComparer.Ordinal);

@@ -25,12 +25,19 @@ internal sealed class DeployStackOperation(
     DataKeyCipher cipher,
     EncryptedRegistryLoginWriter logins,
     ImageDigestLookup images,
-    VolumeCopyInspector volumes)
+    VolumeCopyInspector volumes
+)
 {
     private const int MaxMessageLength = 1_000;
 
     public async ValueTask<StackChangeReport> RunAsync(
-        string name, DeployRequest request, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+        string name,
+        DeployRequest request,
+        StackEtagPrecondition condition,
+        Caller caller,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         if ((StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request)) is { } unusable)
             return CreateRejectionReport(new StackChangeOutcome.Rejected(unusable), dryRun);
@@ -43,11 +50,28 @@ internal sealed class DeployStackOperation(
         if (outcome is not ComposeReadOutcome.ParsedCompose read)
             throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
         await volumes.RefreshHomelessAsync(read.Stack, ct);
-        if ((caller.CheckHostAccess(StackHostPrivilegeDetector.Detect(executor.State, read.Stack with { Name = name })) ?? caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(executor.State, read.Stack with { Name = name }))) is { } forbidden)
+        if (
+            (
+                caller.CheckHostAccess(
+                    StackHostPrivilegeDetector.Detect(executor.State, read.Stack with { Name = name })
+                )
+                ?? caller.CheckCrossStackAccess(
+                    CrossStackReferenceFinder.Find(executor.State, read.Stack with { Name = name })
+                )
+            ) is
+            { } forbidden
+        )
             return CreateRejectionReport(forbidden, dryRun);
         request = WithoutRenamedImages(retained, read.Stack, request);
         var problems = new List<string>();
-        var values = new ComposeBundleSecretReader(cipher).Read(read.Stack, request.Bundle with { Variables = read.Variables }, problems);
+        var values = new ComposeBundleSecretReader(cipher).Read(
+            read.Stack,
+            request.Bundle with
+            {
+                Variables = read.Variables,
+            },
+            problems
+        );
         if (problems.Count > 0)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(problems), dryRun);
         var found = await ResolveImagesAsync(read.Stack, request, ct);
@@ -55,12 +79,22 @@ internal sealed class DeployStackOperation(
         if (request.Strict && warnings.Count > 0)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(warnings), dryRun);
 
-        var prepared = Prepare(read.Stack with { Name = name }, request, condition, caller) with { Images = found, Secrets = WithoutReplaced(retained, values) };
+        var prepared = Prepare(read.Stack with { Name = name }, request, condition, caller) with
+        {
+            Images = found,
+            Secrets = WithoutReplaced(retained, values),
+        };
         return await CommitAsync(prepared, [.. warnings, .. read.Notices], caller.Actor, dryRun, ct);
     }
 
     // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
-    private async ValueTask<StackChangeReport> CommitAsync(PreparedStackDeployment prepared, List<string> warnings, Actor actor, bool dryRun, CancellationToken ct)
+    private async ValueTask<StackChangeReport> CommitAsync(
+        PreparedStackDeployment prepared,
+        List<string> warnings,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         var choices = await volumes.FindChoicesAsync(prepared.Stack, ct);
         if (!prepared.AllowsEmptyVolumes)
@@ -72,21 +106,52 @@ internal sealed class DeployStackOperation(
     }
 
     /// <summary>Deploys the files of a stack again, with the images that their tags stand for now.</summary>
-    public async ValueTask<StackChangeReport> RedeployAsync(string name, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+    public async ValueTask<StackChangeReport> RedeployAsync(
+        string name,
+        StackEtagPrecondition condition,
+        Caller caller,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
-        if (executor.State.FindStack(name) is not { IsRemoved: false } stack || executor.State.FindStackRevision(name, stack.Revision) is not { } revision)
-            return CreateRejectionReport(new StackChangeOutcome.NotFound($"Stack '{name}' not found. List stacks with 'gantry stack ls'."), dryRun);
-        var report = await RunAsync(name, new DeployRequest(DecryptBundle(revision), ResolveImage: ImageTagResolutionMode.Always) { KeepsFiles = true }, condition, caller, dryRun, ct);
+        if (
+            executor.State.FindStack(name) is not { IsRemoved: false } stack
+            || executor.State.FindStackRevision(name, stack.Revision) is not { } revision
+        )
+            return CreateRejectionReport(
+                new StackChangeOutcome.NotFound($"Stack '{name}' not found. List stacks with 'gantry stack ls'."),
+                dryRun
+            );
+        var report = await RunAsync(
+            name,
+            new DeployRequest(DecryptBundle(revision), ResolveImage: ImageTagResolutionMode.Always)
+            {
+                KeepsFiles = true,
+            },
+            condition,
+            caller,
+            dryRun,
+            ct
+        );
         return report is { Outcome: StackChangeOutcome.Unchanged { Reason: null } same, Warnings.Count: 0 }
-            ? report with { Outcome = same with { Reason = $"{name} already runs the newest images." } }
+            ? report with
+            {
+                Outcome = same with { Reason = $"{name} already runs the newest images." },
+            }
             : report;
     }
 
-    /// <summary>Applies the deploy to a transaction. Pure: the same context and request give the same changes.</summary>
+    /// <summary>
+    /// Applies the deploy to a transaction. Pure: the same context and request give the same changes.
+    /// </summary>
     internal StackChangeOutcome Apply(ChangeContext context, PreparedStackDeployment request)
     {
         var tx = context.Tx;
-        var spec = SecretVersionSelector.SelectVersions(tx.State, ImageDigestPinner.Pin(tx.State, request), request.Secrets);
+        var spec = SecretVersionSelector.SelectVersions(
+            tx.State,
+            ImageDigestPinner.Pin(tx.State, request),
+            request.Secrets
+        );
         var stack = tx.State.FindStack(spec.Name);
         var leftOut = StackEngineCompatibilityCheck.FindIgnoredKeys(tx.State, spec).ToList();
         if (CheckAdmission(tx.State, spec, request, leftOut) is { } rejected)
@@ -102,10 +167,19 @@ internal sealed class DeployStackOperation(
             .. VolumeSwitchFinder.Find(tx.State, spec, request.Prune).Select(change => change.Describe()),
         ];
         logins.Store(context, request.Logins);
-        var next = StackHostPrivilegeDetector.WithPlain(tx.State, stack ?? new Stack(spec.Name, 0, 0, context.Now, context.Now, context.Actor.Name), spec, request.Access);
+        var next = StackHostPrivilegeDetector.WithPlain(
+            tx.State,
+            stack ?? new Stack(spec.Name, 0, 0, context.Now, context.Now, context.Actor.Name),
+            spec,
+            request.Access
+        );
 
         // Labels, and secrets that only the ingress reads, are no part of a service.
-        if (!SecretVersionSelector.Put(context, spec.Name, request.Secrets) && stack is not null && UnchangedDeployDetector.IsSame(tx.State, stack, request with { Stack = spec }))
+        if (
+            !SecretVersionSelector.Put(context, spec.Name, request.Secrets)
+            && stack is not null
+            && UnchangedDeployDetector.IsSame(tx.State, stack, request with { Stack = spec })
+        )
         {
             AllowMore(tx, stack, next);
             var again = HandleUnchangedStack(context, stack);
@@ -114,29 +188,56 @@ internal sealed class DeployStackOperation(
 
         var from = stack?.Revision ?? 0;
         var to = from + 1;
-        var (claims, granted) = (StackResourceClaimCollector.Collect(spec), StackHostPrivilegeDetector.GetGrantedPrivileges(tx.State, spec));
-        tx.Put(new StackRevision(
-            spec.Name, to, request.Bundle, spec.Services, spec.Networks, spec.Volumes, context.Now, context.Actor.Name, request.Prune));
-        tx.Put(next with
-        {
-            Revision = to,
-            Claims = claims,
-            GrantedAccess = granted,
-            UpdatedAt = context.Now,
-            UpdatedBy = context.Actor.Name,
-            IsStopped = false,
-            IsRemoved = false,
-            RemovesVolumes = false,
-        });
+        var (claims, granted) = (
+            StackResourceClaimCollector.Collect(spec),
+            StackHostPrivilegeDetector.GetGrantedPrivileges(tx.State, spec)
+        );
+        tx.Put(
+            new StackRevision(
+                spec.Name,
+                to,
+                request.Bundle,
+                spec.Services,
+                spec.Networks,
+                spec.Volumes,
+                context.Now,
+                context.Actor.Name,
+                request.Prune
+            )
+        );
+        tx.Put(
+            next with
+            {
+                Revision = to,
+                Claims = claims,
+                GrantedAccess = granted,
+                UpdatedAt = context.Now,
+                UpdatedBy = context.Actor.Name,
+                IsStopped = false,
+                IsRemoved = false,
+                RemovesVolumes = false,
+            }
+        );
         var deployment = context.Begin(DeploymentTrigger.Deploy, spec.Name, null, from, to);
-        var replaced = spec.Services.SelectMany(next => tx.State.FindService(spec.Name, next.Name) is { IsRemoved: false } service
-            ? ServiceOverrideFormatter.DescribeDiscarded(service, next)
-            : []).ToList();
+        var replaced = spec
+            .Services.SelectMany(next =>
+                tx.State.FindService(spec.Name, next.Name) is { IsRemoved: false } service
+                    ? ServiceOverrideFormatter.DescribeDiscarded(service, next)
+                    : []
+            )
+            .ToList();
         if (replaced.Count > 0 || request.Message is not null)
             tx.Put(deployment with { ReplacedOverrides = replaced, Message = request.Message });
         var text = request.Message is { } message ? $": {message}" : ".";
-        context.RecordEvent(EventType.StackDeployed, $"{context.Actor} deployed revision {to} of stack {spec.Name}{text}", spec.Name);
-        return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id) { Warnings = [.. replaced, .. warnings] };
+        context.RecordEvent(
+            EventType.StackDeployed,
+            $"{context.Actor} deployed revision {to} of stack {spec.Name}{text}",
+            spec.Name
+        );
+        return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id)
+        {
+            Warnings = [.. replaced, .. warnings],
+        };
     }
 
     private static string? ValidateRequest(DeployRequest request)
@@ -147,34 +248,58 @@ internal sealed class DeployStackOperation(
             return $"The message has {request.Message.Length} characters; the limit is {MaxMessageLength}.";
 
         // Nodes would pull anything else, from a registry that nobody has checked.
-        return request.Bundle.BuiltImages.Concat(request.Bundle.LocalImages).Where(i => !ImageReferenceParser.IsId(i.Value ?? ""))
-            .Select(i => $"The image of service '{i.Key}' in builtImages or localImages must be an image ID (sha256:…).").FirstOrDefault();
+        return request
+            .Bundle.BuiltImages.Concat(request.Bundle.LocalImages)
+            .Where(i => !ImageReferenceParser.IsId(i.Value ?? ""))
+            .Select(i =>
+                $"The image of service '{i.Key}' in builtImages or localImages must be an image ID (sha256:…)."
+            )
+            .FirstOrDefault();
     }
 
-    private StackChangeOutcome? CheckAdmission(Snapshot state, StackSpec spec, PreparedStackDeployment request, List<string> leftOut)
+    private StackChangeOutcome? CheckAdmission(
+        Snapshot state,
+        StackSpec spec,
+        PreparedStackDeployment request,
+        List<string> leftOut
+    )
     {
         if (request.Condition.Check(spec.Name, state.FindStack(spec.Name)) is { } conflict)
             return new StackChangeOutcome.PreconditionFailed(conflict);
-        var found = checks.Validate(state, spec).Concat(SecretVersionSelector.Validate(state, spec, request.Secrets))
-            .Concat(spec.Services.SelectMany(s => SecretTemplateChecks.ValidateService(state, cipher, s, request.Secrets)).Distinct());
+        var found = checks
+            .Validate(state, spec)
+            .Concat(SecretVersionSelector.Validate(state, spec, request.Secrets))
+            .Concat(
+                spec.Services.SelectMany(s => SecretTemplateChecks.ValidateService(state, cipher, s, request.Secrets))
+                    .Distinct()
+            );
         if (found.ToList() is { Count: > 0 } problems)
             return StackChangeOutcome.Rejected.FromProblems(problems);
         return request.IsStrict && leftOut.Count > 0 ? new StackChangeOutcome.InvalidCompose(leftOut) : null;
     }
 
-    // With the same files, an operator or a deployer with a new rule can allow a volume or a network that a node has refused.
+    // With the same files, an operator or a deployer with a new rule can allow a volume or a network that a node has
+    // refused.
     private static void AllowMore(Transaction tx, Stack stack, Stack next)
     {
-        if (stack.PlainVolumes?.Except(next.PlainVolumes ?? []).Any() is true || stack.PlainNetworks?.Except(next.PlainNetworks ?? []).Any() is true)
+        if (
+            stack.PlainVolumes?.Except(next.PlainVolumes ?? []).Any() is true
+            || stack.PlainNetworks?.Except(next.PlainNetworks ?? []).Any() is true
+        )
             tx.Put(next);
     }
 
-    // A user who deploys wants to know whether the stack runs: report the last failure, and wait for a deployment in progress.
+    // A user who deploys wants to know whether the stack runs: report the last failure, and wait for a deployment in
+    // progress.
     private static StackChangeOutcome HandleUnchangedStack(ChangeContext context, Stack stack)
     {
         var newest = context.FindLatestDeployment(stack.Name, service: null);
         if (newest is { State: DeploymentState.Running })
-            return context.ReportUnchanged(stack.Name, service: null, $"{stack.Name} is already up to date; its last deployment is still in progress.");
+            return context.ReportUnchanged(
+                stack.Name,
+                service: null,
+                $"{stack.Name} is already up to date; its last deployment is still in progress."
+            );
         if (newest is not { State: DeploymentState.Failed, Reason: var failure })
             return new StackChangeOutcome.Unchanged(stack.Name);
 
@@ -183,7 +308,11 @@ internal sealed class DeployStackOperation(
             context.Tx.Put(service with { HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now });
 
         var deployment = context.Begin(DeploymentTrigger.Deploy, stack.Name, null, stack.Revision, stack.Revision);
-        context.RecordEvent(EventType.StackDeployed, $"{context.Actor} deployed revision {stack.Revision} of stack {stack.Name} again.", stack.Name);
+        context.RecordEvent(
+            EventType.StackDeployed,
+            $"{context.Actor} deployed revision {stack.Revision} of stack {stack.Name} again.",
+            stack.Name
+        );
         return new StackChangeOutcome.DeploymentStarted(stack.Name, deployment.Id)
         {
             Warnings = [$"{stack.Name} has not changed since its last deployment, which failed: {failure}"],
@@ -191,18 +320,39 @@ internal sealed class DeployStackOperation(
     }
 
     // The store was not read: there is no plan.
-    private StackChangeReport CreateRejectionReport(StackChangeOutcome outcome, bool dryRun) => new(outcome, dryRun, executor.Revision);
+    private StackChangeReport CreateRejectionReport(StackChangeOutcome outcome, bool dryRun) =>
+        new(outcome, dryRun, executor.Revision);
 
     // Dry runs ask the registries too, to show what a deploy would really do.
-    private async Task<ResolvedImages> ResolveImagesAsync(StackSpec stack, DeployRequest request, CancellationToken ct) =>
-        stack.Services.Where(s => ImageDigestPinner.NeedsLookup(s, request.ResolveImage, request.Bundle.BuiltImages)).Select(s => s.Container.Image).ToList() is { Count: > 0 } requested
+    private async Task<ResolvedImages> ResolveImagesAsync(
+        StackSpec stack,
+        DeployRequest request,
+        CancellationToken ct
+    ) =>
+        stack
+            .Services.Where(s => ImageDigestPinner.NeedsLookup(s, request.ResolveImage, request.Bundle.BuiltImages))
+            .Select(s => s.Container.Image)
+            .ToList()
+            is { Count: > 0 } requested
             ? await images.FindAsync(requested, request.Bundle.RegistryLogins, ct)
             : ResolvedImages.None;
 
-    private PreparedStackDeployment Prepare(StackSpec stack, DeployRequest request, StackEtagPrecondition condition, Caller caller)
+    private PreparedStackDeployment Prepare(
+        StackSpec stack,
+        DeployRequest request,
+        StackEtagPrecondition condition,
+        Caller caller
+    )
     {
         var message = string.IsNullOrWhiteSpace(request.Message) ? null : request.Message.Trim();
-        return new PreparedStackDeployment(stack, EncryptBundle(request.Bundle), logins.Encrypt(executor.State, request.Bundle.RegistryLogins, caller), request.Prune, condition, message)
+        return new PreparedStackDeployment(
+            stack,
+            EncryptBundle(request.Bundle),
+            logins.Encrypt(executor.State, request.Bundle.RegistryLogins, caller),
+            request.Prune,
+            condition,
+            message
+        )
         {
             ResolveImage = request.ResolveImage,
             IsStrict = request.Strict,
@@ -214,46 +364,81 @@ internal sealed class DeployStackOperation(
     }
 
     /// <summary>Leaves out what the server kept of the last deploy, if somebody has set a newer value since.</summary>
-    private IReadOnlyList<EncryptedSecretValue> WithoutReplaced(StackRevision? deployed, IReadOnlyList<EncryptedSecretValue> values)
+    private IReadOnlyList<EncryptedSecretValue> WithoutReplaced(
+        StackRevision? deployed,
+        IReadOnlyList<EncryptedSecretValue> values
+    )
     {
         if (deployed is null)
             return values;
         var bundle = DecryptBundle(deployed);
         var retained = UploadedComposeReader.Read(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
-            ? new ComposeBundleSecretReader(cipher).Read(read.Stack, bundle with { Variables = read.Variables }, []) : [];
-        return [.. values.Where(v => executor.State.FindSecret(v.Kind, v.Name) is not { } newest || newest.CreatedAt <= deployed.CreatedAt
-            || !retained.Any(k => (k.Kind, k.Name, k.Fingerprint) == (v.Kind, v.Name, v.Fingerprint)))];
+            ? new ComposeBundleSecretReader(cipher).Read(read.Stack, bundle with { Variables = read.Variables }, [])
+            : [];
+        return
+        [
+            .. values.Where(v =>
+                executor.State.FindSecret(v.Kind, v.Name) is not { } newest
+                || newest.CreatedAt <= deployed.CreatedAt
+                || !retained.Any(k => (k.Kind, k.Name, k.Fingerprint) == (v.Kind, v.Name, v.Fingerprint))
+            ),
+        ];
     }
 
     /// <returns>The revision whose files complete those of the request; null if it keeps none.</returns>
     private StackRevision? FindBaseRevision(string name, DeployRequest request) =>
-        request.KeepsFiles && executor.State.FindStack(name) is { } stack ? executor.State.FindStackRevision(name, stack.Revision) : null;
+        request.KeepsFiles && executor.State.FindStack(name) is { } stack
+            ? executor.State.FindStackRevision(name, stack.Revision)
+            : null;
 
-    // The images that a client sent stood for the names in the files of that time, and only until a registry had the name.
+    // The images that a client sent stood for the names in the files of that time, and only until a registry had the
+    // name.
     private static DeployRequest WithoutRenamedImages(StackRevision? deployed, StackSpec stack, DeployRequest request)
     {
         if (deployed is null)
             return request;
-        var same = stack.Services.Where(s => deployed.Services.Any(d => d.Name == s.Name && d.Container.Image == s.Container.Image && d.Container.ImageDigest is null)).Select(s => s.Name).ToHashSet();
-        return request with { Bundle = request.Bundle with { BuiltImages = FilterUnchanged(request.Bundle.BuiltImages), LocalImages = FilterUnchanged(request.Bundle.LocalImages) } };
+        var same = stack
+            .Services.Where(s =>
+                deployed.Services.Any(d =>
+                    d.Name == s.Name && d.Container.Image == s.Container.Image && d.Container.ImageDigest is null
+                )
+            )
+            .Select(s => s.Name)
+            .ToHashSet();
+        return request with
+        {
+            Bundle = request.Bundle with
+            {
+                BuiltImages = FilterUnchanged(request.Bundle.BuiltImages),
+                LocalImages = FilterUnchanged(request.Bundle.LocalImages),
+            },
+        };
 
-        Dictionary<string, string> FilterUnchanged(IReadOnlyDictionary<string, string> images) => images.Where(i => same.Contains(i.Key)).ToDictionary();
+        Dictionary<string, string> FilterUnchanged(IReadOnlyDictionary<string, string> images) =>
+            images.Where(i => same.Contains(i.Key)).ToDictionary();
     }
 
-    private static Bundle MergeBundles(Bundle specified, Bundle deployed) => deployed with
-    {
-        ComposeFiles = specified.ComposeFiles,
-        Files = [.. specified.Files, .. deployed.Files.ExceptBy(specified.Files.Select(f => f.Path), f => f.Path)],
-        EnvFile = specified.EnvFile ?? deployed.EnvFile,
-        RegistryLogins = specified.RegistryLogins,
-    };
+    private static Bundle MergeBundles(Bundle specified, Bundle deployed) =>
+        deployed with
+        {
+            ComposeFiles = specified.ComposeFiles,
+            Files = [.. specified.Files, .. deployed.Files.ExceptBy(specified.Files.Select(f => f.Path), f => f.Path)],
+            EnvFile = specified.EnvFile ?? deployed.EnvFile,
+            RegistryLogins = specified.RegistryLogins,
+        };
 
     /// <summary>The files of a stack as they were deployed, for people to change them.</summary>
     public StackFiles GetFiles(StackRevision revision)
     {
         var bundle = DecryptBundle(revision);
-        var named = UploadedComposeReader.Read(revision.Stack, bundle) is ComposeReadOutcome.ParsedCompose read ? read.NamedFiles : [];
-        return new StackFiles(revision.Number, bundle.ComposeFiles, [.. bundle.Files.Where(f => !f.IsBase64 && named.Contains(f.Path))]);
+        var named = UploadedComposeReader.Read(revision.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
+            ? read.NamedFiles
+            : [];
+        return new StackFiles(
+            revision.Number,
+            bundle.ComposeFiles,
+            [.. bundle.Files.Where(f => !f.IsBase64 && named.Contains(f.Path))]
+        );
     }
 
     private Bundle DecryptBundle(StackRevision revision)
@@ -276,9 +461,7 @@ internal sealed class DeployStackOperation(
 /// <summary>The result of reading the compose files of a deploy. A closed set: the constructor is private.</summary>
 internal abstract record ComposeReadOutcome
 {
-    private ComposeReadOutcome()
-    {
-    }
+    private ComposeReadOutcome() { }
 
     /// <param name="Notices">Reported like warnings, but never a reason to refuse.</param>
     /// <param name="Variables">Those of the bundle and of its env file.</param>
@@ -288,7 +471,8 @@ internal abstract record ComposeReadOutcome
         IReadOnlyList<string> Warnings,
         IReadOnlyList<string> Notices,
         IReadOnlyDictionary<string, string> Variables,
-        IReadOnlyCollection<string> NamedFiles) : ComposeReadOutcome;
+        IReadOnlyCollection<string> NamedFiles
+    ) : ComposeReadOutcome;
 
     /// <param name="Problems">Formatted, with file, line and column.</param>
     public sealed record Invalid(IReadOnlyList<string> Problems) : ComposeReadOutcome;

@@ -18,7 +18,8 @@ internal sealed record PreparedStackDeployment(
     IReadOnlyList<StoredRegistryLogin> Logins,
     bool Prune,
     StackEtagPrecondition Condition,
-    string? Message = null)
+    string? Message = null
+)
 {
     public ImageTagResolutionMode ResolveImage { get; init; }
 

@@ -7,10 +7,21 @@ namespace Gantry.Manager.Features.Stacks;
 /// <summary>Removes a stack. Its volumes are kept unless their removal is requested too.</summary>
 internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
 {
-    public ValueTask<StackChangeReport> RunAsync(string name, bool volumes, StackEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        executor.RunAsync(context => Apply(context, name, volumes, condition), actor, dryRun, ct);
+    public ValueTask<StackChangeReport> RunAsync(
+        string name,
+        bool volumes,
+        StackEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => executor.RunAsync(context => Apply(context, name, volumes, condition), actor, dryRun, ct);
 
-    internal static StackChangeOutcome Apply(ChangeContext context, string name, bool volumes, StackEtagPrecondition condition)
+    internal static StackChangeOutcome Apply(
+        ChangeContext context,
+        string name,
+        bool volumes,
+        StackEtagPrecondition condition
+    )
     {
         if (context.Tx.State.FindStack(name) is not { } stack)
             return NotFoundErrors.CreateForStack(name);
@@ -19,9 +30,21 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
         if (stack.IsRemoved && (!volumes || stack.RemovesVolumes))
             return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already being removed.");
 
-        context.Tx.Put(stack with { IsRemoved = true, RemovesVolumes = volumes, UpdatedAt = context.Now, UpdatedBy = context.Actor.Name });
+        context.Tx.Put(
+            stack with
+            {
+                IsRemoved = true,
+                RemovesVolumes = volumes,
+                UpdatedAt = context.Now,
+                UpdatedBy = context.Actor.Name,
+            }
+        );
         var deployment = context.Begin(DeploymentTrigger.Remove, name, null, stack.Revision, stack.Revision);
-        context.RecordEvent(EventType.StackRemoving, $"{context.Actor} removed stack {name}{(volumes ? " and its volumes" : "")}.", name);
+        context.RecordEvent(
+            EventType.StackRemoving,
+            $"{context.Actor} removed stack {name}{(volumes ? " and its volumes" : "")}.",
+            name
+        );
         return new StackChangeOutcome.DeploymentStarted(name, deployment.Id);
     }
 }

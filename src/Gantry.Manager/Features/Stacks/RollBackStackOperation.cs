@@ -18,13 +18,32 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor executor, 
     /// <param name="revision">Null: the last one before the current one that has worked.</param>
     /// <param name="runsJobs">Run its <c>pre_deploy</c> commands and other one-time jobs again.</param>
     public async ValueTask<StackChangeReport> RunAsync(
-        string name, int? revision, bool runsJobs, StackEtagPrecondition condition, Caller caller, bool dryRun, CancellationToken ct)
+        string name,
+        int? revision,
+        bool runsJobs,
+        StackEtagPrecondition condition,
+        Caller caller,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
-        var report = await executor.RunAsync(context => Apply(context, name, revision, runsJobs, condition, caller), caller.Actor, dryRun, ct);
+        var report = await executor.RunAsync(
+            context => Apply(context, name, revision, runsJobs, condition, caller),
+            caller.Actor,
+            dryRun,
+            ct
+        );
         return report with { Warnings = report.Outcome.Warnings };
     }
 
-    internal StackChangeOutcome Apply(ChangeContext context, string name, int? revision, bool runsJobs, StackEtagPrecondition condition, Caller caller)
+    internal StackChangeOutcome Apply(
+        ChangeContext context,
+        string name,
+        int? revision,
+        bool runsJobs,
+        StackEtagPrecondition condition,
+        Caller caller
+    )
     {
         var state = context.Tx.State;
         if (state.FindStack(name) is not { IsRemoved: false } stack)
@@ -32,55 +51,109 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor executor, 
         if (condition.Check(name, stack) is { } conflict)
             return new StackChangeOutcome.PreconditionFailed(conflict);
         if ((revision ?? FindLastGoodRevision(state, stack)) is not { } number)
-            return new StackChangeOutcome.Rejected($"Stack '{name}' has no earlier revision that was deployed successfully. List its revisions with 'gantry stack history {name}'.");
+            return new StackChangeOutcome.Rejected(
+                $"Stack '{name}' has no earlier revision that was deployed successfully. List its revisions with 'gantry stack history {name}'."
+            );
         if (state.FindStackRevision(name, number) is not { } earlier)
-            return new StackChangeOutcome.NotFound($"Stack '{name}' has no revision {number}, or it is no longer stored. List the available revisions with 'gantry stack history {name}'.");
+            return new StackChangeOutcome.NotFound(
+                $"Stack '{name}' has no revision {number}, or it is no longer stored. List the available revisions with 'gantry stack history {name}'."
+            );
         if (number == stack.Revision)
             return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already at revision {number}.");
 
         var spec = new StackSpec(name, earlier.Services, earlier.Networks, earlier.Volumes);
-        if ((caller.CheckHostAccess(StackHostPrivilegeDetector.Detect(state, spec)) ?? caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(state, spec))) is { } forbidden)
+        if (
+            (
+                caller.CheckHostAccess(StackHostPrivilegeDetector.Detect(state, spec))
+                ?? caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(state, spec))
+            ) is
+            { } forbidden
+        )
             return forbidden;
         if (checks.Validate(state, spec).Concat(FindMissingSecrets(state, spec)).ToList() is { Count: > 0 } problems)
             return StackChangeOutcome.Rejected.FromProblems(problems);
 
         var to = stack.Revision + 1;
-        context.Tx.Put(earlier with { Number = to, CreatedAt = context.Now, CreatedBy = context.Actor.Name, Prune = true, RollbackTo = number, RunsJobs = runsJobs });
-        context.Tx.Put(StackHostPrivilegeDetector.WithPlain(state, stack, spec, caller.Access) with { Revision = to, Claims = StackResourceClaimCollector.Collect(spec), GrantedAccess = StackHostPrivilegeDetector.GetGrantedPrivileges(state, spec), UpdatedAt = context.Now, UpdatedBy = context.Actor.Name, IsStopped = false });
-        var deployment = context.Begin(DeploymentTrigger.Rollback, name, null, stack.Revision, to) with { Message = $"Rollback to revision {number}" };
+        context.Tx.Put(
+            earlier with
+            {
+                Number = to,
+                CreatedAt = context.Now,
+                CreatedBy = context.Actor.Name,
+                Prune = true,
+                RollbackTo = number,
+                RunsJobs = runsJobs,
+            }
+        );
+        context.Tx.Put(
+            StackHostPrivilegeDetector.WithPlain(state, stack, spec, caller.Access) with
+            {
+                Revision = to,
+                Claims = StackResourceClaimCollector.Collect(spec),
+                GrantedAccess = StackHostPrivilegeDetector.GetGrantedPrivileges(state, spec),
+                UpdatedAt = context.Now,
+                UpdatedBy = context.Actor.Name,
+                IsStopped = false,
+            }
+        );
+        var deployment = context.Begin(DeploymentTrigger.Rollback, name, null, stack.Revision, to) with
+        {
+            Message = $"Rollback to revision {number}",
+        };
         context.Tx.Put(deployment);
-        context.RecordEvent(EventType.StackDeployed, $"{context.Actor} rolled stack {name} back to revision {number}. The new revision is {to}.", name);
+        context.RecordEvent(
+            EventType.StackDeployed,
+            $"{context.Actor} rolled stack {name} back to revision {number}. The new revision is {to}.",
+            name
+        );
         return new StackChangeOutcome.DeploymentStarted(name, deployment.Id)
         {
             Warnings = [.. runsJobs ? [] : DescribeSkippedJobs(state, earlier), .. DescribeDataRisks(state, spec)],
         };
     }
 
-    private static IEnumerable<string> DescribeDataRisks(Snapshot state, StackSpec target) => (
-        from spec in target.Services
-        let service = state.FindService(target.Name, spec.Name)
-        where service is { IsRemoved: false, Spec.Mode.IsJob: false }
-        let storage = WritableStorage.FindUpgraded(spec.Container, service)
-        where storage is not null
-        select $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
-            + $"newer image wrote to {storage}.")
-        .Concat(VolumeSwitchFinder.Find(state, target, prune: true).Select(change => change.Describe()));
+    private static IEnumerable<string> DescribeDataRisks(Snapshot state, StackSpec target) =>
+        (
+            from spec in target.Services
+            let service = state.FindService(target.Name, spec.Name)
+            where service is { IsRemoved: false, Spec.Mode.IsJob: false }
+            let storage = WritableStorage.FindUpgraded(spec.Container, service)
+            where storage is not null
+            select $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
+                + $"newer image wrote to {storage}."
+        ).Concat(VolumeSwitchFinder.Find(state, target, prune: true).Select(change => change.Describe()));
 
     private static IEnumerable<string> DescribeSkippedJobs(Snapshot state, StackRevision target)
     {
         var awaited = OneTimeJobs.FindAwaited(target.Services);
-        var skipped = target.Services.Where(spec => OneTimeJobs.Contains(spec, awaited)
-            && (state.FindService(target.Stack, spec.Name) is not { } job
-                || CanonicalJson.ComputeHash(job.Container) != CanonicalJson.ComputeHash(spec.Container with { Generation = job.Generation })));
+        var skipped = target.Services.Where(spec =>
+            OneTimeJobs.Contains(spec, awaited)
+            && (
+                state.FindService(target.Stack, spec.Name) is not { } job
+                || CanonicalJson.ComputeHash(job.Container)
+                    != CanonicalJson.ComputeHash(spec.Container with { Generation = job.Generation })
+            )
+        );
         if (string.Join(", ", skipped.Select(s => s.Name)) is { Length: > 0 } names)
             yield return $"The rollback does not run {names}. To run the jobs of that revision: gantry stack rollback {target.Stack} {target.Number} --run-jobs";
     }
 
-    private static int? FindLastGoodRevision(Snapshot state, Stack stack) => state.GetDeployments(stack.Name)
-        .Where(d => d is { State: DeploymentState.Succeeded, Service: null, Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback })
-        .Where(d => d.CreatedAt >= stack.CreatedAt).Select(d => (int?)d.ToRevision).Append(stack.LastWorkingRevision)
-        .Where(number => number < stack.Revision && state.FindStackRevision(stack.Name, number.Value) is not null)
-        .Max();
+    private static int? FindLastGoodRevision(Snapshot state, Stack stack) =>
+        state
+            .GetDeployments(stack.Name)
+            .Where(d =>
+                d
+                    is {
+                        State: DeploymentState.Succeeded,
+                        Service: null,
+                        Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback
+                    }
+            )
+            .Where(d => d.CreatedAt >= stack.CreatedAt)
+            .Select(d => (int?)d.ToRevision)
+            .Append(stack.LastWorkingRevision)
+            .Where(number => number < stack.Revision && state.FindStackRevision(stack.Name, number.Value) is not null)
+            .Max();
 
     // Ten versions of each are kept, as of revisions, but others may have changed them more often.
     private static IEnumerable<string> FindMissingSecrets(Snapshot state, StackSpec spec) =>

@@ -22,23 +22,26 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         CollectProblems(state, stack).ToList() is { Count: > 0 } found ? found : [.. ValidateClaims(state, stack)];
 
     private IEnumerable<string> CollectProblems(Snapshot state, StackSpec stack) =>
-    [
-        .. ValidateNames(stack),
-        .. ValidateSizes(stack),
-        .. UnsupportedFeatureDetector.FindProblems(stack),
-        .. ValidateSources(stack),
-        .. stack.Services.SelectMany(s => PlacementConstraintValidator.Validate(s.Placement).Select(p => $"Service '{s.Name}': {p}")),
-        .. StackEngineCompatibilityCheck.FindUnmetRequirements(state, stack),
-        .. ValidatePorts(state, stack),
-        .. ValidateNetworks(state, stack),
-        .. ValidateVolumes(state, stack),
-        .. IngressRouteValidator.Validate(state, stack),
-    ];
+        [
+            .. ValidateNames(stack),
+            .. ValidateSizes(stack),
+            .. UnsupportedFeatureDetector.FindProblems(stack),
+            .. ValidateSources(stack),
+            .. stack.Services.SelectMany(s =>
+                PlacementConstraintValidator.Validate(s.Placement).Select(p => $"Service '{s.Name}': {p}")
+            ),
+            .. StackEngineCompatibilityCheck.FindUnmetRequirements(state, stack),
+            .. ValidatePorts(state, stack),
+            .. ValidateNetworks(state, stack),
+            .. ValidateVolumes(state, stack),
+            .. IngressRouteValidator.Validate(state, stack),
+        ];
 
     /// <returns>Null when the name is valid for a stack.</returns>
-    public static string? ValidateName(string name) => NameRegex().IsMatch(name)
-        ? null
-        : $"Invalid stack name '{name}': use at most 63 characters of a-z, 0-9, '_' and '-', starting with a letter or digit.";
+    public static string? ValidateName(string name) =>
+        NameRegex().IsMatch(name)
+            ? null
+            : $"Invalid stack name '{name}': use at most 63 characters of a-z, 0-9, '_' and '-', starting with a letter or digit.";
 
     private static IEnumerable<string> ValidateNames(StackSpec stack)
     {
@@ -48,11 +51,16 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             yield return $"Invalid service name '{service.Name}': use at most 63 letters, digits, '_', '-' and '.', starting with a letter, digit or '_'. A '.' cannot be at the end or next to another '.'.";
 
         // DNS is case-insensitive.
-        foreach (var group in stack.Services.GroupBy(s => s.Name, StringComparer.OrdinalIgnoreCase).Where(g => g.Count() > 1))
+        foreach (
+            var group in stack.Services.GroupBy(s => s.Name, StringComparer.OrdinalIgnoreCase).Where(g => g.Count() > 1)
+        )
             yield return $"Services {string.Join(" and ", group.Select(s => $"'{s.Name}'"))} have names that only differ in upper and lower case, which DNS ignores. Rename one of them.";
         foreach (var service in stack.Services)
         {
-            if (TaskNameRegex().Match(service.Name) is { Success: true } name && stack.Services.Any(s => s.Name == name.Groups[1].Value))
+            if (
+                TaskNameRegex().Match(service.Name) is { Success: true } name
+                && stack.Services.Any(s => s.Name == name.Groups[1].Value)
+            )
                 yield return $"The name of service '{service.Name}' is also the name of task {name.Groups[2].Value} of service '{name.Groups[1].Value}'. Rename one of them.";
         }
     }
@@ -85,7 +93,9 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
                 yield return $"Service '{service.Name}' cannot publish {port}: ports in ingress mode are only published on IPv4. Use an IPv4 address, or publish the port with 'mode: host'.";
         }
 
-        var own = stack.Services.SelectMany(s => GetPorts(s).Select(p => new PortClaim($"{stack.Name}_{s.Name}", p))).ToList();
+        var own = stack
+            .Services.SelectMany(s => GetPorts(s).Select(p => new PortClaim($"{stack.Name}_{s.Name}", p)))
+            .ToList();
         var others = GetOtherClaims(state, stack.Name).Concat(own).ToList();
         foreach (var claim in own.Where(c => c.Port.Published != 0))
         {
@@ -97,7 +107,10 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
 
         foreach (var claim in own)
         {
-            if (claim.Port.ChosenFrom is { } range && reserved.FirstOrDefault(r => IsTaken(claim.Port, range, r)) is { } mine)
+            if (
+                claim.Port.ChosenFrom is { } range
+                && reserved.FirstOrDefault(r => IsTaken(claim.Port, range, r)) is { } mine
+            )
                 yield return $"Service '{claim.Owner}' cannot publish a port from {range}/{claim.Port.Protocol}: port {mine.Port} is used by Gantry itself ({mine.Use}). Choose a range without this port.";
         }
 
@@ -135,7 +148,8 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         return null;
     }
 
-    public static IEnumerable<PublishedPort> GetPorts(ServiceSpec service) => service.Ports.Concat(service.Container.HostPorts);
+    public static IEnumerable<PublishedPort> GetPorts(ServiceSpec service) =>
+        service.Ports.Concat(service.Container.HostPorts);
 
     private static IEnumerable<PortClaim> GetOtherClaims(Snapshot state, string stack) =>
         from service in state.Services
@@ -146,45 +160,84 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
     // A stack that was just deployed has no services and networks yet, only the claims in its record.
     private static IEnumerable<string> ValidateClaims(Snapshot state, StackSpec stack)
     {
-        if (state.FindClaim(StoredObjectKey.FromStack(stack.Name), StackResourceClaimCollector.Collect(stack)) is { } holder)
+        if (
+            state.FindClaim(StoredObjectKey.FromStack(stack.Name), StackResourceClaimCollector.Collect(stack)) is
+            { } holder
+        )
             yield return $"Stack '{holder.Key.Name}' already uses {holder.Claim}. Change or remove it in one of the two stacks.";
     }
 
-    private static bool IsTaken(PublishedPort port, ServerListeningPort own) => IsTaken(port, new PublishedPortRange(port.Published, port.Published), own);
+    private static bool IsTaken(PublishedPort port, ServerListeningPort own) =>
+        IsTaken(port, new PublishedPortRange(port.Published, port.Published), own);
 
     private static bool IsTaken(PublishedPort port, PublishedPortRange range, ServerListeningPort own) =>
-        own.Port >= range.First && own.Port <= range.Last &&
-        string.Equals(port.Protocol, own.Protocol, StringComparison.OrdinalIgnoreCase) &&
-        PortClaim.SharesAddress(port.HostIp, own.HostIp);
+        own.Port >= range.First
+        && own.Port <= range.Last
+        && string.Equals(port.Protocol, own.Protocol, StringComparison.OrdinalIgnoreCase)
+        && PortClaim.SharesAddress(port.HostIp, own.HostIp);
 
     private static IEnumerable<string> ValidateNetworks(Snapshot state, StackSpec stack)
     {
         // Other stacks get their subnets only with their first task.
-        var declared = state.Stacks.Where(other => other.Name != stack.Name && !other.IsRemoved)
-            .SelectMany(other => state.FindStackRevision(other.Name, other.Revision)?.Networks ?? []).Where(n => !n.External).ToList();
+        var declared = state
+            .Stacks.Where(other => other.Name != stack.Name && !other.IsRemoved)
+            .SelectMany(other => state.FindStackRevision(other.Name, other.Revision)?.Networks ?? [])
+            .Where(n => !n.External)
+            .ToList();
         foreach (var network in stack.Networks.Where(n => !n.External))
         {
             if (state.FindNetwork(network.Name) is { Stack: { } owner, IsRemoved: false } && owner != stack.Name)
                 yield return $"Network '{network.Name}' belongs to stack '{owner}'. Rename it, or mark it as external to share it.";
 
             // The stack's own networks that are no longer in the file are removed first.
-            var others = state.Networks.Where(n => n.Name != network.Name && (n.Stack != stack.Name || stack.Networks.Any(other => other.Name == n.Name)));
-            var taken = others.SelectMany(n => n.Subnets.Values).Concat(declared.Select(n => n.Subnet).OfType<string>());
-            if (network.Subnet is { } subnet && new SubnetPool(state.Settings.AddressPool).ValidateSubnet(subnet, [.. taken]) is { } rejection)
+            var others = state.Networks.Where(n =>
+                n.Name != network.Name && (n.Stack != stack.Name || stack.Networks.Any(other => other.Name == n.Name))
+            );
+            var taken = others
+                .SelectMany(n => n.Subnets.Values)
+                .Concat(declared.Select(n => n.Subnet).OfType<string>());
+            if (
+                network.Subnet is { } subnet
+                && new SubnetPool(state.Settings.AddressPool).ValidateSubnet(subnet, [.. taken]) is { } rejection
+            )
                 yield return $"Network '{network.Name}': {rejection}";
-            if (FindIpv6Conflict(network, others.Where(n => n.Stack != stack.Name).Select(n => n.Spec).Concat(declared).Concat(stack.Networks.TakeWhile(n => n.Name != network.Name))) is { } other)
+            if (
+                FindIpv6Conflict(
+                    network,
+                    others
+                        .Where(n => n.Stack != stack.Name)
+                        .Select(n => n.Spec)
+                        .Concat(declared)
+                        .Concat(stack.Networks.TakeWhile(n => n.Name != network.Name))
+                ) is
+                { } other
+            )
                 yield return $"Network '{network.Name}': Subnet {network.Ipv6Subnet} overlaps with {other.Ipv6Subnet} of network '{other.Name}'. Choose another one.";
         }
     }
 
     private static NetworkSpec? FindIpv6Conflict(NetworkSpec network, IEnumerable<NetworkSpec> others) =>
-        network.Ipv6Subnet is { } subnet ? others.FirstOrDefault(n => n is { External: false, Ipv6Subnet: { } taken } && NetworkSubnetCalculator.Overlaps(subnet, taken)) : null;
+        network.Ipv6Subnet is { } subnet
+            ? others.FirstOrDefault(n =>
+                n is { External: false, Ipv6Subnet: { } taken } && NetworkSubnetCalculator.Overlaps(subnet, taken)
+            )
+            : null;
 
     private static IEnumerable<string> ValidateVolumes(Snapshot state, StackSpec stack)
     {
         foreach (var volume in stack.Volumes.Where(v => !v.External))
         {
-            if (state.Volumes.FirstOrDefault(v => v.Stack is not null && v.Stack != stack.Name && (VolumeNameTemplate.Matches(v.Name, volume.Name) || VolumeNameTemplate.Matches(volume.Name, v.Name))) is { Stack: var owner })
+            if (
+                state.Volumes.FirstOrDefault(v =>
+                    v.Stack is not null
+                    && v.Stack != stack.Name
+                    && (
+                        VolumeNameTemplate.Matches(v.Name, volume.Name)
+                        || VolumeNameTemplate.Matches(volume.Name, v.Name)
+                    )
+                ) is
+                { Stack: var owner }
+            )
                 yield return $"Volume '{volume.Name}' belongs to stack '{owner}'. Rename it, or mark it as external to share it.";
         }
     }

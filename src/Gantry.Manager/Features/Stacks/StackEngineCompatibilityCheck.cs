@@ -8,23 +8,43 @@ namespace Gantry.Manager.Features.Stacks;
 
 /// <summary>
 /// Finds features in a stack that no engine in the cluster is new enough for: an older engine would silently ignore
-/// them. If some engines are new enough, the others refuse the tasks by name: see the worker's UnsupportedFieldValidator. Pure.
+/// them. If some engines are new enough, the others refuse the tasks by name: see the worker's
+/// UnsupportedFieldValidator. Pure.
 /// </summary>
 internal static class StackEngineCompatibilityCheck
 {
     private const int MaxNamesShown = 3;
 
     // The key; the first API version that supports it, with its engine; which containers use it.
-    private static readonly (string Key, VersionNumber Since, string Engine, Func<ContainerSpec, bool> IsAsked)[] Requirements =
+    private static readonly (
+        string Key,
+        VersionNumber Since,
+        string Engine,
+        Func<ContainerSpec, bool> IsAsked
+    )[] Requirements =
     [
         ("annotations", VersionNumber.Create(1, 43), "24.0", c => c.Annotations.Count > 0),
-        ("volumes.bind.recursive with create_host_path", VersionNumber.Create(1, 42), "23.0", c => c.Mounts.Any(m => m is { Recursive: not null, CreateHostPath: true })),
-        ("volumes.bind.recursive", VersionNumber.Create(1, 44), "25.0", c => c.Mounts.Any(m => m.Recursive is "writable" or "readonly")),
-        ("volumes.volume.subpath", VersionNumber.Create(1, 45), "26.0", c => c.Mounts.Any(m => m is { Type: MountType.Volume, Subpath: not null })),
-        ("a mount of type image", VersionNumber.Create(1, 48), "28.0", c => c.Mounts.Any(m => m.Type is MountType.Image)),
-        ("networks.interface_name", VersionNumber.Create(1, 48), "28.0", c => c.Networks.Any(n => n.InterfaceName is not null)),
-        ("networks.gw_priority", VersionNumber.Create(1, 48), "28.0", c => c.Networks.Any(n => n.GatewayPriority is not null)),
-        ("mac_address on a network other than the first", VersionNumber.Create(1, 44), "25.0", c => c.Networks.Skip(1).Any(n => n.MacAddress is not null)),
+        ("volumes.bind.recursive with create_host_path", VersionNumber.Create(1, 42), "23.0", c =>
+            c.Mounts.Any(m => m is { Recursive: not null, CreateHostPath: true })
+        ),
+        ("volumes.bind.recursive", VersionNumber.Create(1, 44), "25.0", c =>
+            c.Mounts.Any(m => m.Recursive is "writable" or "readonly")
+        ),
+        ("volumes.volume.subpath", VersionNumber.Create(1, 45), "26.0", c =>
+            c.Mounts.Any(m => m is { Type: MountType.Volume, Subpath: not null })
+        ),
+        ("a mount of type image", VersionNumber.Create(1, 48), "28.0", c =>
+            c.Mounts.Any(m => m.Type is MountType.Image)
+        ),
+        ("networks.interface_name", VersionNumber.Create(1, 48), "28.0", c =>
+            c.Networks.Any(n => n.InterfaceName is not null)
+        ),
+        ("networks.gw_priority", VersionNumber.Create(1, 48), "28.0", c =>
+            c.Networks.Any(n => n.GatewayPriority is not null)
+        ),
+        ("mac_address on a network other than the first", VersionNumber.Create(1, 44), "25.0", c =>
+            c.Networks.Skip(1).Any(n => n.MacAddress is not null)
+        ),
     ];
 
     // Without it, a container is merely reported as healthy later.
@@ -40,25 +60,28 @@ internal static class StackEngineCompatibilityCheck
         var newest = nodes.Select(n => VersionNumber.TryParse(n.Facts.EngineApiVersion)).Max();
         var spoken = FormatApiVersions(nodes);
         return from service in stack.Services
-               from demand in Requirements
-               where demand.Since.CompareTo(newest) > 0 && demand.IsAsked(service.Container)
-               select $"Service '{service.Name}': {demand.Key} needs Docker API {demand.Since} (Docker Engine {demand.Engine}), but no node supports it "
-                   + $"({spoken}). Upgrade Docker on a node, or remove the setting.";
+            from demand in Requirements
+            where demand.Since.CompareTo(newest) > 0 && demand.IsAsked(service.Container)
+            select $"Service '{service.Name}': {demand.Key} needs Docker API {demand.Since} (Docker Engine {demand.Engine}), but no node supports it "
+                + $"({spoken}). Upgrade Docker on a node, or remove the setting.";
     }
 
-    /// <returns>One sentence for each key that older engines in the cluster do not support: workers omit it there.</returns>
+    /// <returns>
+    /// One sentence for each key that older engines in the cluster do not support: workers omit it there.
+    /// </returns>
     public static IEnumerable<string> FindIgnoredKeys(Snapshot state, StackSpec stack)
     {
-        var older = state.Nodes
-            .Where(n => VersionNumber.TryParse(n.Facts.EngineApiVersion)?.CompareTo(SinceStartInterval) < 0)
+        var older = state
+            .Nodes.Where(n => VersionNumber.TryParse(n.Facts.EngineApiVersion)?.CompareTo(SinceStartInterval) < 0)
             .OrderBy(n => n.Name, StringComparer.Ordinal)
             .ToList();
         return from service in stack.Services
-               where older.Count > 0 && service.Container.HealthCheck?.StartInterval is not null
-               select $"Service '{service.Name}': healthcheck.start_interval needs Docker API {SinceStartInterval} (Docker Engine 25.0) and is ignored on "
-                   + $"older nodes ({FormatApiVersions(older)}): there, starting containers are checked every healthcheck.interval.";
+            where older.Count > 0 && service.Container.HealthCheck?.StartInterval is not null
+            select $"Service '{service.Name}': healthcheck.start_interval needs Docker API {SinceStartInterval} (Docker Engine 25.0) and is ignored on "
+                + $"older nodes ({FormatApiVersions(older)}): there, starting containers are checked every healthcheck.interval.";
     }
 
     private static string FormatApiVersions(List<Node> nodes) =>
-        string.Join(", ", nodes.Take(MaxNamesShown).Select(n => $"{n.Name} has {n.Facts.EngineApiVersion}")) + (nodes.Count > MaxNamesShown ? ", …" : "");
+        string.Join(", ", nodes.Take(MaxNamesShown).Select(n => $"{n.Name} has {n.Facts.EngineApiVersion}"))
+        + (nodes.Count > MaxNamesShown ? ", …" : "");
 }

@@ -22,9 +22,15 @@ internal static class StackItemMapper
             desired += count.Wanted;
             inService += count.InService;
             crashLooping += count.CrashLooping;
-            isHealthy &= !(service is { Spec.Mode.IsJob: true, OneOffOf: null } && JobRunQueries.FindLatestRun(state, service) is { State: JobRunState.Failed }
-                && JobRunQueries.FindDecidingRun(state, service) is not { Trigger: JobTrigger.Rollback });
-            isHealthy &= count.InService >= count.Wanted && !service.IsHalted && ConflictingPortDetector.DescribeConflict(state, service) is null;
+            isHealthy &= !(
+                service is { Spec.Mode.IsJob: true, OneOffOf: null }
+                && JobRunQueries.FindLatestRun(state, service) is { State: JobRunState.Failed }
+                && JobRunQueries.FindDecidingRun(state, service) is not { Trigger: JobTrigger.Rollback }
+            );
+            isHealthy &=
+                count.InService >= count.Wanted
+                && !service.IsHalted
+                && ConflictingPortDetector.DescribeConflict(state, service) is null;
         }
 
         var newest = state.GetDeployments(stack.Name).LastOrDefault();
@@ -38,19 +44,34 @@ internal static class StackItemMapper
             stack.CreatedAt,
             stack.UpdatedAt,
             stack.UpdatedBy,
-            newest?.Id.ToString());
+            newest?.Id.ToString()
+        );
     }
 
     /// <summary>Newest first.</summary>
     public static IEnumerable<StackRevisionItem> ListRevisions(Snapshot state, string stack)
     {
         var current = state.FindStack(stack)?.Revision;
-        var deployments = state.GetDeployments(stack).Where(d => d is { Service: null, Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback }).ToLookup(d => d.ToRevision);
-        return state.GetRevisions(stack).Reverse().Select(revision =>
-        {
-            var last = deployments[revision.Number].LastOrDefault();
-            return new StackRevisionItem(revision.Number, revision.Number == current, revision.CreatedAt, revision.CreatedBy, last?.State, last?.Message, last?.Reason);
-        });
+        var deployments = state
+            .GetDeployments(stack)
+            .Where(d => d is { Service: null, Kind: DeploymentTrigger.Deploy or DeploymentTrigger.Rollback })
+            .ToLookup(d => d.ToRevision);
+        return state
+            .GetRevisions(stack)
+            .Reverse()
+            .Select(revision =>
+            {
+                var last = deployments[revision.Number].LastOrDefault();
+                return new StackRevisionItem(
+                    revision.Number,
+                    revision.Number == current,
+                    revision.CreatedAt,
+                    revision.CreatedBy,
+                    last?.State,
+                    last?.Message,
+                    last?.Reason
+                );
+            });
     }
 
     private static string GetState(Stack stack, Deployment? newest, bool isCrashLooping, bool isHealthy)

@@ -12,30 +12,38 @@ namespace Gantry.Manager.Features.Stacks;
 /// <summary>Defines the watchable lists for stacks, and the changes that affect them.</summary>
 internal static class StackLists
 {
-    public static WatchableList<StackItem> Create() => new(
-        state => state.Stacks.Select(s => StackItemMapper.ToItem(state, s)),
-        item => item.Name,
-        (state, name) => state.FindStack(name) is { } stack ? StackItemMapper.ToItem(state, stack) : null,
-        (_, change) => change switch
+    public static WatchableList<StackItem> Create() =>
+        new(
+            state => state.Stacks.Select(s => StackItemMapper.ToItem(state, s)),
+            item => item.Name,
+            (state, name) => state.FindStack(name) is { } stack ? StackItemMapper.ToItem(state, stack) : null,
+            (_, change) =>
+                change switch
+                {
+                    ObjectChange.Of<Stack> stack => [stack.Latest.Name],
+                    ObjectChange.Of<Service> service => [service.Latest.Stack],
+                    ObjectChange.Of<ServiceTask> task => [task.Latest.Stack],
+                    ObjectChange.Of<Deployment> deployment => [deployment.Latest.Stack],
+                    ObjectChange.Of<JobRun> run => [run.Latest.Stack],
+                    _ => [],
+                },
+            ApiJsonContext.Default.ListResponseStackItem,
+            ApiJsonContext.Default.WatchEventStackItem
+        )
         {
-            ObjectChange.Of<Stack> stack => [stack.Latest.Name],
-            ObjectChange.Of<Service> service => [service.Latest.Stack],
-            ObjectChange.Of<ServiceTask> task => [task.Latest.Stack],
-            ObjectChange.Of<Deployment> deployment => [deployment.Latest.Stack],
-            ObjectChange.Of<JobRun> run => [run.Latest.Stack],
-            _ => [],
-        },
-        ApiJsonContext.Default.ListResponseStackItem,
-        ApiJsonContext.Default.WatchEventStackItem)
-    {
-        PartFor = (_, item, caller) => caller.CanSee(item.Name) ? item : null,
-    };
+            PartFor = (_, item, caller) => caller.CanSee(item.Name) ? item : null,
+        };
 
-    public static WatchableList<StackRevisionItem> CreateRevisionList(string stack) => new(
-        state => StackItemMapper.ListRevisions(state, stack),
-        item => $"{item.Revision}",
-        (state, id) => StackItemMapper.ListRevisions(state, stack).FirstOrDefault(r => $"{r.Revision}" == id),
-        (state, change) => change is ObjectChange.Of<StackRevision> or ObjectChange.Of<Deployment> ? StackItemMapper.ListRevisions(state, stack).Select(r => $"{r.Revision}") : [],
-        ApiJsonContext.Default.ListResponseStackRevisionItem,
-        ApiJsonContext.Default.WatchEventStackRevisionItem);
+    public static WatchableList<StackRevisionItem> CreateRevisionList(string stack) =>
+        new(
+            state => StackItemMapper.ListRevisions(state, stack),
+            item => $"{item.Revision}",
+            (state, id) => StackItemMapper.ListRevisions(state, stack).FirstOrDefault(r => $"{r.Revision}" == id),
+            (state, change) =>
+                change is ObjectChange.Of<StackRevision> or ObjectChange.Of<Deployment>
+                    ? StackItemMapper.ListRevisions(state, stack).Select(r => $"{r.Revision}")
+                    : [],
+            ApiJsonContext.Default.ListResponseStackRevisionItem,
+            ApiJsonContext.Default.WatchEventStackRevisionItem
+        );
 }

@@ -13,7 +13,13 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Stacks;
 
 /// <summary>The API routes for stacks.</summary>
-internal sealed class StackRoutes(ControlApiDependencies api, DeployStackOperation deployStack, RemoveStackOperation removeStack, StopStackOperation stopStack, RollBackStackOperation rollBackStack) : IApiRoutes
+internal sealed class StackRoutes(
+    ControlApiDependencies api,
+    DeployStackOperation deployStack,
+    RemoveStackOperation removeStack,
+    StopStackOperation stopStack,
+    RollBackStackOperation rollBackStack
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -22,56 +28,128 @@ internal sealed class StackRoutes(ControlApiDependencies api, DeployStackOperati
             "/v1/stacks/{name}",
             "Returns a stack. The ETag changes when the stack is deployed, stopped, started or removed.",
             (http, state) => ToItemWithETag(state, state.ResolveStack(http.GetRouteText("name"))),
-            ApiJsonContext.Default.StackItem);
-        routes.List("/v1/stacks/{name}/services", "Returns the services of a stack.", http => ServiceLists.Create(api.Store.Current.ResolveStack(http.GetRouteText("name")).Name), [404]);
-        routes.MapStream("/v1/stacks/{name}/logs", TaskRoutes.CreateLogsMetadata("The merged logs of all tasks of a stack.") with { Problems = [404, 503] }, new TaskLogResponseWriter(api).WriteStackLogsAsync);
+            ApiJsonContext.Default.StackItem
+        );
+        routes.List(
+            "/v1/stacks/{name}/services",
+            "Returns the services of a stack.",
+            http => ServiceLists.Create(api.Store.Current.ResolveStack(http.GetRouteText("name")).Name),
+            [404]
+        );
+        routes.MapStream(
+            "/v1/stacks/{name}/logs",
+            TaskRoutes.CreateLogsMetadata("The merged logs of all tasks of a stack.") with
+            {
+                Problems = [404, 503],
+            },
+            new TaskLogResponseWriter(api).WriteStackLogsAsync
+        );
         routes.Change<DeployRequest>(
             HttpMethods.Put,
             "/v1/stacks/{name}",
             "Deploys a stack from compose files. Deploying the same files again changes nothing.",
-            request => deployStack.RunAsync(
-                request.Http.GetRouteText("name"), request.Read<DeployRequest>(), request.StackCondition, request.Caller, request.IsDryRun, request.Aborted),
-            ApiRouteTable.CreationHeaders);
+            request =>
+                deployStack.RunAsync(
+                    request.Http.GetRouteText("name"),
+                    request.Read<DeployRequest>(),
+                    request.StackCondition,
+                    request.Caller,
+                    request.IsDryRun,
+                    request.Aborted
+                ),
+            ApiRouteTable.CreationHeaders
+        );
         routes.Change<EmptyRequestBody>(
             HttpMethods.Delete,
             "/v1/stacks/{name}",
             "Removes a stack and all its services, containers and networks.",
-            request => removeStack.RunAsync(
-                request.Http.GetRouteText("name"), request.Http.GetQueryFlag("volumes"), request.StackCondition, request.Actor, request.IsDryRun, request.Aborted),
+            request =>
+                removeStack.RunAsync(
+                    request.Http.GetRouteText("name"),
+                    request.Http.GetQueryFlag("volumes"),
+                    request.StackCondition,
+                    request.Actor,
+                    request.IsDryRun,
+                    request.Aborted
+                ),
             ApiRouteTable.CreationHeaders,
-            ("volumes", "If true, also removes the volumes of the stack and their data."));
+            ("volumes", "If true, also removes the volumes of the stack and their data.")
+        );
         routes.Change<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/stacks/{name}/stop",
             "Stops all tasks of a stack without removing the stack.",
-            request => stopStack.RunAsync(
-                request.Http.GetRouteText("name"), stop: true, request.StackCondition, request.Actor, request.IsDryRun, request.Aborted),
-            ApiRouteTable.CreationHeaders);
+            request =>
+                stopStack.RunAsync(
+                    request.Http.GetRouteText("name"),
+                    stop: true,
+                    request.StackCondition,
+                    request.Actor,
+                    request.IsDryRun,
+                    request.Aborted
+                ),
+            ApiRouteTable.CreationHeaders
+        );
         routes.Change<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/stacks/{name}/start",
             "Starts a stopped stack.",
-            request => stopStack.RunAsync(
-                request.Http.GetRouteText("name"), stop: false, request.StackCondition, request.Actor, request.IsDryRun, request.Aborted),
-            ApiRouteTable.CreationHeaders);
+            request =>
+                stopStack.RunAsync(
+                    request.Http.GetRouteText("name"),
+                    stop: false,
+                    request.StackCondition,
+                    request.Actor,
+                    request.IsDryRun,
+                    request.Aborted
+                ),
+            ApiRouteTable.CreationHeaders
+        );
         routes.Change<EmptyRequestBody>(
             HttpMethods.Post,
             WebhookAuthenticator.Route,
             "Deploys a stack again, with the newest image that the registry has for each tag. Webhooks that are signed with an access key can use this path too.",
-            request => deployStack.RedeployAsync(
-                request.Http.GetRouteText("name"), request.StackCondition, request.Caller, request.IsDryRun, request.Aborted),
+            request =>
+                deployStack.RedeployAsync(
+                    request.Http.GetRouteText("name"),
+                    request.StackCondition,
+                    request.Caller,
+                    request.IsDryRun,
+                    request.Aborted
+                ),
             ApiRouteTable.CreationHeaders,
-            (WebhookAuthenticator.KeyParameter, "For webhooks: ID of the access key. Set the text of this key as the secret of the webhook. Gantry checks the signature in X-Hub-Signature-256 and ignores the content of the body."));
+            (
+                WebhookAuthenticator.KeyParameter,
+                "For webhooks: ID of the access key. Set the text of this key as the secret of the webhook. Gantry checks the signature in X-Hub-Signature-256 and ignores the content of the body."
+            )
+        );
         routes.Change<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/stacks/{name}/rollback",
             "Rolls a stack back to an earlier revision, which becomes a new revision. Canary steps and one-time jobs are skipped.",
-            request => rollBackStack.RunAsync(
-                request.Http.GetRouteText("name"), GetRequestedRevision(request.Http, "revision"), request.Http.GetQueryFlag("runJobs"), request.StackCondition, request.Caller, request.IsDryRun, request.Aborted),
+            request =>
+                rollBackStack.RunAsync(
+                    request.Http.GetRouteText("name"),
+                    GetRequestedRevision(request.Http, "revision"),
+                    request.Http.GetQueryFlag("runJobs"),
+                    request.StackCondition,
+                    request.Caller,
+                    request.IsDryRun,
+                    request.Aborted
+                ),
             ApiRouteTable.CreationHeaders,
-            ("revision", "Number of the revision to roll back to (default: the last successfully deployed revision before the current one)."),
-            ("runJobs", "If true, also runs the pre_deploy commands and other one-time jobs of that revision."));
-        routes.List("/v1/stacks/{name}/revisions", "Returns the stored revisions of a stack, newest first.", http => StackLists.CreateRevisionList(api.Store.Current.ResolveStack(http.GetRouteText("name")).Name), [404]);
+            (
+                "revision",
+                "Number of the revision to roll back to (default: the last successfully deployed revision before the current one)."
+            ),
+            ("runJobs", "If true, also runs the pre_deploy commands and other one-time jobs of that revision.")
+        );
+        routes.List(
+            "/v1/stacks/{name}/revisions",
+            "Returns the stored revisions of a stack, newest first.",
+            http => StackLists.CreateRevisionList(api.Store.Current.ResolveStack(http.GetRouteText("name")).Name),
+            [404]
+        );
 
         // The files often contain passwords, which viewers do not need.
         routes.Read(
@@ -82,36 +160,57 @@ internal sealed class StackRoutes(ControlApiDependencies api, DeployStackOperati
             (http, _) =>
             {
                 var (state, stack) = (api.Store.Current, api.Store.Current.ResolveStack(http.GetRouteText("name")));
-                var revision = state.FindStackRevision(stack.Name, stack.Revision) ?? throw ApiProblemFactory.CreateNotFound($"The compose files of stack '{stack.Name}' are not stored on the server.");
+                var revision = state.FindStackRevision(stack.Name, stack.Revision)
+                    ?? throw ApiProblemFactory.CreateNotFound(
+                        $"The compose files of stack '{stack.Name}' are not stored on the server."
+                    );
                 return Task.FromResult(deployStack.GetFiles(revision));
             },
-            ApiJsonContext.Default.StackFiles);
+            ApiJsonContext.Default.StackFiles
+        );
         routes.Read(
             "/v1/stacks/{name}/diff",
             "Returns the differences between two revisions of a stack.",
             (http, _) => Task.FromResult(CompareRevisions(http, api.Store.Current)),
             ApiJsonContext.Default.StackRevisionDifference,
             ("from", "Number of the older revision (default: the one before 'to')."),
-            ("to", "Number of the newer revision (default: the current one)."));
+            ("to", "Number of the newer revision (default: the current one).")
+        );
     }
 
     private static StackRevisionDifference CompareRevisions(HttpContext http, Snapshot state)
     {
         var stack = state.ResolveStack(http.GetRouteText("name"));
         var to = GetRevision(GetRequestedRevision(http, "to") ?? stack.Revision);
-        var from = GetRequestedRevision(http, "from") is { } requested ? GetRevision(requested) : state.GetRevisions(stack.Name).LastOrDefault(r => r.Number < to.Number);
-        return from is null ? new StackRevisionDifference(stack.Name, 0, to.Number, [.. to.Services.Select(s => $"service {s.Name}: added")]) : StackRevisionDiffBuilder.Diff(from, to);
+        var from = GetRequestedRevision(http, "from") is { } requested
+            ? GetRevision(requested)
+            : state.GetRevisions(stack.Name).LastOrDefault(r => r.Number < to.Number);
+        return from is null
+            ? new StackRevisionDifference(
+                stack.Name,
+                0,
+                to.Number,
+                [.. to.Services.Select(s => $"service {s.Name}: added")]
+            )
+            : StackRevisionDiffBuilder.Diff(from, to);
 
-        StackRevision GetRevision(int number) => state.FindStackRevision(stack.Name, number)
-            ?? throw ApiProblemFactory.CreateNotFound($"Stack '{stack.Name}' has no revision {number}, or it is no longer stored. List the available revisions with 'gantry stack history {stack.Name}'.");
+        StackRevision GetRevision(int number) =>
+            state.FindStackRevision(stack.Name, number)
+            ?? throw ApiProblemFactory.CreateNotFound(
+                $"Stack '{stack.Name}' has no revision {number}, or it is no longer stored. List the available revisions with 'gantry stack history {stack.Name}'."
+            );
     }
 
-    private static int? GetRequestedRevision(HttpContext http, string key) => http.GetQueryText(key) switch
-    {
-        null => null,
-        var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) => number,
-        var text => throw ApiProblemFactory.CreateInvalidRequest($"'{text}' is not a revision: use a number, as shown by 'gantry stack history'."),
-    };
+    private static int? GetRequestedRevision(HttpContext http, string key) =>
+        http.GetQueryText(key) switch
+        {
+            null => null,
+            var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) => number,
+            var text => throw ApiProblemFactory.CreateInvalidRequest(
+                $"'{text}' is not a revision: use a number, as shown by 'gantry stack history'."
+            ),
+        };
 
-    private static (StackItem, string?) ToItemWithETag(Snapshot state, Stack stack) => (StackItemMapper.ToItem(state, stack), $"\"{StackETag.Compute(stack)}\"");
+    private static (StackItem, string?) ToItemWithETag(Snapshot state, Stack stack) =>
+        (StackItemMapper.ToItem(state, stack), $"\"{StackETag.Compute(stack)}\"");
 }

@@ -6,5 +6,12 @@ namespace Gantry.Manager.Features.Stacks;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class StacksFeature
 {
-    public static IServiceCollection AddStacks(this IServiceCollection services) => services.AddSingleton<DeployStackOperation>().AddSingleton<RemoveStackOperation>().AddSingleton<RollBackStackOperation>().AddSingleton<StackAdmissionChecks>().AddSingleton<StopStackOperation>().AddSingleton<IApiRoutes, StackRoutes>();
+    public static IServiceCollection AddStacks(this IServiceCollection services) =>
+        services
+            .AddSingleton<DeployStackOperation>()
+            .AddSingleton<RemoveStackOperation>()
+            .AddSingleton<RollBackStackOperation>()
+            .AddSingleton<StackAdmissionChecks>()
+            .AddSingleton<StopStackOperation>()
+            .AddSingleton<IApiRoutes, StackRoutes>();
 }

@@ -8,20 +8,37 @@ namespace Gantry.Manager.Features.Stacks;
 internal sealed class StopStackOperation(ControlOperationExecutor executor)
 {
     /// <param name="stop">False starts it again.</param>
-    public ValueTask<StackChangeReport> RunAsync(string name, bool stop, StackEtagPrecondition condition, Actor actor, bool dryRun, CancellationToken ct) =>
-        executor.RunAsync(context => Apply(context, name, stop, condition), actor, dryRun, ct);
+    public ValueTask<StackChangeReport> RunAsync(
+        string name,
+        bool stop,
+        StackEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => executor.RunAsync(context => Apply(context, name, stop, condition), actor, dryRun, ct);
 
-    internal static StackChangeOutcome Apply(ChangeContext context, string name, bool stop, StackEtagPrecondition condition)
+    internal static StackChangeOutcome Apply(
+        ChangeContext context,
+        string name,
+        bool stop,
+        StackEtagPrecondition condition
+    )
     {
         if (context.Tx.State.FindStack(name) is not { } stack)
             return NotFoundErrors.CreateForStack(name);
         if (condition.Check(name, stack) is { } conflict)
             return new StackChangeOutcome.PreconditionFailed(conflict);
         if (stack.IsRemoved)
-            return new StackChangeOutcome.Rejected($"Stack '{name}' is being removed. Deploy it again to bring it back.");
+            return new StackChangeOutcome.Rejected(
+                $"Stack '{name}' is being removed. Deploy it again to bring it back."
+            );
 
         if (stack.IsStopped == stop)
-            return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already {(stop ? "stopped" : "started")}.");
+            return context.ReportUnchanged(
+                name,
+                service: null,
+                $"Stack '{name}' is already {(stop ? "stopped" : "started")}."
+            );
 
         context.Tx.Put(stack with { IsStopped = stop, UpdatedAt = context.Now, UpdatedBy = context.Actor.Name });
         var kind = stop ? DeploymentTrigger.Stop : DeploymentTrigger.Start;
@@ -29,7 +46,8 @@ internal sealed class StopStackOperation(ControlOperationExecutor executor)
         context.RecordEvent(
             stop ? EventType.StackStopping : EventType.StackStarting,
             $"{context.Actor} {(stop ? "stopped" : "started")} stack {name}.",
-            name);
+            name
+        );
         return new StackChangeOutcome.DeploymentStarted(name, deployment.Id);
     }
 }

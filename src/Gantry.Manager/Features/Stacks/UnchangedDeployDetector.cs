@@ -13,18 +13,26 @@ internal static class UnchangedDeployDetector
 {
     public static bool IsSame(Snapshot state, Stack stack, PreparedStackDeployment request)
     {
-        if (stack.IsRemoved || stack.IsStopped || IsRolledBack(stack) || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed)
+        if (
+            stack.IsRemoved
+            || stack.IsStopped
+            || IsRolledBack(stack)
+            || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed
+        )
             return false;
 
         // Compose returns all three sorted by name, whatever the order in the files.
         var spec = request.Stack;
-        return deployed.Services.Select(CanonicalJson.ComputeHash).SequenceEqual(spec.Services.Select(CanonicalJson.ComputeHash))
+        return deployed
+                .Services.Select(CanonicalJson.ComputeHash)
+                .SequenceEqual(spec.Services.Select(CanonicalJson.ComputeHash))
             && JsonWithoutDefaults.AreEqual(deployed.Networks, spec.Networks)
             && JsonWithoutDefaults.AreEqual(deployed.Volumes, spec.Volumes)
             && AreAsDeployed(state, stack, spec.Services, request.Prune);
     }
 
-    private static bool IsRolledBack(Stack stack) => stack.Release is { Failure: not null } release && release.Revision == stack.Revision;
+    private static bool IsRolledBack(Stack stack) =>
+        stack.Release is { Failure: not null } release && release.Revision == stack.Revision;
 
     private static bool AreAsDeployed(Snapshot state, Stack stack, IReadOnlyList<ServiceSpec> specs, bool prune)
     {
@@ -32,10 +40,15 @@ internal static class UnchangedDeployDetector
         if (stack.AppliedRevision != stack.Revision)
             return true;
 
-        var present = state.GetServices(stack.Name).Where(s => s is { IsRemoved: false, OneOffOf: null }).ToDictionary(s => s.Name);
+        var present = state
+            .GetServices(stack.Name)
+            .Where(s => s is { IsRemoved: false, OneOffOf: null })
+            .ToDictionary(s => s.Name);
         if (prune && present.Count > specs.Count)
             return false;
-        return specs.All(s => present.TryGetValue(s.Name, out var service)
-            && service is { Overrides.IsEmpty: true, IsHalted: false, IsStopped: false, Rollback: null });
+        return specs.All(s =>
+            present.TryGetValue(s.Name, out var service)
+            && service is { Overrides.IsEmpty: true, IsHalted: false, IsStopped: false, Rollback: null }
+        );
     }
 }

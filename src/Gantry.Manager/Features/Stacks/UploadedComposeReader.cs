@@ -16,12 +16,23 @@ internal static class UploadedComposeReader
         {
             ComposeReadResult.ValidStack accepted => new ComposeReadOutcome.ParsedCompose(
                 accepted.Stack,
-                [.. accepted.Warnings.Where(w => w.Severity is ProblemSeverity.Warning).Select(ComposeProblemFormatter.FormatSingleLine)],
-                [.. accepted.Warnings.Where(w => w.Severity is ProblemSeverity.Notice).Select(ComposeProblemFormatter.FormatSingleLine)],
+                [
+                    .. accepted
+                        .Warnings.Where(w => w.Severity is ProblemSeverity.Warning)
+                        .Select(ComposeProblemFormatter.FormatSingleLine),
+                ],
+                [
+                    .. accepted
+                        .Warnings.Where(w => w.Severity is ProblemSeverity.Notice)
+                        .Select(ComposeProblemFormatter.FormatSingleLine),
+                ],
                 whole.Variables,
-                BundleFileClassifier.GetReferencedFiles(accepted.Stack, whole, yamlCache)),
+                BundleFileClassifier.GetReferencedFiles(accepted.Stack, whole, yamlCache)
+            ),
             ComposeReadResult.ValidationFailure failure => ToInvalidOutcome(failure.Problems, bundle),
-            var other => throw new InvalidOperationException($"Unexpected result of reading the compose files: {other}."),
+            var other => throw new InvalidOperationException(
+                $"Unexpected result of reading the compose files: {other}."
+            ),
         };
     }
 

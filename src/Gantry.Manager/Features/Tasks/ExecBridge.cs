@@ -23,11 +23,17 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
     {
         var task = ResolveRunningTask(http);
         if (!http.WebSockets.IsWebSocketRequest)
-            throw ApiProblemFactory.CreateInvalidRequest($"Commands in containers need a WebSocket with sub-protocol {Protocol}: send an upgrade request, or use 'gantry exec'.");
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"Commands in containers need a WebSocket with sub-protocol {Protocol}: send an upgrade request, or use 'gantry exec'."
+            );
         if (!http.WebSockets.WebSocketRequestedProtocols.Contains(Protocol))
             throw ApiProblemFactory.CreateInvalidRequest($"The WebSocket must request sub-protocol {Protocol}.");
 
-        await using var worker = await api.Streams.OpenAsync(task.NodeId!.Value, id => new WorkerStreamRequest(id, WorkerStreamType.Exec, task.Id), ct);
+        await using var worker = await api.Streams.OpenAsync(
+            task.NodeId!.Value,
+            id => new WorkerStreamRequest(id, WorkerStreamType.Exec, task.Id),
+            ct
+        );
         using var socket = await http.WebSockets.AcceptWebSocketAsync(Protocol);
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var line = new ExecStreamPair(socket, worker);
@@ -56,9 +62,18 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
         }
     }
 
-    private async Task<string?> AdmitAsync(HttpContext http, ServiceTask task, ExecRequest request, CancellationToken ct)
+    private async Task<string?> AdmitAsync(
+        HttpContext http,
+        ServiceTask task,
+        ExecRequest request,
+        CancellationToken ct
+    )
     {
-        if (request.User is { Length: > 0 } user && http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectUser(api.Store.Current, "--user", user)) is { } forbidden)
+        if (
+            request.User is { Length: > 0 } user
+            && http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectUser(api.Store.Current, "--user", user))
+                is { } forbidden
+        )
         {
             // Read by DeniedRequestRecorder, because it is too late to send status 403.
             http.Features.Set(forbidden);
@@ -72,9 +87,19 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
     // Only the program: its arguments may be passwords, and viewers read events.
     private async Task RecordAsync(ServiceTask task, ExecRequest request, Actor actor, CancellationToken ct)
     {
-        var program = request.Command is [{ } first, ..] ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(MaxProgramLength))}'" : "a command";
+        var program = request.Command is [{ } first, ..]
+            ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(MaxProgramLength))}'"
+            : "a command";
         var name = TaskSlotQueries.GetName(api.Store.Current, task);
-        var begun = new ClusterEvent(api.Time.GetUtcNow(), EventType.TaskExec, $"{actor} started {program} in {name}.") { Stack = task.Stack, Service = task.Service, TaskId = task.Id, NodeId = task.NodeId, Actor = actor.Name, Address = actor.Address };
+        var begun = new ClusterEvent(api.Time.GetUtcNow(), EventType.TaskExec, $"{actor} started {program} in {name}.")
+        {
+            Stack = task.Stack,
+            Service = task.Service,
+            TaskId = task.Id,
+            NodeId = task.NodeId,
+            Actor = actor.Name,
+            Address = actor.Address,
+        };
         try
         {
             await api.Store.UpdateAsync(tx => tx.AddEvent(begun), ct);
@@ -89,7 +114,14 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
     private async Task EndOpenAsync(ServiceTask task, HttpContext http)
     {
         if (api.Store.Current.Find(task.ServiceId) is { } service && OneOffCommandOperation.IsOpen(service))
-            await jobs.CancelAsync(task.ServiceId, number: null, ServiceEtagPrecondition.None, http.Caller.Actor, dryRun: false, CancellationToken.None);
+            await jobs.CancelAsync(
+                task.ServiceId,
+                number: null,
+                ServiceEtagPrecondition.None,
+                http.Caller.Actor,
+                dryRun: false,
+                CancellationToken.None
+            );
     }
 
     private ServiceTask ResolveRunningTask(HttpContext http)
@@ -97,9 +129,17 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
         var state = api.Store.Current;
         var task = state.ResolveTask(http.GetRouteText("task"));
         if (state.FindRevision(task.ServiceId, task.Revision) is { } revision)
-            ApiProblemFactory.ThrowIf(http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.Detect(state, task.Stack, task.Service, revision.Container)));
-        return task is { NodeId: not null, State: TaskState.Running } || (task.State == TaskState.Ready && state.Find(task.ServiceId) is { AwaitsClient: true })
+            ApiProblemFactory.ThrowIf(
+                http.Caller.CheckPrivilegedUse(
+                    StackHostPrivilegeDetector.Detect(state, task.Stack, task.Service, revision.Container)
+                )
+            );
+        return
+            task is { NodeId: not null, State: TaskState.Running }
+            || (task.State == TaskState.Ready && state.Find(task.ServiceId) is { AwaitsClient: true })
             ? task
-            : throw ApiProblemFactory.CreateRefused($"Cannot run a command in {TaskSlotQueries.GetName(state, task)}, because it is {task.StateWord}, not running. Run 'gantry explain' to see why.");
+            : throw ApiProblemFactory.CreateRefused(
+                $"Cannot run a command in {TaskSlotQueries.GetName(state, task)}, because it is {task.StateWord}, not running. Run 'gantry explain' to see why."
+            );
     }
 }

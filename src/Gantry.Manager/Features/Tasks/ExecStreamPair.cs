@@ -13,7 +13,9 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
     private const int ChunkBytes = 16 << 10;
 
     /// <summary>Returns when the client has disconnected, or has sent something that is not of the protocol.</summary>
-    /// <param name="starting">Awaited before the worker learns of the command. Returns why it must not run, or null.</param>
+    /// <param name="starting">
+    /// Awaited before the worker learns of the command. Returns why it must not run, or null.
+    /// </param>
     public async Task RelayInputAsync(Func<ExecRequest, Task<string?>> starting, CancellationToken ct)
     {
         var message = new ArrayBufferWriter<byte>(ChunkBytes);
@@ -27,15 +29,20 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                     return;
                 if (message.WrittenCount == 0)
                     continue;
-                if (type == WebSocketMessageType.Text && ParseCommand(message.WrittenSpan) is { } request && await starting(request) is { } rejection)
+                if (
+                    type == WebSocketMessageType.Text
+                    && ParseCommand(message.WrittenSpan) is { } request
+                    && await starting(request) is { } rejection
+                )
                 {
                     await SendErrorAsync(rejection, ct);
                     continue;
                 }
 
-                var frame = type == WebSocketMessageType.Text
-                    ? new ExecFrame(ExecChannel.Control, message.WrittenMemory)
-                    : new ExecFrame(ExecChannel.Stdin, message.WrittenMemory[1..]);
+                var frame =
+                    type == WebSocketMessageType.Text
+                        ? new ExecFrame(ExecChannel.Control, message.WrittenMemory)
+                        : new ExecFrame(ExecChannel.Stdin, message.WrittenMemory[1..]);
                 if (type == WebSocketMessageType.Text || message.WrittenSpan[0] == (byte)ExecChannel.Stdin)
                     await frame.WriteToAsync(worker, ct);
             }
@@ -47,10 +54,21 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
     }
 
     private static ExecRequest? ParseCommand(ReadOnlySpan<byte> message) =>
-        JsonSerializer.Deserialize(message, ApiJsonContext.Default.ExecControlMessage) is { Start: { } request and not { Attach: true, Command.Count: 0 } } ? request : null;
+        JsonSerializer.Deserialize(message, ApiJsonContext.Default.ExecControlMessage)
+            is { Start: { } request and not { Attach: true, Command.Count: 0 } }
+            ? request
+            : null;
 
     private Task SendErrorAsync(string error, CancellationToken ct) =>
-        socket.SendAsync(JsonSerializer.SerializeToUtf8Bytes(new ExecControlMessage(Error: error), ApiJsonContext.Default.ExecControlMessage), WebSocketMessageType.Text, endOfMessage: true, ct);
+        socket.SendAsync(
+            JsonSerializer.SerializeToUtf8Bytes(
+                new ExecControlMessage(Error: error),
+                ApiJsonContext.Default.ExecControlMessage
+            ),
+            WebSocketMessageType.Text,
+            endOfMessage: true,
+            ct
+        );
 
     private async Task<WebSocketMessageType> ReceiveAsync(ArrayBufferWriter<byte> message, CancellationToken ct)
     {
@@ -61,7 +79,10 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
             if (part.MessageType == WebSocketMessageType.Close || part.EndOfMessage)
                 return part.MessageType;
             if (message.WrittenCount > MaxMessageBytes)
-                throw new WebSocketException(WebSocketError.InvalidMessageType, $"Message larger than {MaxMessageBytes} bytes.");
+                throw new WebSocketException(
+                    WebSocketError.InvalidMessageType,
+                    $"Message larger than {MaxMessageBytes} bytes."
+                );
         }
     }
 
@@ -74,7 +95,10 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
             if (frame.Channel == ExecChannel.Control)
             {
                 await socket.SendAsync(frame.Payload, WebSocketMessageType.Text, endOfMessage: true, ct);
-                isEnded = JsonSerializer.Deserialize(frame.Payload.Span, ApiJsonContext.Default.ExecControlMessage) is { ExitCode: not null } or { Error: not null };
+                isEnded =
+                    JsonSerializer.Deserialize(frame.Payload.Span, ApiJsonContext.Default.ExecControlMessage)
+                        is { ExitCode: not null }
+                            or { Error: not null };
                 continue;
             }
 
@@ -85,7 +109,10 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
         }
 
         if (!isEnded)
-            await SendErrorAsync("The connection to the worker was lost before the command finished; it may still be running.", ct);
+            await SendErrorAsync(
+                "The connection to the worker was lost before the command finished; it may still be running.",
+                ct
+            );
     }
 
     private async Task<ExecFrame?> ReadFrameAsync(CancellationToken ct)

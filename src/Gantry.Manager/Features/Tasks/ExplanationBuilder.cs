@@ -20,14 +20,25 @@ internal sealed class ExplanationBuilder(ControlApiDependencies api)
     {
         var state = api.Store.Current;
         var task = state.ResolveTask(http.GetRouteText("task"));
-        var explanation = TaskExplainer.Explain(state, task, api.Time.GetUtcNow()) with { Subject = TaskSlotQueries.GetName(state, task) };
-        return WithLinesAsync(explanation, task.State >= TaskState.Starting ? task : TaskExplanationDetailCollector.FindPredecessor(state, task), ct);
+        var explanation = TaskExplainer.Explain(state, task, api.Time.GetUtcNow()) with
+        {
+            Subject = TaskSlotQueries.GetName(state, task),
+        };
+        return WithLinesAsync(
+            explanation,
+            task.State >= TaskState.Starting ? task : TaskExplanationDetailCollector.FindPredecessor(state, task),
+            ct
+        );
     }
 
     public Task<Explanation> ExplainServiceAsync(HttpContext http, CancellationToken ct)
     {
         var state = api.Store.Current;
-        var (explanation, task) = ServiceExplainer.Explain(state, state.ResolveService(http.GetRouteText("service")), api.Time.GetUtcNow());
+        var (explanation, task) = ServiceExplainer.Explain(
+            state,
+            state.ResolveService(http.GetRouteText("service")),
+            api.Time.GetUtcNow()
+        );
         return WithLinesAsync(explanation, task, ct);
     }
 
@@ -41,14 +52,26 @@ internal sealed class ExplanationBuilder(ControlApiDependencies api)
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            await foreach (var line in new TaskLogReader(api.Store, api.Streams).ReadAsync(task, new TaskLogOptions(Tail: TailLines), linkedCts.Token))
+            await foreach (
+                var line in new TaskLogReader(api.Store, api.Streams).ReadAsync(
+                    task,
+                    new TaskLogOptions(Tail: TailLines),
+                    linkedCts.Token
+                )
+            )
                 lines.Add(line.Text);
         }
-        catch (Exception ex) when (ex is WorkerConnectionException or IOException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception ex)
+            when (ex is WorkerConnectionException or IOException
+                || (ex is OperationCanceledException && !ct.IsCancellationRequested)
+            )
         {
             // The explanation is useful without them.
         }
 
-        return explanation with { LastLogLines = [.. lines.TakeLast(TailLines)] };
+        return explanation with
+        {
+            LastLogLines = [.. lines.TakeLast(TailLines)],
+        };
     }
 }

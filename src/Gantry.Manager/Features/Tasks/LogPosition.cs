@@ -16,7 +16,9 @@ internal sealed class LogPosition(int? tail = null)
     /// <summary>Timestamp of when its worker last answered; null until it does while the output is followed.</summary>
     public long? ReadableAt { get; set; }
 
-    /// <summary>Begins another stream. The engine's "since" is inclusive, so it repeats the lines of that time.</summary>
+    /// <summary>
+    /// Begins another stream. The engine's "since" is inclusive, so it repeats the lines of that time.
+    /// </summary>
     public TaskLogOptions Resume(TaskLogOptions options)
     {
         (_from, _repeated) = (_newest, _linesThen);

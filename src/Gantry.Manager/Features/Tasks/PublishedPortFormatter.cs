@@ -14,7 +14,11 @@ internal static class PublishedPortFormatter
         List<(PublishedPort First, PublishedPort Last)> ranges = [];
         foreach (var port in spec.Ports.Select(service.WithAllocatedPort).Concat(spec.Container.HostPorts))
         {
-            if (ranges is [.., var (first, last)] && last.Published > 0 && port == last with { Published = last.Published + 1, Target = last.Target + 1 })
+            if (
+                ranges is [.., var (first, last)]
+                && last.Published > 0
+                && port == last with { Published = last.Published + 1, Target = last.Target + 1 }
+            )
                 ranges[^1] = (first, port);
             else
                 ranges.Add((port, port));

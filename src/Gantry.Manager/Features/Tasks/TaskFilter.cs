@@ -16,29 +16,46 @@ internal sealed record TaskFilter(string? Stack, ServiceId? Service, NodeId? Nod
         select task;
 
     public bool Matches(ServiceTask task) =>
-        (Stack is null || task.Stack == Stack) &&
-        (Service is null || task.ServiceId == Service) &&
-        (Node is null || task.NodeId == Node);
+        (Stack is null || task.Stack == Stack)
+        && (Service is null || task.ServiceId == Service)
+        && (Node is null || task.NodeId == Node);
 
     public bool IsVisible(Snapshot state, ServiceTask task) =>
-        Matches(task) && (History == EndedTaskInclusionMode.All || (state.Find(task.ServiceId) is { } service && !IsEndedCommand(service, task) && IsVisible(ServiceSlotIndex.FromService(state, service), task)));
+        Matches(task)
+        && (
+            History == EndedTaskInclusionMode.All
+            || (
+                state.Find(task.ServiceId) is { } service
+                && !IsEndedCommand(service, task)
+                && IsVisible(ServiceSlotIndex.FromService(state, service), task)
+            )
+        );
 
-    /// <summary>The ids of list items that a changed task affects: a new task of a slot replaces the one that was shown for it.</summary>
+    /// <summary>
+    /// The ids of list items that a changed task affects: a new task of a slot replaces the one that was shown for it.
+    /// </summary>
     public IEnumerable<TaskId> GetAffectedIds(Snapshot state, ServiceTask task) =>
-        History == EndedTaskInclusionMode.All || state.Find(task.ServiceId) is not { } service ? [task.Id] : ServiceSlotIndex.FromService(state, service).GetSlotHistory(task).Append(task.Id);
+        History == EndedTaskInclusionMode.All || state.Find(task.ServiceId) is not { } service
+            ? [task.Id]
+            : ServiceSlotIndex.FromService(state, service).GetSlotHistory(task).Append(task.Id);
 
-    // The task of 'gantry run' has no slot that would be refilled. It is listed with all tasks, or when asked for by name.
+    // The task of 'gantry run' has no slot that would be refilled. It is listed with all tasks, or when asked for by
+    // name.
     private bool IsEndedCommand(Service service, ServiceTask task) =>
         Service is null && History != EndedTaskInclusionMode.All && service.OneOffOf is not null && task.HasEnded;
 
-    private IEnumerable<ServiceTask> GetTasks(Snapshot state, Service service) => History switch
-    {
-        EndedTaskInclusionMode.All => state.GetTasks(service.Id),
-        EndedTaskInclusionMode.None => TaskSlotQueries.GetCurrentTasks(state, service),
-        EndedTaskInclusionMode.OfSlots or _ => state.GetTasks(service.Id).Where(t => IsVisible(ServiceSlotIndex.FromService(state, service), t)),
-    };
+    private IEnumerable<ServiceTask> GetTasks(Snapshot state, Service service) =>
+        History switch
+        {
+            EndedTaskInclusionMode.All => state.GetTasks(service.Id),
+            EndedTaskInclusionMode.None => TaskSlotQueries.GetCurrentTasks(state, service),
+            EndedTaskInclusionMode.OfSlots or _ => state
+                .GetTasks(service.Id)
+                .Where(t => IsVisible(ServiceSlotIndex.FromService(state, service), t)),
+        };
 
-    private bool IsVisible(ServiceSlotIndex slots, ServiceTask task) => History == EndedTaskInclusionMode.None ? slots.IsPresent(task) : slots.HasSlot(task);
+    private bool IsVisible(ServiceSlotIndex slots, ServiceTask task) =>
+        History == EndedTaskInclusionMode.None ? slots.IsPresent(task) : slots.HasSlot(task);
 
     private IEnumerable<Service> GetServices(Snapshot state)
     {

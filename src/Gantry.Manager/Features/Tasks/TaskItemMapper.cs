@@ -22,25 +22,39 @@ internal static class TaskItemMapper
             task.Revision,
             state.FindRevision(task.ServiceId, task.Revision)?.Container.Image ?? "",
             node,
-            // As in docker: a task that has ended or was replaced is not meant to run, though its record may still say so.
-            task.IsOver ? DesiredTaskState.Shutdown : task.Desired,
+            // As in docker: a task that has ended or was replaced is not meant to run, though its record may still say
+            // so.
+            task.IsOver
+                ? DesiredTaskState.Shutdown
+                : task.Desired,
             task.StateWord,
             task.IsInService,
             task.RestartCount,
             service is null || task.IsOver ? [] : PublishedPortFormatter.Format(service, service.Spec),
             task.CreatedAt,
-            GetStatus(task))
+            GetStatus(task)
+        )
         {
             RestartsAt = IsRestarting(task) ? task.NotBefore : null,
-            Overrides = task.IsLive && service is { Overrides.IsEmpty: false } ? [.. ServiceOverrideFormatter.Format(service)] : [],
+            Overrides =
+                task.IsLive && service is { Overrides.IsEmpty: false }
+                    ? [.. ServiceOverrideFormatter.Format(service)]
+                    : [],
             LostAt = task.HasEnded ? null : task.LostAt,
             NodeProblem = NodeLossTracker.FindUnreachableNode(state, task)?.Problem,
         };
     }
 
-    /// <summary>The observed status as people see it: a task between two attempts waits for a time, not for a node.</summary>
+    /// <summary>
+    /// The observed status as people see it: a task between two attempts waits for a time, not for a node.
+    /// </summary>
     public static ObservedTaskStatus GetStatus(ServiceTask task) =>
-        IsRestarting(task) ? task.Observed with { Message = $"Restarts at {task.NotBefore:HH:mm:ss} UTC." } : task.Observed;
+        IsRestarting(task)
+            ? task.Observed with
+            {
+                Message = $"Restarts at {task.NotBefore:HH:mm:ss} UTC.",
+            }
+            : task.Observed;
 
     private static bool IsRestarting(ServiceTask task) =>
         task is { NodeId: null, NotBefore: not null } && task.Observed.Message == TaskStatusMessages.NoNodeYet;

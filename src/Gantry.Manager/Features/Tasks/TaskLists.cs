@@ -9,14 +9,22 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>Defines the watchable lists for tasks, and the changes that affect them.</summary>
 internal static class TaskLists
 {
-    public static WatchableList<TaskItem> Create(TaskFilter filter) => new(
-        state => filter.Apply(state).Select(t => TaskItemMapper.ToItem(state, t)),
-        item => item.Id.ToString(),
-        (state, id) => state.Find(TaskId.Parse(id)) is { } task && filter.IsVisible(state, task) ? TaskItemMapper.ToItem(state, task) : null,
-        (state, change) => change is ObjectChange.Of<ServiceTask> { Latest: var task } && filter.Matches(task) ? filter.GetAffectedIds(state, task).Select(id => id.ToString()) : [],
-        ApiJsonContext.Default.ListResponseTaskItem,
-        ApiJsonContext.Default.WatchEventTaskItem)
-    {
-        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
-    };
+    public static WatchableList<TaskItem> Create(TaskFilter filter) =>
+        new(
+            state => filter.Apply(state).Select(t => TaskItemMapper.ToItem(state, t)),
+            item => item.Id.ToString(),
+            (state, id) =>
+                state.Find(TaskId.Parse(id)) is { } task && filter.IsVisible(state, task)
+                    ? TaskItemMapper.ToItem(state, task)
+                    : null,
+            (state, change) =>
+                change is ObjectChange.Of<ServiceTask> { Latest: var task } && filter.Matches(task)
+                    ? filter.GetAffectedIds(state, task).Select(id => id.ToString())
+                    : [],
+            ApiJsonContext.Default.ListResponseTaskItem,
+            ApiJsonContext.Default.WatchEventTaskItem
+        )
+        {
+            PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
+        };
 }

@@ -13,18 +13,28 @@ namespace Gantry.Manager.Features.Tasks;
 /// restarts, its tasks are read on from where they were.
 /// </summary>
 /// <param name="getTasks">The tasks to read; null when none is left that could write.</param>
-internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimeProvider time, Func<Snapshot, IReadOnlyList<ServiceTask>?> getTasks)
+internal sealed class TaskLogMerger(
+    StateStore store,
+    TaskLogReader logs,
+    TimeProvider time,
+    Func<Snapshot, IReadOnlyList<ServiceTask>?> getTasks
+)
 {
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(10);
 
-    /// <summary>A worker restarts faster than this, and nothing is missing then: only longer interruptions are reported.</summary>
+    /// <summary>
+    /// A worker restarts faster than this, and nothing is missing then: only longer interruptions are reported.
+    /// </summary>
     private static readonly TimeSpan WorkerRestartTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<TaskId, LogPosition> _positions = [];
     private readonly HashSet<TaskId> _read = [];
 
-    public async IAsyncEnumerable<LogLine> ReadAsync(TaskLogOptions options, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<LogLine> ReadAsync(
+        TaskLogOptions options,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var tasks = (getTasks(store.Current) ?? []).Where(TaskLogReader.HasOutput).ToList();
         await foreach (var line in ReadHistoryAsync(tasks, options with { Follow = false }, ct))
@@ -48,7 +58,11 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
         }
     }
 
-    private async IAsyncEnumerable<LogLine> ReadHistoryAsync(List<ServiceTask> tasks, TaskLogOptions options, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<LogLine> ReadHistoryAsync(
+        List<ServiceTask> tasks,
+        TaskLogOptions options,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var next = new PriorityQueue<(TaskId Id, IAsyncEnumerator<LogLine> Lines), DateTimeOffset>();
         var open = new List<IAsyncEnumerator<LogLine>>();
@@ -92,9 +106,23 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
                 var tasks = getTasks(state);
 
                 // Also those that ended since their past lines were read.
-                var known = (tasks ?? []).Select(t => t.Id).Union(_positions.Keys).Select(state.Find).OfType<ServiceTask>();
-                foreach (var task in known.Where(t => TaskLogReader.HasOutput(t) && !pumps.ContainsKey(t.Id) && !_read.Contains(t.Id)))
-                    pumps[task.Id] = PumpAsync(task, _positions.GetValueOrDefault(task.Id) ?? new LogPosition(), options, lines, ct);
+                var known = (tasks ?? [])
+                    .Select(t => t.Id)
+                    .Union(_positions.Keys)
+                    .Select(state.Find)
+                    .OfType<ServiceTask>();
+                foreach (
+                    var task in known.Where(t =>
+                        TaskLogReader.HasOutput(t) && !pumps.ContainsKey(t.Id) && !_read.Contains(t.Id)
+                    )
+                )
+                    pumps[task.Id] = PumpAsync(
+                        task,
+                        _positions.GetValueOrDefault(task.Id) ?? new LogPosition(),
+                        options,
+                        lines,
+                        ct
+                    );
                 var running = pumps.Values.Where(p => !p.IsCompleted).ToList();
                 if (tasks is null && running.Count == 0)
                     return;
@@ -114,7 +142,13 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
     }
 
     /// <summary>Reads the output of a task until the task has ended, resuming whenever its worker reconnects.</summary>
-    private async Task PumpAsync(ServiceTask task, LogPosition position, TaskLogOptions options, ChannelWriter<LogLine> lines, CancellationToken ct)
+    private async Task PumpAsync(
+        ServiceTask task,
+        LogPosition position,
+        TaskLogOptions options,
+        ChannelWriter<LogLine> lines,
+        CancellationToken ct
+    )
     {
         // Whether it has ended is checked before reading: what it wrote until then is complete afterwards.
         var delay = InitialRetryDelay;
@@ -131,7 +165,13 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
 
     /// <summary>Reads until the stream ends: with the task, or because its worker restarts.</summary>
     /// <returns>Whether there was new output.</returns>
-    private async Task<bool> ReadOnAsync(ServiceTask task, LogPosition position, TaskLogOptions options, ChannelWriter<LogLine> lines, CancellationToken ct)
+    private async Task<bool> ReadOnAsync(
+        ServiceTask task,
+        LogPosition position,
+        TaskLogOptions options,
+        ChannelWriter<LogLine> lines,
+        CancellationToken ct
+    )
     {
         var (hasNew, hasFailed) = (false, false);
         await foreach (var line in ReadOrReportFailureAsync(task, position.Resume(options), ct))
@@ -139,7 +179,11 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
             hasFailed = line.Stream == LogLine.OwnStream;
             if (!hasFailed)
                 position.ReadableAt = time.GetTimestamp();
-            else if (!task.HasEnded && position.ReadableAt is { } since && time.GetElapsedTime(since) < WorkerRestartTimeout)
+            else if (
+                !task.HasEnded
+                && position.ReadableAt is { } since
+                && time.GetElapsedTime(since) < WorkerRestartTimeout
+            )
                 continue;
             if (!position.IsNew(line))
                 continue;
@@ -153,7 +197,11 @@ internal sealed class TaskLogMerger(StateStore store, TaskLogReader logs, TimePr
     }
 
     // An unreachable node must not hide the output of the others: one line reports it instead.
-    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(ServiceTask task, TaskLogOptions options, [EnumeratorCancellation] CancellationToken ct)
+    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(
+        ServiceTask task,
+        TaskLogOptions options,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         await using var lines = logs.ReadAsync(task, options, ct).GetAsyncEnumerator(ct);
         while (true)

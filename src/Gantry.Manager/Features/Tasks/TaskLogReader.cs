@@ -19,18 +19,29 @@ internal sealed class TaskLogReader(StateStore store, WorkerStreamOpener streams
 
     /// <exception cref="WorkerConnectionException">Its worker cannot be reached.</exception>
     /// <exception cref="IOException">The connection to its worker was interrupted within a line.</exception>
-    public async IAsyncEnumerable<LogLine> ReadAsync(ServiceTask task, TaskLogOptions options, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<LogLine> ReadAsync(
+        ServiceTask task,
+        TaskLogOptions options,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var name = TaskSlotQueries.GetName(store.Current, task);
         if (task.NodeId is not { } node)
             yield break;
         ThrowIfDown(store.Current, node, name);
-        await using var stream = await streams.OpenAsync(node, id => new WorkerStreamRequest(id, WorkerStreamType.Logs, task.Id) { Logs = options }, ct);
+        await using var stream = await streams.OpenAsync(
+            node,
+            id => new WorkerStreamRequest(id, WorkerStreamType.Logs, task.Id) { Logs = options },
+            ct
+        );
         using var reader = new StreamReader(stream);
         while (await reader.ReadLineAsync(ct) is { } text)
         {
             if (text.Length > 0 && Parse(text) is { } line)
-                yield return line with { Task = name };
+                yield return line with
+                {
+                    Task = name,
+                };
         }
     }
 
@@ -50,6 +61,8 @@ internal sealed class TaskLogReader(StateStore store, WorkerStreamOpener streams
     private static void ThrowIfDown(Snapshot state, NodeId id, string task)
     {
         if (state.Find(id) is { State: NodeState.Down or NodeState.Unknown } node)
-            throw new WorkerConnectionException($"Node {node.Name}, which has the logs of {task}, is unreachable. Run 'gantry node ls' to see how long it has been unreachable.");
+            throw new WorkerConnectionException(
+                $"Node {node.Name}, which has the logs of {task}, is unreachable. Run 'gantry node ls' to see how long it has been unreachable."
+            );
     }
 }

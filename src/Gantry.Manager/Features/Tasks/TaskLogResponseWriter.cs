@@ -12,7 +12,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Tasks;
 
-/// <summary>Streams logs over HTTP, one JSON document per line, until the client disconnects or the last task ends.</summary>
+/// <summary>
+/// Streams logs over HTTP, one JSON document per line, until the client disconnects or the last task ends.
+/// </summary>
 internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
 {
     private const int MaxLines = 1_000_000;
@@ -33,7 +35,9 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
         var state = api.Store.Current;
         var task = state.ResolveTask(http.GetRouteText("task"));
         if (task is { HasEnded: true, Observed.IsContainerGone: true })
-            throw ApiProblemFactory.CreateLogsGone($"The logs of {TaskSlotQueries.GetName(state, task)} were deleted with its container; the task ended at {task.EndedAt ?? task.Observed.At:yyyy-MM-ddTHH:mm:ssZ}. Only the last two tasks of a slot keep their logs.");
+            throw ApiProblemFactory.CreateLogsGone(
+                $"The logs of {TaskSlotQueries.GetName(state, task)} were deleted with its container; the task ended at {task.EndedAt ?? task.Observed.At:yyyy-MM-ddTHH:mm:ssZ}. Only the last two tasks of a slot keep their logs."
+            );
 
         // An ended task writes nothing more, so following stops.
         var isFirst = true;
@@ -46,7 +50,8 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
                 isFirst = false;
                 return canWrite ? [found!] : null;
             },
-            ct);
+            ct
+        );
     }
 
     public Task WriteServiceLogsAsync(HttpContext http, CancellationToken ct)
@@ -54,23 +59,41 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
         var service = api.Store.Current.ResolveService(http.GetRouteText("service"));
         var run = http.GetQueryNumber("run", int.MaxValue);
         if (run is { } number && api.Store.Current.FindRun(service.Id, number) is null)
-            throw ApiProblemFactory.CreateNotFound($"{service.FullName} has no run {number}, or it is no longer stored. List the runs with 'gantry job history {service.FullName}'.");
+            throw ApiProblemFactory.CreateNotFound(
+                $"{service.FullName} has no run {number}, or it is no longer stored. List the runs with 'gantry job history {service.FullName}'."
+            );
         return WriteAsync(http, current => FindTasks(current, service.Id, run), ct);
     }
 
     public Task WriteStackLogsAsync(HttpContext http, CancellationToken ct)
     {
         var stack = api.Store.Current.ResolveStack(http.GetRouteText("name")).Name;
-        return WriteAsync(http, current => current.FindStack(stack) is null ? null : [.. current.GetServices(stack).SelectMany(s => current.GetTasks(s.Id))], ct);
+        return WriteAsync(
+            http,
+            current =>
+                current.FindStack(stack) is null
+                    ? null
+                    : [.. current.GetServices(stack).SelectMany(s => current.GetTasks(s.Id))],
+            ct
+        );
     }
 
     /// <param name="run">Null: of all runs, or of a service that is no job.</param>
     private static List<ServiceTask>? FindTasks(Snapshot state, ServiceId id, int? run) =>
         state.Find(id) is null ? null : [.. state.GetTasks(id).Where(t => run is null || t.Run == run)];
 
-    private async Task WriteAsync(HttpContext http, Func<Snapshot, IReadOnlyList<ServiceTask>?> getTasks, CancellationToken ct)
+    private async Task WriteAsync(
+        HttpContext http,
+        Func<Snapshot, IReadOnlyList<ServiceTask>?> getTasks,
+        CancellationToken ct
+    )
     {
-        var options = new TaskLogOptions(http.GetQueryFlag("follow"), http.GetQueryTime("since"), http.GetQueryTime("until"), http.GetQueryNumber("tail", MaxLines));
+        var options = new TaskLogOptions(
+            http.GetQueryFlag("follow"),
+            http.GetQueryTime("since"),
+            http.GetQueryTime("until"),
+            http.GetQueryNumber("tail", MaxLines)
+        );
         var logs = new TaskLogMerger(api.Store, new TaskLogReader(api.Store, api.Streams), api.Time, getTasks);
         http.Response.ContentType = "application/x-ndjson";
         http.Response.Headers["X-Accel-Buffering"] = "no";

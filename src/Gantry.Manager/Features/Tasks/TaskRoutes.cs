@@ -20,33 +20,69 @@ internal sealed class TaskRoutes(ControlApiDependencies api, ExecBridge exec) : 
             ("service", "Only return tasks of this service."),
             ("node", "Only return tasks on this node."),
             ("previous", "If true, also returns the stopped and failed tasks of each replica."),
-            ("all", "If true, also returns all stopped and failed tasks, even those of replicas that no longer exist."));
+            ("all", "If true, also returns all stopped and failed tasks, even those of replicas that no longer exist.")
+        );
         routes.MapItem(
             "/v1/tasks/{task}",
             "Returns a task.",
             (http, state) => (TaskItemMapper.ToItem(state, state.ResolveTask(http.GetRouteText("task"))), null),
-            ApiJsonContext.Default.TaskItem);
+            ApiJsonContext.Default.TaskItem
+        );
 
         var logs = new TaskLogResponseWriter(api);
-        routes.Read("/v1/tasks/{task}/explanation", "Explains why a task is pending, restarting or unhealthy, and how to fix it.", new ExplanationBuilder(api).ExplainTaskAsync, ApiJsonContext.Default.Explanation);
-        routes.MapStream("/v1/tasks/{task}/logs", CreateLogsMetadata("The logs of a running or finished task.") with { Problems = [404, 409, 410, 503] }, logs.WriteTaskLogsAsync);
+        routes.Read(
+            "/v1/tasks/{task}/explanation",
+            "Explains why a task is pending, restarting or unhealthy, and how to fix it.",
+            new ExplanationBuilder(api).ExplainTaskAsync,
+            ApiJsonContext.Default.Explanation
+        );
+        routes.MapStream(
+            "/v1/tasks/{task}/logs",
+            CreateLogsMetadata("The logs of a running or finished task.") with
+            {
+                Problems = [404, 409, 410, 503],
+            },
+            logs.WriteTaskLogsAsync
+        );
         routes.MapStream(
             "/v1/tasks/{task}/exec",
-            new RouteMetadata(AccessLevel.Write, $"Runs a command in the task's container, over a WebSocket with sub-protocol {ExecBridge.Protocol}.") { ContentType = "application/octet-stream", Problems = [404, 409, 422, 503] },
+            new RouteMetadata(
+                AccessLevel.Write,
+                $"Runs a command in the task's container, over a WebSocket with sub-protocol {ExecBridge.Protocol}."
+            )
+            {
+                ContentType = "application/octet-stream",
+                Problems = [404, 409, 422, 503],
+            },
             exec.RunAsync,
             HttpMethods.Get,
-            HttpMethods.Connect);
+            HttpMethods.Connect
+        );
 
         TaskFilter ParseFilter(HttpContext http)
         {
             var state = api.Store.Current;
-            ServiceId? service = http.GetQueryText("service") is { } name ? state.ResolveService(name, http.Caller).Id : null;
+            ServiceId? service = http.GetQueryText("service") is { } name
+                ? state.ResolveService(name, http.Caller).Id
+                : null;
             NodeId? node = http.GetQueryText("node") is { } host ? state.ResolveNode(host).Id : null;
             var (isPrevious, isAll) = (http.GetQueryFlag("previous"), http.GetQueryFlag("all"));
-            return new TaskFilter(state.GetStackFilter(http), service, node, isAll ? EndedTaskInclusionMode.All : isPrevious ? EndedTaskInclusionMode.OfSlots : EndedTaskInclusionMode.None);
+            return new TaskFilter(
+                state.GetStackFilter(http),
+                service,
+                node,
+                isAll ? EndedTaskInclusionMode.All
+                    : isPrevious ? EndedTaskInclusionMode.OfSlots
+                    : EndedTaskInclusionMode.None
+            );
         }
     }
 
     public static RouteMetadata CreateLogsMetadata(string summary) =>
-        new(AccessLevel.Read, summary) { Query = TaskLogResponseWriter.Query, Response = typeof(LogLine), ContentType = "application/x-ndjson" };
+        new(AccessLevel.Read, summary)
+        {
+            Query = TaskLogResponseWriter.Query,
+            Response = typeof(LogLine),
+            ContentType = "application/x-ndjson",
+        };
 }

@@ -6,5 +6,6 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class TasksFeature
 {
-    public static IServiceCollection AddTasks(this IServiceCollection services) => services.AddSingleton<ExecBridge>().AddSingleton<IApiRoutes, TaskRoutes>();
+    public static IServiceCollection AddTasks(this IServiceCollection services) =>
+        services.AddSingleton<ExecBridge>().AddSingleton<IApiRoutes, TaskRoutes>();
 }

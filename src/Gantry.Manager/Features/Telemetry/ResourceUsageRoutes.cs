@@ -16,31 +16,51 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
 
     private static readonly TimeSpan DefaultWindow = TimeSpan.FromHours(1);
 
-    private static readonly (string, string) WindowParameter = ("last", "How much history to return, from 1m to 24h (default: 1h).");
+    private static readonly (string, string) WindowParameter = (
+        "last",
+        "How much history to return, from 1m to 24h (default: 1h)."
+    );
 
     public void Map(ApiRouteTable routes)
     {
         var history = api.Usages.History;
-        routes.Read("/v1/usage", "Returns the resource usage of the cluster over time: the sum of its nodes.", http => history.GetClusterHistory(GetRequestedWindow(http)), ApiJsonContext.Default.ResourceUsageHistory, WindowParameter);
+        routes.Read(
+            "/v1/usage",
+            "Returns the resource usage of the cluster over time: the sum of its nodes.",
+            http => history.GetClusterHistory(GetRequestedWindow(http)),
+            ApiJsonContext.Default.ResourceUsageHistory,
+            WindowParameter
+        );
         routes.Read(
             "/v1/nodes/{node}/usage",
             "Returns the resource usage of a node over time, including processes that do not belong to its tasks.",
-            http => history.GetHistory(api.Store.Current.ResolveNode(http.GetRouteText("node")).Id, GetRequestedWindow(http)),
+            http =>
+                history.GetHistory(
+                    api.Store.Current.ResolveNode(http.GetRouteText("node")).Id,
+                    GetRequestedWindow(http)
+                ),
             ApiJsonContext.Default.ResourceUsageHistory,
-            WindowParameter);
+            WindowParameter
+        );
         routes.Read(
             "/v1/services/{service}/usage",
             "Returns the resource usage of a service over time: the sum of its tasks.",
-            http => history.GetHistory(api.Store.Current.ResolveService(http.GetRouteText("service")).Id, GetRequestedWindow(http)),
+            http =>
+                history.GetHistory(
+                    api.Store.Current.ResolveService(http.GetRouteText("service")).Id,
+                    GetRequestedWindow(http)
+                ),
             ApiJsonContext.Default.ResourceUsageHistory,
-            WindowParameter);
+            WindowParameter
+        );
         routes.Read(
             AccessLevel.Read,
             StackScopedRoleAccess.Filtered,
             "/v1/usage/services",
             "Returns the resource usage of every service in the last ten seconds, and its CPU usage in the last hour.",
             (http, _) => Task.FromResult(GetServiceUsage(http.Caller)),
-            ApiJsonContext.Default.ListResponseServiceResourceUsage);
+            ApiJsonContext.Default.ListResponseServiceResourceUsage
+        );
         routes.Read(
             AccessLevel.Read,
             StackScopedRoleAccess.Filtered,
@@ -49,21 +69,29 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
             (http, ct) => GetTaskUsageAsync(http, ct),
             ApiJsonContext.Default.ListResponseTaskResourceUsage,
             ("stack", "Only return tasks of this stack."),
-            ("service", "Only return tasks of this service."));
+            ("service", "Only return tasks of this service.")
+        );
     }
 
-    private static TimeSpan GetRequestedWindow(HttpContext http) => http.GetQueryDuration("last", MinWindow, ResourceUsageSeries.MaxWindow) ?? DefaultWindow;
+    private static TimeSpan GetRequestedWindow(HttpContext http) =>
+        http.GetQueryDuration("last", MinWindow, ResourceUsageSeries.MaxWindow) ?? DefaultWindow;
 
     private ListResponse<ServiceResourceUsage> GetServiceUsage(Caller caller)
     {
         var (state, history) = (api.Store.Current, api.Usages.History);
-        var usages = from service in state.Services
-                     where caller.CanSee(service.Stack)
-                     orderby service.FullName
-                     select new ServiceResourceUsage(service.Id, service.FullName, state.GetTasks(service.Id).Count(t => t.State == TaskState.Running && t.IsLive), history.GetLatest(service.Id))
-                     {
-                         CpuLastHour = history.GetCpuLastHour(service.Id),
-                     };
+        var usages =
+            from service in state.Services
+            where caller.CanSee(service.Stack)
+            orderby service.FullName
+            select new ServiceResourceUsage(
+                service.Id,
+                service.FullName,
+                state.GetTasks(service.Id).Count(t => t.State == TaskState.Running && t.IsLive),
+                history.GetLatest(service.Id)
+            )
+            {
+                CpuLastHour = history.GetCpuLastHour(service.Id),
+            };
         return new ListResponse<ServiceResourceUsage>([.. usages], state.Revision.ToString());
     }
 
@@ -72,13 +100,20 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
         var (state, caller) = (api.Store.Current, http.Caller);
         var stack = http.GetQueryText("stack") is { } name ? state.ResolveStack(name).Name : null;
         ServiceId? service = http.GetQueryText("service") is { } text ? state.ResolveService(text, caller).Id : null;
-        var there = new TaskFilter(stack, service, Node: null, EndedTaskInclusionMode.All).Apply(state).Where(t => !t.HasEnded && caller.CanSee(t.Stack)).ToList();
+        var there = new TaskFilter(stack, service, Node: null, EndedTaskInclusionMode.All)
+            .Apply(state)
+            .Where(t => !t.HasEnded && caller.CanSee(t.Stack))
+            .ToList();
         var filled = there.Where(t => t.IsLive).Select(GetSlot).ToHashSet();
 
         // A lost task whose slot has been refilled does not count as missing.
-        return await new TaskUsageCollector(api.Store, api.Streams, api.Time).ReadAsync(there.FindAll(t => !t.IsLost || !filled.Contains(GetSlot(t))), ct);
+        return await new TaskUsageCollector(api.Store, api.Streams, api.Time).ReadAsync(
+            there.FindAll(t => !t.IsLost || !filled.Contains(GetSlot(t))),
+            ct
+        );
     }
 
     // For a global service, the node is the slot.
-    private static (ServiceId Service, int Slot, NodeId? Node) GetSlot(ServiceTask task) => (task.ServiceId, task.Slot, task.Slot == 0 ? task.NodeId : null);
+    private static (ServiceId Service, int Slot, NodeId? Node) GetSlot(ServiceTask task) =>
+        (task.ServiceId, task.Slot, task.Slot == 0 ? task.NodeId : null);
 }

@@ -26,17 +26,30 @@ internal sealed class TaskUsageCollector(StateStore store, WorkerStreamOpener st
 
         using var timeoutCts = new CancellationTokenSource(RequestTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
-        var nodes = tasks.Select(t => t.NodeId).OfType<NodeId>().Distinct().Select(id => state.Find(id)).OfType<Node>().OrderBy(n => n.Name, StringComparer.Ordinal);
+        var nodes = tasks
+            .Select(t => t.NodeId)
+            .OfType<NodeId>()
+            .Distinct()
+            .Select(id => state.Find(id))
+            .OfType<Node>()
+            .OrderBy(n => n.Name, StringComparer.Ordinal);
         var readings = await Task.WhenAll(nodes.Select(n => ReadAsync(n, linkedCts.Token)));
         ct.ThrowIfCancellationRequested();
 
-        var usages = from usage in readings.SelectMany(r => r.Usages)
-                     where names.ContainsKey(usage.Task)
-                     select usage with { Task = names[usage.Task] } into named
-                     orderby named.Task
-                     select named;
+        var usages =
+            from usage in readings.SelectMany(r => r.Usages)
+            where names.ContainsKey(usage.Task)
+            select usage with
+            {
+                Task = names[usage.Task],
+            } into named
+            orderby named.Task
+            select named;
         List<NodeQueryFailure> missing = [.. readings.Select(r => r.Missing).OfType<NodeQueryFailure>()];
-        return new ListResponse<TaskResourceUsage>([.. usages], state.Revision.ToString()) { Missing = missing.Count > 0 ? missing : null };
+        return new ListResponse<TaskResourceUsage>([.. usages], state.Revision.ToString())
+        {
+            Missing = missing.Count > 0 ? missing : null,
+        };
     }
 
     private async Task<NodeUsageReading> ReadAsync(Node node, CancellationToken ct)
@@ -44,14 +57,23 @@ internal sealed class TaskUsageCollector(StateStore store, WorkerStreamOpener st
         // Do not wait for a worker that is known to be unreachable.
         var usages = new List<TaskResourceUsage>();
         if (node.State is NodeState.Down or NodeState.Unknown)
-            return Without($"Node {node.Name} is unreachable. Run 'gantry node ls' to see how long it has been unreachable.");
+            return Without(
+                $"Node {node.Name} is unreachable. Run 'gantry node ls' to see how long it has been unreachable."
+            );
         try
         {
-            await using var stream = await streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.Usage), ct);
+            await using var stream = await streams.OpenAsync(
+                node.Id,
+                id => new WorkerStreamRequest(id, WorkerStreamType.Usage),
+                ct
+            );
             using var reader = new StreamReader(stream);
             while (await reader.ReadLineAsync(ct) is { } text)
             {
-                if (text.Length > 0 && JsonSerializer.Deserialize(text, ApiJsonContext.Default.TaskResourceUsage) is { } usage)
+                if (
+                    text.Length > 0
+                    && JsonSerializer.Deserialize(text, ApiJsonContext.Default.TaskResourceUsage) is { } usage
+                )
                     usages.Add(usage with { Node = node.Name });
             }
 
@@ -63,7 +85,9 @@ internal sealed class TaskUsageCollector(StateStore store, WorkerStreamOpener st
         }
         catch (OperationCanceledException)
         {
-            return Without($"Node {node.Name} did not respond within {RequestTimeout.TotalSeconds:0} s. Check its state with 'gantry node ls'.");
+            return Without(
+                $"Node {node.Name} did not respond within {RequestTimeout.TotalSeconds:0} s. Check its state with 'gantry node ls'."
+            );
         }
 
         // What was received before the failure is valid.

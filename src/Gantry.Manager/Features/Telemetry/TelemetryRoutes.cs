@@ -16,28 +16,54 @@ namespace Gantry.Manager.Features.Telemetry;
 internal static class TelemetryRoutes
 {
     /// <param name="openApi">The control API's document as JSON.</param>
-    public static void MapTelemetry(this WebApplication app, StateStore store, NodeResourceUsageCache usages, ServerRuntimeStatus runtimeStatus, TimeProvider time, Func<CancellationToken, Task<byte[]>> openApi)
+    public static void MapTelemetry(
+        this WebApplication app,
+        StateStore store,
+        NodeResourceUsageCache usages,
+        ServerRuntimeStatus runtimeStatus,
+        TimeProvider time,
+        Func<CancellationToken, Task<byte[]>> openApi
+    )
     {
-        var problems = new ProblemResponseMiddleware(app.Services.GetRequiredService<ILoggerFactory>().CreateLogger<ProblemResponseMiddleware>());
+        var problems = new ProblemResponseMiddleware(
+            app.Services.GetRequiredService<ILoggerFactory>().CreateLogger<ProblemResponseMiddleware>()
+        );
         app.Use(next => http => problems.InvokeAsync(http, next));
 
-        Get(app, "/health", "Liveness: whether the process responds.", http => WriteTextAsync(http, "application/json", """{"status":"ok"}"""));
-        Get(app, "/ready", "Readiness: whether the store, the worker and the engine work.", http => ServeReadinessAsync(http, runtimeStatus));
-        Get(app, "/metrics", "Metrics in Prometheus text format.", http => WriteTextAsync(http, "text/plain; version=0.0.4; charset=utf-8", PrometheusMetricsFormatter.Format(store, usages, runtimeStatus, time)));
-        Get(app, "/openapi/v1.json", "The control API's OpenAPI document.", async http => await WriteBytesAsync(http, "application/json", await openApi(http.RequestAborted)));
+        Get(app, "/health", "Liveness: whether the process responds.", http =>
+            WriteTextAsync(http, "application/json", """{"status":"ok"}""")
+        );
+        Get(app, "/ready", "Readiness: whether the store, the worker and the engine work.", http =>
+            ServeReadinessAsync(http, runtimeStatus)
+        );
+        Get(app, "/metrics", "Metrics in Prometheus text format.", http =>
+            WriteTextAsync(
+                http,
+                "text/plain; version=0.0.4; charset=utf-8",
+                PrometheusMetricsFormatter.Format(store, usages, runtimeStatus, time)
+            )
+        );
+        Get(app, "/openapi/v1.json", "The control API's OpenAPI document.", async http =>
+            await WriteBytesAsync(http, "application/json", await openApi(http.RequestAborted))
+        );
         Get(app, "/swagger/{file?}", "Swagger UI.", ServeSwaggerAsync);
         RouteMetadata.RequireOnAllRoutes(app);
     }
 
     private static void Get(WebApplication app, string pattern, string summary, RequestDelegate handler) =>
-        app.MapMethods(pattern, [HttpMethods.Get, HttpMethods.Head], handler).WithMetadata(new RouteMetadata(AccessLevel.Public, summary));
+        app.MapMethods(pattern, [HttpMethods.Get, HttpMethods.Head], handler)
+            .WithMetadata(new RouteMetadata(AccessLevel.Public, summary));
 
     private static async Task ServeReadinessAsync(HttpContext http, ServerRuntimeStatus runtimeStatus)
     {
         var checks = await runtimeStatus.Checks(http.RequestAborted);
         var item = new ReadinessResponse(checks.All(c => c.Problem is null), checks);
         http.Response.StatusCode = item.Ready ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
-        await WriteBytesAsync(http, "application/json", JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.ReadinessResponse));
+        await WriteBytesAsync(
+            http,
+            "application/json",
+            JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.ReadinessResponse)
+        );
     }
 
     private static Task ServeSwaggerAsync(HttpContext http)
@@ -49,12 +75,15 @@ internal static class TelemetryRoutes
         return Task.CompletedTask;
     }
 
-    private static Task WriteTextAsync(HttpContext http, string type, string text) => WriteBytesAsync(http, type, Encoding.UTF8.GetBytes(text));
+    private static Task WriteTextAsync(HttpContext http, string type, string text) =>
+        WriteBytesAsync(http, type, Encoding.UTF8.GetBytes(text));
 
     private static Task WriteBytesAsync(HttpContext http, string type, byte[] body)
     {
         http.Response.ContentType = type;
         http.Response.ContentLength = body.Length;
-        return HttpMethods.IsHead(http.Request.Method) ? Task.CompletedTask : http.Response.Body.WriteAsync(body, http.RequestAborted).AsTask();
+        return HttpMethods.IsHead(http.Request.Method)
+            ? Task.CompletedTask
+            : http.Response.Body.WriteAsync(body, http.RequestAborted).AsTask();
     }
 }

@@ -33,7 +33,9 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
 
     /// <returns>Null when the text is not, or no longer, that of a credential.</returns>
     public Caller? Authenticate(EncodedCredential encoded) =>
-        store.Current.Find(encoded.Id) is { } credential && credential.Kind == encoded.Kind && CryptographicOperations.FixedTimeEquals([.. credential.SecretHash], ComputeHash(encoded.Secret))
+        store.Current.Find(encoded.Id) is { } credential
+        && credential.Kind == encoded.Kind
+        && CryptographicOperations.FixedTimeEquals([.. credential.SecretHash], ComputeHash(encoded.Secret))
             ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow())
             : null;
 
@@ -42,9 +44,14 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     public Caller? Authenticate(RequestSignature signature, string method, string path)
     {
         var now = time.GetUtcNow();
-        if (store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey } credential || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MaxClockSkew)
+        if (
+            store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey } credential
+            || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MaxClockSkew
+        )
             return null;
-        return signature.IsBy(Encoding.ASCII.GetString(cipher.Open([.. credential.Secret])), method, path) && _replayGuard.Add($"{signature.Key} {signature.Nonce}", now)
+        return
+            signature.IsBy(Encoding.ASCII.GetString(cipher.Open([.. credential.Secret])), method, path)
+            && _replayGuard.Add($"{signature.Key} {signature.Nonce}", now)
             ? UserAccessResolver.Resolve(store.Current, credential, now)
             : null;
     }
@@ -55,21 +62,36 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     {
         if (store.Current.Find(key) is not { Kind: CredentialKind.AccessKey } credential)
             return null;
-        var encoded = new EncodedCredential(credential.Kind, credential.Id, Encoding.ASCII.GetString(cipher.Open([.. credential.Secret])));
+        var encoded = new EncodedCredential(
+            credential.Kind,
+            credential.Id,
+            Encoding.ASCII.GetString(cipher.Open([.. credential.Secret]))
+        );
         var expected = Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.ASCII.GetBytes($"{encoded}"), body));
-        return CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(expected), Encoding.ASCII.GetBytes(signature)) ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow()) : null;
+        return CryptographicOperations.FixedTimeEquals(
+            Encoding.ASCII.GetBytes(expected),
+            Encoding.ASCII.GetBytes(signature)
+        )
+            ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow())
+            : null;
     }
 
     /// <summary>
     /// Returns the current permissions of a credential's holder; null if the credential is no longer valid.
     /// </summary>
-    public Caller? FindCurrentCaller(CredentialId id) => store.Current.Find(id) is { } credential ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow()) : null;
+    public Caller? FindCurrentCaller(CredentialId id) =>
+        store.Current.Find(id) is { } credential
+            ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow())
+            : null;
 
     /// <summary>Remembers that a credential is in use.</summary>
     public async ValueTask RecordUseAsync(CredentialId id, CancellationToken ct)
     {
         var now = time.GetUtcNow();
-        if (store.Current.Find(id) is not { } credential || (credential.LastUsedAt is { } last && now - last < LastUsedPrecision))
+        if (
+            store.Current.Find(id) is not { } credential
+            || (credential.LastUsedAt is { } last && now - last < LastUsedPrecision)
+        )
             return;
         try
         {
@@ -79,7 +101,8 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                     if (tx.State.Find(id) is { } still)
                         tx.Put(still with { LastUsedAt = now });
                 },
-                ct);
+                ct
+            );
         }
         catch (Exception ex) when (ex is StoreUnavailableException or StoreConflictException)
         {
@@ -88,46 +111,117 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     }
 
     /// <returns>The credential and its text, which is never shown again.</returns>
-    public async ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> CreateAsync(string user, CreateCredentialRequest request, Actor actor, bool dryRun, CancellationToken ct)
+    public async ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> CreateAsync(
+        string user,
+        CreateCredentialRequest request,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         if (request.Kind is not (CredentialKind.Token or CredentialKind.AccessKey))
             return Reject("Only tokens and access keys can be created. To start a session, log in.");
-        if (TimeSpan.FromSeconds(request.LifeSeconds) is var lifetime && (lifetime < MinLifetime || lifetime > MaxLifetime))
+        if (
+            TimeSpan.FromSeconds(request.LifeSeconds) is var lifetime
+            && (lifetime < MinLifetime || lifetime > MaxLifetime)
+        )
             return Reject("A token must be valid for 1 minute to 730 days.");
         if (request.Name is not { Length: > 0 and <= 63 })
             return Reject("A token needs a name of up to 63 characters that says what it is for.");
-        return await AddAsync(user, request.Kind, request.Name, request.Roles ?? [], lifetime, actor, EventType.CredentialCreated, dryRun, ct);
+        return await AddAsync(
+            user,
+            request.Kind,
+            request.Name,
+            request.Roles ?? [],
+            lifetime,
+            actor,
+            EventType.CredentialCreated,
+            dryRun,
+            ct
+        );
     }
 
     /// <summary>Checks a password, and creates a session or token.</summary>
     /// <returns>Null when the name or the password is wrong.</returns>
-    public async ValueTask<(Credential, EncodedCredential)?> LogInAsync(LoginRequest request, string from, CancellationToken ct)
+    public async ValueTask<(Credential, EncodedCredential)?> LogInAsync(
+        LoginRequest request,
+        string from,
+        CancellationToken ct
+    )
     {
-        if (!await Task.Run(() => PasswordHasher.Matches(request.Password, store.Current.FindUser(request.User)?.PasswordHash), ct))
+        if (
+            !await Task.Run(
+                () => PasswordHasher.Matches(request.Password, store.Current.FindUser(request.User)?.PasswordHash),
+                ct
+            )
+        )
             return null;
         var kind = request.Browser ? CredentialKind.Session : CredentialKind.Token;
-        var lifetime = request.Browser ? SessionLifetime : TimeSpan.FromSeconds(CreateCredentialRequest.DefaultLifetimeSeconds);
-        var created = await AddAsync(request.User, kind, request.Name ?? from, [], lifetime, new Actor(request.User, from), EventType.UserLoggedIn, dryRun: false, ct);
+        var lifetime = request.Browser
+            ? SessionLifetime
+            : TimeSpan.FromSeconds(CreateCredentialRequest.DefaultLifetimeSeconds);
+        var created = await AddAsync(
+            request.User,
+            kind,
+            request.Name ?? from,
+            [],
+            lifetime,
+            new Actor(request.User, from),
+            EventType.UserLoggedIn,
+            dryRun: false,
+            ct
+        );
         return created is ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded(var result) ? result : null;
     }
 
-    public ValueTask<ObjectChangeOutcome<Credential>> RevokeAsync(CredentialId id, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<ObjectChangeOutcome<Credential>> RevokeAsync(
+        CredentialId id,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
         store.UpdateAsync<ObjectChangeOutcome<Credential>>(
             tx =>
             {
                 if (tx.State.Find(id) is not { } credential)
-                    return new ObjectChangeOutcome<Credential>.NotFound($"Token '{id}' not found. List tokens with 'gantry token ls'.");
+                    return new ObjectChangeOutcome<Credential>.NotFound(
+                        $"Token '{id}' not found. List tokens with 'gantry token ls'."
+                    );
                 tx.Remove(credential);
-                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.CredentialRevoked, $"{actor} revoked {credential.Name} of {credential.User}.") { Actor = actor.Name, Address = actor.Address });
+                tx.AddEvent(
+                    new ClusterEvent(
+                        time.GetUtcNow(),
+                        EventType.CredentialRevoked,
+                        $"{actor} revoked {credential.Name} of {credential.User}."
+                    )
+                    {
+                        Actor = actor.Name,
+                        Address = actor.Address,
+                    }
+                );
                 return new ObjectChangeOutcome<Credential>.Succeeded(credential);
             },
             dryRun,
-            ct);
+            ct
+        );
 
     private ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> AddAsync(
-        string user, CredentialKind kind, string name, IReadOnlyList<RoleGrant> roles, TimeSpan lifetime, Actor actor, string type, bool dryRun, CancellationToken ct)
+        string user,
+        CredentialKind kind,
+        string name,
+        IReadOnlyList<RoleGrant> roles,
+        TimeSpan lifetime,
+        Actor actor,
+        string type,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
-        var encoded = new EncodedCredential(kind, ids.CreateCredentialId(), Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes)));
+        var encoded = new EncodedCredential(
+            kind,
+            ids.CreateCredentialId(),
+            Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes))
+        );
         var now = time.GetUtcNow();
         var created = new Credential(encoded.Id, kind, user, name, now, now + lifetime)
         {
@@ -139,18 +233,34 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             tx =>
             {
                 if (tx.State.FindUser(user) is null)
-                    return Reject($"User '{user}' not found. A token must belong to a user: name one with --user. List users with 'gantry user ls'.");
+                    return Reject(
+                        $"User '{user}' not found. A token must belong to a user: name one with --user. List users with 'gantry user ls'."
+                    );
                 foreach (var old in tx.State.Credentials.Where(c => c.ExpiresAt <= now).ToList())
                     tx.Remove(old);
                 tx.Put(created);
-                tx.AddEvent(new ClusterEvent(now, type, type == EventType.UserLoggedIn ? $"{user} logged in from {name}." : $"{actor} created {name} for {user}, valid until {created.ExpiresAt:u}.") { Actor = actor.Name, Address = actor.Address });
+                tx.AddEvent(
+                    new ClusterEvent(
+                        now,
+                        type,
+                        type == EventType.UserLoggedIn
+                            ? $"{user} logged in from {name}."
+                            : $"{actor} created {name} for {user}, valid until {created.ExpiresAt:u}."
+                    )
+                    {
+                        Actor = actor.Name,
+                        Address = actor.Address,
+                    }
+                );
                 return new ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded((created, encoded));
             },
             dryRun,
-            ct);
+            ct
+        );
     }
 
-    private static ObjectChangeOutcome<(Credential, EncodedCredential)> Reject(string reason) => new ObjectChangeOutcome<(Credential, EncodedCredential)>.Rejected(reason);
+    private static ObjectChangeOutcome<(Credential, EncodedCredential)> Reject(string reason) =>
+        new ObjectChangeOutcome<(Credential, EncodedCredential)>.Rejected(reason);
 
     private static byte[] ComputeHash(string secret) => SHA256.HashData(Encoding.ASCII.GetBytes(secret));
 }

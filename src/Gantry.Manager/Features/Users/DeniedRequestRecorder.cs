@@ -14,7 +14,10 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
 {
     private const int MaxPathLength = 200;
 
-    /// <summary>Between the first event and the next one. Doubles with each that follows, to about a dozen events for the first day.</summary>
+    /// <summary>
+    /// Between the first event and the next one. Doubles with each that follows, to about a dozen events for the first
+    /// day.
+    /// </summary>
     private static readonly TimeSpan InitialInterval = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(1);
@@ -27,8 +30,14 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
         await next(http);
 
         // Nodes are recorded by DeniedNodeRequestRecorder.
-        var isDenied = http.Response.StatusCode == StatusCodes.Status403Forbidden || http.Features.Get<StackChangeOutcome.Forbidden>() is not null;
-        if (isDenied && http.Features.Get<Caller>() is { Node: null } caller && http.GetEndpoint()?.DisplayName is { } route)
+        var isDenied =
+            http.Response.StatusCode == StatusCodes.Status403Forbidden
+            || http.Features.Get<StackChangeOutcome.Forbidden>() is not null;
+        if (
+            isDenied
+            && http.Features.Get<Caller>() is { Node: null } caller
+            && http.GetEndpoint()?.DisplayName is { } route
+        )
             await RecordAsync(caller.Actor, route, http.Request.Method, http.Request.Path.ToUriComponent());
     }
 
@@ -47,7 +56,10 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
             _repeated.Add(key, (0, actor));
         }
 
-        await WriteAsync(actor, $"{actor} is not allowed to {method} {(path.Length > MaxPathLength ? path[..MaxPathLength] + "…" : path)}: refused.");
+        await WriteAsync(
+            actor,
+            $"{actor} is not allowed to {method} {(path.Length > MaxPathLength ? path[..MaxPathLength] + "…" : path)}: refused."
+        );
         _ = CountAsync(key);
     }
 
@@ -69,7 +81,13 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
                 }
             }
 
-            await WriteAsync(repeated.Last, string.Create(CultureInfo.InvariantCulture, $"{key.User} is not allowed to {key.Route}: refused {repeated.Count} more times in {pause.TotalMinutes:0} min."));
+            await WriteAsync(
+                repeated.Last,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{key.User} is not allowed to {key.Route}: refused {repeated.Count} more times in {pause.TotalMinutes:0} min."
+                )
+            );
         }
     }
 
@@ -78,7 +96,16 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
         try
         {
             await store.UpdateAsync(
-                tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.RequestRefused, message) { Actor = actor.Name, Address = actor.Address }), CancellationToken.None);
+                tx =>
+                    tx.AddEvent(
+                        new ClusterEvent(time.GetUtcNow(), EventType.RequestRefused, message)
+                        {
+                            Actor = actor.Name,
+                            Address = actor.Address,
+                        }
+                    ),
+                CancellationToken.None
+            );
         }
         catch (Exception ex) when (ex is StoreUnavailableException or ObjectDisposedException)
         {

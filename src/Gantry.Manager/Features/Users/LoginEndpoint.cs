@@ -13,7 +13,11 @@ namespace Gantry.Manager.Features.Users;
 /// <summary>
 /// Logs users in and out. Attempts are rate-limited per address, so an attacker cannot lock out other users.
 /// </summary>
-internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperations credentialOperations, UserOperations userOperations)
+internal sealed class LoginEndpoint(
+    ControlApiDependencies api,
+    CredentialOperations credentialOperations,
+    UserOperations userOperations
+)
 {
     private readonly LoginRateLimiter _limits = new(api.Time);
 
@@ -31,10 +35,18 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
             // The browser forgets its old cookie, so nobody could log out of that session any more.
             if (SessionCookie.Read(http.Request) is { } old && credentialOperations.Authenticate(old) is { } owner)
                 await credentialOperations.RevokeAsync(old.Id, new Actor(owner.Name, address), dryRun: false, ct);
-            http.Response.Cookies.Append(SessionCookie.Name, encoded.ToString(), SessionCookie.CreateOptions(credential.ExpiresAt));
+            http.Response.Cookies.Append(
+                SessionCookie.Name,
+                encoded.ToString(),
+                SessionCookie.CreateOptions(credential.ExpiresAt)
+            );
         }
 
-        await ApiRouteTable.WriteAsync(http, new LoginResponse(UserItemMapper.ToItem(credential), request.Browser ? null : encoded.ToString()), ApiJsonContext.Default.LoginResponse);
+        await ApiRouteTable.WriteAsync(
+            http,
+            new LoginResponse(UserItemMapper.ToItem(credential), request.Browser ? null : encoded.ToString()),
+            ApiJsonContext.Default.LoginResponse
+        );
     }
 
     /// <summary>
@@ -43,12 +55,28 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
     public async Task<User> ChangePasswordAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("A password");
-        var (body, name, address) = (request.Read<ChangePasswordRequest>(), request.Caller.Name, request.Http.Connection.RemoteIpAddress);
+        var (body, name, address) = (
+            request.Read<ChangePasswordRequest>(),
+            request.Caller.Name,
+            request.Http.Connection.RemoteIpAddress
+        );
         Begin(request.Http, name);
-        if (api.Store.Current.FindUser(name) is not { } user || !await Task.Run(() => PasswordHasher.Matches(body.Current, user.PasswordHash), request.Aborted))
+        if (
+            api.Store.Current.FindUser(name) is not { } user
+            || !await Task.Run(() => PasswordHasher.Matches(body.Current, user.PasswordHash), request.Aborted)
+        )
             throw ApiProblemFactory.CreateWrongPassword("Wrong current password.");
         _limits.RecordSuccess(address, name);
-        return ChangeResponseMapper.GetResultOrThrow(await userOperations.StoreAsync(name, new PutUserRequest(Password: body.New), new(MustExist: true), request.Actor, request.IsDryRun, request.Aborted));
+        return ChangeResponseMapper.GetResultOrThrow(
+            await userOperations.StoreAsync(
+                name,
+                new PutUserRequest(Password: body.New),
+                new(MustExist: true),
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
+            )
+        );
     }
 
     public async Task LogOutAsync(HttpContext http, CancellationToken ct)
@@ -67,7 +95,9 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
         if (_limits.Begin(http.Connection.RemoteIpAddress, user) is not { } wait)
             return address;
         http.Response.Headers.RetryAfter = wait.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
-        throw ApiProblemFactory.CreateTooManyRequests($"Too many failed logins from {address}. Try again in {wait.TotalSeconds:0} seconds.");
+        throw ApiProblemFactory.CreateTooManyRequests(
+            $"Too many failed logins from {address}. Try again in {wait.TotalSeconds:0} seconds."
+        );
     }
 
     private async Task CreateFirstAsync(LoginRequest request, string code, string address, CancellationToken ct)
@@ -75,7 +105,11 @@ internal sealed class LoginEndpoint(ControlApiDependencies api, CredentialOperat
         if (credentialOperations.FirstUserCode is not { } expected)
             throw ApiProblemFactory.CreateConflict(UserOperations.UsersExist);
         if (!CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(expected)))
-            throw ApiProblemFactory.CreateWrongPassword("Wrong code. Run 'gantry ui' on the server to get the correct one.");
-        ChangeResponseMapper.GetResultOrThrow(await userOperations.CreateFirstAsync(request.Password, new Actor(request.User, address), ct));
+            throw ApiProblemFactory.CreateWrongPassword(
+                "Wrong code. Run 'gantry ui' on the server to get the correct one."
+            );
+        ChangeResponseMapper.GetResultOrThrow(
+            await userOperations.CreateFirstAsync(request.Password, new Actor(request.User, address), ct)
+        );
     }
 }

@@ -7,10 +7,14 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Users;
 
 /// <summary>
-/// Authenticates requests. On the socket, file permissions decide: root and the group gantry have access, and a token limits
-/// it. Over the network, users need a token or the cookie of a session, and nodes their certificate.
+/// Authenticates requests. On the socket, file permissions decide: root and the group gantry have access, and a token
+/// limits it. Over the network, users need a token or the cookie of a session, and nodes their certificate.
 /// </summary>
-internal sealed class RequestAuthenticator(AdminToken token, CredentialOperations credentials, NodeAuthenticator nodeAuthenticator)
+internal sealed class RequestAuthenticator(
+    AdminToken token,
+    CredentialOperations credentials,
+    NodeAuthenticator nodeAuthenticator
+)
 {
     private const string Scheme = "Bearer ";
 
@@ -19,7 +23,9 @@ internal sealed class RequestAuthenticator(AdminToken token, CredentialOperation
     {
         if (http.Connection.LocalIpAddress is null && http.Request.Headers.Authorization.Count == 0)
             return new Caller("local", AccessLevel.Admin);
-        return http.Request.Headers.Authorization.Count > 0 || http.Request.Cookies.ContainsKey(SessionCookie.Name) ? AuthenticateUser(http) : AuthenticateNode(http);
+        return http.Request.Headers.Authorization.Count > 0 || http.Request.Cookies.ContainsKey(SessionCookie.Name)
+            ? AuthenticateUser(http)
+            : AuthenticateNode(http);
     }
 
     /// <returns>Null when the token or cookie is not, or no longer, valid.</returns>
@@ -29,25 +35,45 @@ internal sealed class RequestAuthenticator(AdminToken token, CredentialOperation
         if (RequestSignature.TryParse(header, out var signature))
         {
             http.Features.Set(signature);
-            return credentials.Authenticate(signature, http.Request.Method, $"{http.Request.Path.ToUriComponent()}{http.Request.QueryString}");
+            return credentials.Authenticate(
+                signature,
+                http.Request.Method,
+                $"{http.Request.Path.ToUriComponent()}{http.Request.QueryString}"
+            );
         }
 
         if (header.Length > 0)
-            return header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? AuthenticateToken(header[Scheme.Length..].Trim()) : null;
+            return header.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
+                ? AuthenticateToken(header[Scheme.Length..].Trim())
+                : null;
         return SessionCookie.Read(http.Request) is { } session ? credentials.Authenticate(session) : null;
     }
 
-    private Caller? AuthenticateNode(HttpContext http) => http.Connection.ClientCertificate is { } certificate
-        ? nodeAuthenticator.Authenticate(certificate) switch
-        {
-            NodeAuthenticationResult.AuthenticatedNode(var node, var authority) => new Caller($"node {node}", AccessLevel.Node) { Node = node, Authority = authority },
-            NodeAuthenticationResult.AuthenticationFailed(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
-            var other => throw new InvalidOperationException($"Unexpected authentication result: {other}."),
-        }
-        : null;
+    private Caller? AuthenticateNode(HttpContext http) =>
+        http.Connection.ClientCertificate is { } certificate
+            ? nodeAuthenticator.Authenticate(certificate) switch
+            {
+                NodeAuthenticationResult.AuthenticatedNode(var node, var authority) => new Caller(
+                    $"node {node}",
+                    AccessLevel.Node
+                )
+                {
+                    Node = node,
+                    Authority = authority,
+                },
+                NodeAuthenticationResult.AuthenticationFailed(var reason) => throw ApiProblemFactory.CreateForbidden(
+                    reason
+                ),
+                var other => throw new InvalidOperationException($"Unexpected authentication result: {other}."),
+            }
+            : null;
 
     private Caller? AuthenticateToken(string text) =>
-        EncodedCredential.TryParse(text, out var credential) ? credential.Kind == CredentialKind.Token ? credentials.Authenticate(credential) : null
-        : token.Matches(text) ? new Caller("admin", AccessLevel.Admin)
-        : null;
+        EncodedCredential.TryParse(text, out var credential)
+            ? credential.Kind == CredentialKind.Token
+                ? credentials.Authenticate(credential)
+                : null
+            : token.Matches(text)
+                ? new Caller("admin", AccessLevel.Admin)
+                : null;
 }

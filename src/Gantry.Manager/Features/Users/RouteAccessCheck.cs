@@ -13,7 +13,13 @@ namespace Gantry.Manager.Features.Users;
 /// <param name="onRejected">
 /// Called with the node that tried to access something of another: first the kind of object, then the object itself.
 /// </param>
-internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, CredentialOperations credentials, StateStore store, TimeProvider time, Action<NodeId, string, string> onRejected)
+internal sealed class RouteAccessCheck(
+    Func<HttpContext, Caller?> authenticate,
+    CredentialOperations credentials,
+    StateStore store,
+    TimeProvider time,
+    Action<NodeId, string, string> onRejected
+)
 {
     /// <summary>How soon an open stream ends after its user lost the right to it.</summary>
     private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(2);
@@ -21,31 +27,48 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     /// <summary>Logins and join requests are short, and anybody can send them.</summary>
     private const int MaxPublicBytes = 64 << 10;
 
-    private static readonly string[] TokenNames = ["token", "access_token", "api_key", "apikey", "authorization", "bearer"];
+    private static readonly string[] TokenNames =
+    [
+        "token",
+        "access_token",
+        "api_key",
+        "apikey",
+        "authorization",
+        "bearer",
+    ];
 
     /// <summary>The stack objects that a path can name, each with its ID or identifying name.</summary>
     private static readonly (string Name, Func<Snapshot, string, Caller, (string Id, string? Stack)> Find)[] Items =
     [
-        ("service", static (state, text, caller) => state.ResolveService(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
-        ("task", static (state, text, caller) => state.ResolveTask(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
-        ("deployment", static (state, text, caller) => state.ResolveDeployment(text, caller) is var found ? ($"{found.Id}", found.Stack) : default),
+        ("service", static (state, text, caller) =>
+            state.ResolveService(text, caller) is var found ? ($"{found.Id}", found.Stack) : default
+        ),
+        ("task", static (state, text, caller) =>
+            state.ResolveTask(text, caller) is var found ? ($"{found.Id}", found.Stack) : default
+        ),
+        ("deployment", static (state, text, caller) =>
+            state.ResolveDeployment(text, caller) is var found ? ($"{found.Id}", found.Stack) : default
+        ),
         ("volume", static (state, text, _) => (text, state.FindVolume(text)?.Stack)),
         ("network", static (state, text, _) => (text, state.FindNetwork(text)?.Stack)),
     ];
 
     /// <returns>The IP address of the client; <c>local</c> for the server's socket.</returns>
-    public static string GetClientAddress(HttpContext http) => http.Connection.RemoteIpAddress switch
-    {
-        null => "local",
-        { IsIPv4MappedToIPv6: true } mapped => mapped.MapToIPv4().ToString(),
-        var address => address.ToString(),
-    };
+    public static string GetClientAddress(HttpContext http) =>
+        http.Connection.RemoteIpAddress switch
+        {
+            null => "local",
+            { IsIPv4MappedToIPv6: true } mapped => mapped.MapToIPv4().ToString(),
+            var address => address.ToString(),
+        };
 
     public Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         // URLs end up in logs, histories and proxies: a token in one is no longer secret.
         if (http.Request.QueryString.HasValue && http.Request.Query.Keys.Any(IsTokenName))
-            throw ApiProblemFactory.CreateUnauthorized("Tokens in the URL are not accepted, because URLs end up in logs. Replace this token, and send the new one as 'Authorization: Bearer TOKEN'.");
+            throw ApiProblemFactory.CreateUnauthorized(
+                "Tokens in the URL are not accepted, because URLs end up in logs. Replace this token, and send the new one as 'Authorization: Bearer TOKEN'."
+            );
         RejectAmbiguousLength(http);
 
         // There is no route, or the one for 'wrong method': nothing to protect.
@@ -61,23 +84,37 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         return caller?.Credential is { } credential ? InvokeAsync(http, next, credential, caller) : next(http);
     }
 
-    /// <summary>Ends the request when its credential is revoked or its user may do less than at its beginning.</summary>
+    /// <summary>
+    /// Ends the request when its credential is revoked or its user may do less than at its beginning.
+    /// </summary>
     private async Task InvokeAsync(HttpContext http, RequestDelegate next, CredentialId credential, Caller caller)
     {
         await credentials.RecordUseAsync(credential, http.RequestAborted);
-        await using var check = time.CreateTimer(_ => EndIfRefused(http, credential, caller), null, RecheckInterval, RecheckInterval);
+        await using var check = time.CreateTimer(
+            _ => EndIfRefused(http, credential, caller),
+            null,
+            RecheckInterval,
+            RecheckInterval
+        );
         await next(http);
     }
 
     private void EndIfRefused(HttpContext http, CredentialId credential, Caller begun)
     {
-        if (credentials.FindCurrentCaller(credential) is not { } now || now.GetAccessLevel(begun.Stack) < begun.Access || begun.Stacks.Any(s => now.GetAccessLevel(s.Key) < s.Value) || begun.AllowRules.Except(now.AllowRules).Any())
+        if (
+            credentials.FindCurrentCaller(credential) is not { } now
+            || now.GetAccessLevel(begun.Stack) < begun.Access
+            || begun.Stacks.Any(s => now.GetAccessLevel(s.Key) < s.Value)
+            || begun.AllowRules.Except(now.AllowRules).Any()
+        )
             http.Abort();
     }
 
     private Caller Admit(HttpContext http, RouteMetadata metadata)
     {
-        var caller = http.Features.Get<WebhookCaller>()?.Caller ?? authenticate(http) ?? throw CreateUnauthenticatedError(http, metadata);
+        var caller = http.Features.Get<WebhookCaller>()?.Caller
+            ?? authenticate(http)
+            ?? throw CreateUnauthenticatedError(http, metadata);
         caller = caller with { Address = GetClientAddress(http) };
 
         // Set before the check, so that a denied request can be attributed to its caller.
@@ -85,7 +122,9 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         if (metadata.Access == AccessLevel.Node || caller.Access == AccessLevel.Node)
             return JoinNode(http, metadata, caller);
         if (caller.IsBrowser && IsMutating(http, metadata) && !IsOwnPage(http.Request))
-            throw ApiProblemFactory.CreateForbidden("This request was sent by a page of another website, which cannot use your login to Gantry. Use an API token instead.");
+            throw ApiProblemFactory.CreateForbidden(
+                "This request was sent by a page of another website, which cannot use your login to Gantry. Use an API token instead."
+            );
         return caller.Access >= metadata.Access ? caller : AdmitToStacks(http, metadata, caller);
     }
 
@@ -93,18 +132,26 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     {
         if (credentials.FirstUserCode is not null)
             http.Response.Headers[LoginRequest.FirstUserHeader] = "required";
-        return ApiProblemFactory.CreateUnauthorized(metadata.Access == AccessLevel.Node
-            ? "Only nodes can use this path. Connect with the certificate that the node received when it joined."
-            : "Authentication required: send a valid token as 'Authorization: Bearer TOKEN'.");
+        return ApiProblemFactory.CreateUnauthorized(
+            metadata.Access == AccessLevel.Node
+                ? "Only nodes can use this path. Connect with the certificate that the node received when it joined."
+                : "Authentication required: send a valid token as 'Authorization: Bearer TOKEN'."
+        );
     }
 
     private static bool IsMutating(HttpContext http, RouteMetadata metadata) =>
-        metadata.Access > AccessLevel.Read || http.Request.Method != HttpMethods.Get || http.WebSockets.IsWebSocketRequest;
+        metadata.Access > AccessLevel.Read
+        || http.Request.Method != HttpMethods.Get
+        || http.WebSockets.IsWebSocketRequest;
 
     private Caller AdmitToStacks(HttpContext http, RouteMetadata metadata, Caller caller)
     {
         var stack = caller.Stacks.Count > 0 ? FindStack(http, metadata, caller) : null;
-        if (stack is null && metadata.ForStacks != StackScopedRoleAccess.None && caller.Stacks.Values.Any(a => a >= metadata.Access))
+        if (
+            stack is null
+            && metadata.ForStacks != StackScopedRoleAccess.None
+            && caller.Stacks.Values.Any(a => a >= metadata.Access)
+        )
             return caller;
         return stack is null ? throw CreateForbiddenError(caller, metadata) : AdmitTo(stack, http, metadata, caller);
     }
@@ -112,24 +159,34 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     private static Caller AdmitTo(string stack, HttpContext http, RouteMetadata metadata, Caller caller)
     {
         if (caller.GetAccessLevel(stack) is var access && access >= metadata.Access)
-            return caller with { Access = access, Stack = stack, Stacks = ReadOnlyDictionary<string, AccessLevel>.Empty };
+            return caller with
+            {
+                Access = access,
+                Stack = stack,
+                Stacks = ReadOnlyDictionary<string, AccessLevel>.Empty,
+            };
 
         // Do not reveal the names of objects that the caller may not see.
         throw access >= AccessLevel.Read
-            ? ApiProblemFactory.CreateForbidden($"{caller.Name} has permission to {DescribeAccess(access)} in stack {stack}, but this request requires permission to {DescribeAccess(metadata.Access)}.")
+            ? ApiProblemFactory.CreateForbidden(
+                $"{caller.Name} has permission to {DescribeAccess(access)} in stack {stack}, but this request requires permission to {DescribeAccess(metadata.Access)}."
+            )
             : CreateNotFoundError(http, caller);
     }
 
     private static ApiProblemException CreateNotFoundError(HttpContext http, Caller caller) =>
         ApiProblemFactory.CreateNotFound($"'{http.Request.Path}' not found, or {caller.Name} has no access to it.");
 
-    private static ApiProblemException CreateForbiddenError(Caller caller, RouteMetadata metadata) => ApiProblemFactory.CreateForbidden(caller.Access > AccessLevel.Self
-        ? $"{caller.Name} has permission to {DescribeAccess(caller.Access)}, but this request requires permission to {DescribeAccess(metadata.Access)}."
-        : $"{caller.Name} has {(caller.Stacks.Count == 0 ? "no role" : $"roles in {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))} only")}, but this request requires permission to {DescribeAccess(metadata.Access)} in the whole cluster.");
+    private static ApiProblemException CreateForbiddenError(Caller caller, RouteMetadata metadata) =>
+        ApiProblemFactory.CreateForbidden(
+            caller.Access > AccessLevel.Self
+                ? $"{caller.Name} has permission to {DescribeAccess(caller.Access)}, but this request requires permission to {DescribeAccess(metadata.Access)}."
+                : $"{caller.Name} has {(caller.Stacks.Count == 0 ? "no role" : $"roles in {string.Join(", ", caller.Stacks.Keys.Order(StringComparer.Ordinal))} only")}, but this request requires permission to {DescribeAccess(metadata.Access)} in the whole cluster."
+        );
 
     /// <summary>
-    /// Finds the stack that a request is about. What its path names is replaced by the ID: a handler that looked up the name
-    /// again a moment later could find something else.
+    /// Finds the stack that a request is about. What its path names is replaced by the ID: a handler that looked up the
+    /// name again a moment later could find something else.
     /// </summary>
     /// <returns>Null if it is about more than one stack.</returns>
     /// <exception cref="ApiProblemException">There is nothing of that name that the caller may see.</exception>
@@ -139,7 +196,11 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         if (http.Request.Path.StartsWithSegments("/v1/stacks") && values.ContainsKey("name"))
             return http.GetRouteText("name");
         if (Array.Find(Items, i => values.ContainsKey(i.Name)) is not { Name: { } name, Find: { } find })
-            return metadata.Query.Any(q => q.Name == "stack") && http.Request.Query["stack"].ToString() is { Length: > 0 } requested ? requested : null;
+            return
+                metadata.Query.Any(q => q.Name == "stack")
+                && http.Request.Query["stack"].ToString() is { Length: > 0 } requested
+                ? requested
+                : null;
         var (id, stack) = find(store.Current, http.GetRouteText(name), caller);
         values[name] = id;
         return stack ?? throw CreateNotFoundError(http, caller);
@@ -155,11 +216,20 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
     {
         if (caller.Node is not { } node)
             throw ApiProblemFactory.CreateForbidden($"{caller.Name} is not a node: only nodes can use the worker API.");
-        var requested = metadata.Access == AccessLevel.Node ? $"the worker API of node {http.GetRouteText("node")}" : $"{http.Request.Method} {http.Request.Path}";
+        var requested =
+            metadata.Access == AccessLevel.Node
+                ? $"the worker API of node {http.GetRouteText("node")}"
+                : $"{http.Request.Method} {http.Request.Path}";
         if (metadata.Access == AccessLevel.Node && http.GetRouteText("node") == node.ToString())
             return caller;
-        onRejected(node, metadata.Access == AccessLevel.Node ? "another's link" : "control API", $"It requested {requested}.");
-        throw ApiProblemFactory.CreateForbidden($"The certificate of a node only gives access to the worker API of that node, but node {node} requested {requested}. This was recorded as an event.");
+        onRejected(
+            node,
+            metadata.Access == AccessLevel.Node ? "another's link" : "control API",
+            $"It requested {requested}."
+        );
+        throw ApiProblemFactory.CreateForbidden(
+            $"The certificate of a node only gives access to the worker API of that node, but node {node} requested {requested}. This was recorded as an event."
+        );
     }
 
     // A proxy in front may have used the other length, and what follows would then be a request that it never saw.
@@ -169,7 +239,9 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         if (http.Request.Headers.TransferEncoding.Count == 0 || !http.Request.Headers.ContainsKey("X-Content-Length"))
             return;
         http.Response.Headers.Connection = "close";
-        throw ApiProblemFactory.CreateInvalidRequest("The request has both Content-Length and Transfer-Encoding. Send only one of them.");
+        throw ApiProblemFactory.CreateInvalidRequest(
+            "The request has both Content-Length and Transfer-Encoding. Send only one of them."
+        );
     }
 
     // If a misspelt dryRun were ignored, the change would really be made.
@@ -179,29 +251,41 @@ internal sealed class RouteAccessCheck(Func<HttpContext, Caller?> authenticate, 
         {
             if (metadata.Query.Any(known => string.Equals(known.Name, name, StringComparison.OrdinalIgnoreCase)))
                 continue;
-            var known = metadata.Query.Count > 0 ? $"Parameters: {string.Join(", ", metadata.Query.Select(q => q.Name))}." : "This path has no query parameters.";
-            throw ApiProblemFactory.CreateInvalidRequest($"Unknown query parameter '{name}' for {request.Method} {request.Path}. {known}");
+            var known =
+                metadata.Query.Count > 0
+                    ? $"Parameters: {string.Join(", ", metadata.Query.Select(q => q.Name))}."
+                    : "This path has no query parameters.";
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"Unknown query parameter '{name}' for {request.Method} {request.Path}. {known}"
+            );
         }
     }
 
     // If a precondition were ignored, the change would be made although the client did not want it.
     private static void RejectUnsupportedPrecondition(HttpRequest request, RouteMetadata metadata)
     {
-        if (metadata.Access > AccessLevel.Read && request.Headers.IfNoneMatch.Count > 0 && !metadata.Headers.Any(h => h.Name == "If-None-Match"))
-            throw ApiProblemFactory.CreateInvalidRequest($"{request.Method} {request.Path} does not support If-None-Match, because it does not create anything. Remove the header, or send If-Match with an ETag.");
+        if (
+            metadata.Access > AccessLevel.Read
+            && request.Headers.IfNoneMatch.Count > 0
+            && !metadata.Headers.Any(h => h.Name == "If-None-Match")
+        )
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"{request.Method} {request.Path} does not support If-None-Match, because it does not create anything. Remove the header, or send If-Match with an ETag."
+            );
     }
 
     private static bool IsTokenName(string name) => TokenNames.Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    private static string DescribeAccess(AccessLevel access) => access switch
-    {
-        AccessLevel.Public => "read public information",
-        AccessLevel.Self => "do nothing",
-        AccessLevel.Read => "read",
-        AccessLevel.Write => "change stacks",
-        AccessLevel.Operate => "manage nodes",
-        AccessLevel.Admin => "administer the cluster",
-        AccessLevel.Node => "act as a node",
-        _ => throw new ArgumentOutOfRangeException(nameof(access), access, "No such access."),
-    };
+    private static string DescribeAccess(AccessLevel access) =>
+        access switch
+        {
+            AccessLevel.Public => "read public information",
+            AccessLevel.Self => "do nothing",
+            AccessLevel.Read => "read",
+            AccessLevel.Write => "change stacks",
+            AccessLevel.Operate => "manage nodes",
+            AccessLevel.Admin => "administer the cluster",
+            AccessLevel.Node => "act as a node",
+            _ => throw new ArgumentOutOfRangeException(nameof(access), access, "No such access."),
+        };
 }

@@ -13,34 +13,48 @@ internal static class UserAccessResolver
         if (credential.ExpiresAt <= now || state.FindUser(credential.User) is not { } user)
             return null;
         var groups = user.Groups.Select(state.FindUserGroup).OfType<UserGroup>().ToList();
-        var own = Resolve(user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with { AllowRules = [.. user.AllowRules, .. groups.SelectMany(g => g.AllowRules)] };
+        var own = Resolve(user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with
+        {
+            AllowRules = [.. user.AllowRules, .. groups.SelectMany(g => g.AllowRules)],
+        };
         var limited = credential.Roles.Count == 0 ? own : Intersect(own, Resolve(user.Name, credential.Roles));
-        return limited with { Credential = credential.Id, IsLimited = credential.Roles.Count > 0, IsBrowser = credential.Kind == CredentialKind.Session };
+        return limited with
+        {
+            Credential = credential.Id,
+            IsLimited = credential.Roles.Count > 0,
+            IsBrowser = credential.Kind == CredentialKind.Session,
+        };
     }
 
-    public static AccessLevel ToAccessLevel(Role role) => role switch
-    {
-        Role.Viewer => AccessLevel.Read,
-        Role.Deployer => AccessLevel.Write,
-        Role.Operator => AccessLevel.Operate,
-        Role.Admin => AccessLevel.Admin,
-        Role.Unrecognized or _ => AccessLevel.Self,
-    };
+    public static AccessLevel ToAccessLevel(Role role) =>
+        role switch
+        {
+            Role.Viewer => AccessLevel.Read,
+            Role.Deployer => AccessLevel.Write,
+            Role.Operator => AccessLevel.Operate,
+            Role.Admin => AccessLevel.Admin,
+            Role.Unrecognized or _ => AccessLevel.Self,
+        };
 
     private static Caller Resolve(string name, IEnumerable<RoleGrant> roles)
     {
         var grants = roles.ToLookup(r => r.Stack, r => ToAccessLevel(r.Role));
         return new Caller(name, grants[null].DefaultIfEmpty(AccessLevel.Self).Max())
         {
-            Stacks = grants.Where(g => g.Key is not null).ToDictionary(g => g.Key!, g => g.Max(), StringComparer.Ordinal),
+            Stacks = grants
+                .Where(g => g.Key is not null)
+                .ToDictionary(g => g.Key!, g => g.Max(), StringComparer.Ordinal),
         };
     }
 
-    private static Caller Intersect(Caller one, Caller other) => one with
-    {
-        Access = Min(one.Access, other.Access),
-        Stacks = one.Stacks.Keys.Union(other.Stacks.Keys).ToDictionary(s => s, s => Min(one.GetAccessLevel(s), other.GetAccessLevel(s)), StringComparer.Ordinal),
-    };
+    private static Caller Intersect(Caller one, Caller other) =>
+        one with
+        {
+            Access = Min(one.Access, other.Access),
+            Stacks = one
+                .Stacks.Keys.Union(other.Stacks.Keys)
+                .ToDictionary(s => s, s => Min(one.GetAccessLevel(s), other.GetAccessLevel(s)), StringComparer.Ordinal),
+        };
 
     private static AccessLevel Min(AccessLevel one, AccessLevel other) => one < other ? one : other;
 }

@@ -8,22 +8,49 @@ namespace Gantry.Manager.Features.Users;
 /// <summary>Users and their credentials as the API shows them: never a secret or its hash.</summary>
 internal static class UserItemMapper
 {
-    public static UserItem ToItem(User user) => new(user.Name, user.Roles, user.Groups, user.PasswordHash is not null, user.CreatedAt) { AllowRules = user.AllowRules };
+    public static UserItem ToItem(User user) =>
+        new(user.Name, user.Roles, user.Groups, user.PasswordHash is not null, user.CreatedAt)
+        {
+            AllowRules = user.AllowRules,
+        };
 
     public static UserGroupItem ToItem(Snapshot state, UserGroup group) =>
-        new(group.Name, group.Roles, [.. state.Users.Where(u => u.Groups.Contains(group.Name)).Select(u => u.Name)], group.CreatedAt) { AllowRules = group.AllowRules };
+        new(
+            group.Name,
+            group.Roles,
+            [.. state.Users.Where(u => u.Groups.Contains(group.Name)).Select(u => u.Name)],
+            group.CreatedAt
+        )
+        {
+            AllowRules = group.AllowRules,
+        };
 
-    public static UserCredentialItem ToItem(Credential credential) => new(
-        credential.Id, credential.Kind, credential.User, credential.Name, credential.Roles, credential.CreatedAt, credential.ExpiresAt, credential.LastUsedAt);
+    public static UserCredentialItem ToItem(Credential credential) =>
+        new(
+            credential.Id,
+            credential.Kind,
+            credential.User,
+            credential.Name,
+            credential.Roles,
+            credential.CreatedAt,
+            credential.ExpiresAt,
+            credential.LastUsedAt
+        );
 
-    public static CallerItem ToItem(Caller caller) => new(caller.Name, ToRole(caller.Access), caller.Stacks.ToDictionary(s => s.Key, s => ToRole(s.Value) ?? Role.Unrecognized));
+    public static CallerItem ToItem(Caller caller) =>
+        new(
+            caller.Name,
+            ToRole(caller.Access),
+            caller.Stacks.ToDictionary(s => s.Key, s => ToRole(s.Value) ?? Role.Unrecognized)
+        );
 
-    private static Role? ToRole(AccessLevel access) => access switch
-    {
-        AccessLevel.Read => Role.Viewer,
-        AccessLevel.Write => Role.Deployer,
-        AccessLevel.Operate => Role.Operator,
-        AccessLevel.Admin => Role.Admin,
-        AccessLevel.Public or AccessLevel.Self or AccessLevel.Node or _ => null,
-    };
+    private static Role? ToRole(AccessLevel access) =>
+        access switch
+        {
+            AccessLevel.Read => Role.Viewer,
+            AccessLevel.Write => Role.Deployer,
+            AccessLevel.Operate => Role.Operator,
+            AccessLevel.Admin => Role.Admin,
+            AccessLevel.Public or AccessLevel.Self or AccessLevel.Node or _ => null,
+        };
 }

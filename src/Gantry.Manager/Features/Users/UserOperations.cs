@@ -20,34 +20,58 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     private static readonly string[] ReservedNames = ["local", "admin", "gantry"];
 
     public ValueTask<ObjectChangeOutcome<User>> StoreAsync(
-        string name, PutUserRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
+        string name,
+        PutUserRequest request,
+        ExistencePrecondition precondition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
         StoreIfAsync(state => precondition.Check("user", name, state.FindUser(name)), name, request, actor, dryRun, ct);
 
     /// <summary>Creates an administrator, unless there is a user already.</summary>
-    public ValueTask<ObjectChangeOutcome<User>> CreateFirstAsync(string password, Actor actor, CancellationToken ct) => StoreIfAsync(
-        state => state.Users.Any() ? new ObjectChangeOutcome<User>.Rejected(UsersExist) : null,
-        actor.Name,
-        new PutUserRequest([Admin], Password: password),
-        actor,
-        dryRun: false,
-        ct);
+    public ValueTask<ObjectChangeOutcome<User>> CreateFirstAsync(string password, Actor actor, CancellationToken ct) =>
+        StoreIfAsync(
+            state => state.Users.Any() ? new ObjectChangeOutcome<User>.Rejected(UsersExist) : null,
+            actor.Name,
+            new PutUserRequest([Admin], Password: password),
+            actor,
+            dryRun: false,
+            ct
+        );
 
     private async ValueTask<ObjectChangeOutcome<User>> StoreIfAsync(
-        Func<Snapshot, ObjectChangeOutcome<User>?> check, string name, PutUserRequest request, Actor actor, bool dryRun, CancellationToken ct)
+        Func<Snapshot, ObjectChangeOutcome<User>?> check,
+        string name,
+        PutUserRequest request,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         if (request.Password is { Length: < PasswordHasher.MinPasswordLength })
-            return new ObjectChangeOutcome<User>.Rejected($"The password is too short: use at least {PasswordHasher.MinPasswordLength} characters.");
+            return new ObjectChangeOutcome<User>.Rejected(
+                $"The password is too short: use at least {PasswordHasher.MinPasswordLength} characters."
+            );
         var hash = request.Password is { } password ? await Task.Run(() => PasswordHasher.Hash(password), ct) : null;
         return await store.UpdateAsync(tx => check(tx.State) ?? Store(tx, name, request, hash, actor), dryRun, ct);
     }
 
-    private ObjectChangeOutcome<User> Store(Transaction tx, string name, PutUserRequest request, string? hash, Actor actor)
+    private ObjectChangeOutcome<User> Store(
+        Transaction tx,
+        string name,
+        PutUserRequest request,
+        string? hash,
+        Actor actor
+    )
     {
         var (state, now) = (tx.State, time.GetUtcNow());
         if (state.FindUser(name) is not { } existing)
         {
             if (!NameRegex().IsMatch(name) || ReservedNames.Contains(name))
-                return new ObjectChangeOutcome<User>.Rejected($"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ -, and none of the reserved names {string.Join(", ", ReservedNames)}.");
+                return new ObjectChangeOutcome<User>.Rejected(
+                    $"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ -, and none of the reserved names {string.Join(", ", ReservedNames)}."
+                );
             existing = new User(name, [], now);
         }
 
@@ -58,62 +82,135 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
 
         // Sessions may have been opened with the old password, and an open page still offers the actions of the old
         // roles.
-        if ((hash is not null && existing.PasswordHash is not null) || AreDifferent(existing.Roles, next.Roles) || AreDifferent(existing.Groups, next.Groups))
+        if (
+            (hash is not null && existing.PasswordHash is not null)
+            || AreDifferent(existing.Roles, next.Roles)
+            || AreDifferent(existing.Groups, next.Groups)
+        )
             EndSessions(tx, name);
         var isNew = state.FindUser(name) is null;
-        tx.AddEvent(new ClusterEvent(now, isNew ? EventType.UserCreated : EventType.UserUpdated, $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(
+            new ClusterEvent(
+                now,
+                isNew ? EventType.UserCreated : EventType.UserUpdated,
+                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}."
+            )
+            {
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
         return new ObjectChangeOutcome<User>.Succeeded(next);
     }
 
-    public ValueTask<ObjectChangeOutcome<User>> RemoveAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<ObjectChangeOutcome<User>> RemoveAsync(
+        string name,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
         store.UpdateAsync<ObjectChangeOutcome<User>>(
             tx =>
             {
                 if (tx.State.FindUser(name) is not { } user)
-                    return new ObjectChangeOutcome<User>.NotFound($"User '{name}' not found. List users with 'gantry user ls'.");
+                    return new ObjectChangeOutcome<User>.NotFound(
+                        $"User '{name}' not found. List users with 'gantry user ls'."
+                    );
                 if (FindLockout(tx.State, tx.State.Users.Except([user]), tx.State.UserGroups, actor) is { } lockout)
                     return new ObjectChangeOutcome<User>.Rejected(lockout);
                 Revoke(tx, name, _ => true);
                 tx.Remove(user);
-                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.UserRemoved, $"{actor} removed user {name}.") { Actor = actor.Name, Address = actor.Address });
+                tx.AddEvent(
+                    new ClusterEvent(time.GetUtcNow(), EventType.UserRemoved, $"{actor} removed user {name}.")
+                    {
+                        Actor = actor.Name,
+                        Address = actor.Address,
+                    }
+                );
                 return new ObjectChangeOutcome<User>.Succeeded(user);
             },
             dryRun,
-            ct);
+            ct
+        );
 
     public ValueTask<ObjectChangeOutcome<UserGroup>> StoreGroupAsync(
-        string name, PutUserGroupRequest request, ExistencePrecondition precondition, Actor actor, bool dryRun, CancellationToken ct) =>
+        string name,
+        PutUserGroupRequest request,
+        ExistencePrecondition precondition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
         store.UpdateAsync<ObjectChangeOutcome<UserGroup>>(
             tx =>
             {
                 if (precondition.Check("group", name, tx.State.FindUserGroup(name)) is { } rejection)
                     return rejection;
-                var group = new UserGroup(name, request.Roles, tx.State.FindUserGroup(name)?.CreatedAt ?? time.GetUtcNow()) { AllowRules = [.. request.AllowRules?.Distinct() ?? []] };
+                var group = new UserGroup(
+                    name,
+                    request.Roles,
+                    tx.State.FindUserGroup(name)?.CreatedAt ?? time.GetUtcNow()
+                )
+                {
+                    AllowRules = [.. request.AllowRules?.Distinct() ?? []],
+                };
                 if (FindProblem(tx.State, group, actor) is { } problem)
                     return new ObjectChangeOutcome<UserGroup>.Rejected(problem);
                 if (tx.State.FindUserGroup(name) is { } before && AreDifferent(before.Roles, group.Roles))
-                    tx.State.Users.Where(u => u.Groups.Contains(name)).ToList().ForEach(member => EndSessions(tx, member.Name));
+                    tx.State.Users.Where(u => u.Groups.Contains(name))
+                        .ToList()
+                        .ForEach(member => EndSessions(tx, member.Name));
                 tx.Put(group);
-                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.GroupUpdated, $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}.") { Actor = actor.Name, Address = actor.Address });
+                tx.AddEvent(
+                    new ClusterEvent(
+                        time.GetUtcNow(),
+                        EventType.GroupUpdated,
+                        $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}."
+                    )
+                    {
+                        Actor = actor.Name,
+                        Address = actor.Address,
+                    }
+                );
                 return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
             },
             dryRun,
-            ct);
+            ct
+        );
 
-    public ValueTask<ObjectChangeOutcome<UserGroup>> RemoveGroupAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<ObjectChangeOutcome<UserGroup>> RemoveGroupAsync(
+        string name,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
         store.UpdateAsync<ObjectChangeOutcome<UserGroup>>(
             tx =>
             {
                 if (tx.State.FindUserGroup(name) is not { } group)
-                    return new ObjectChangeOutcome<UserGroup>.NotFound($"Group '{name}' not found. List groups with 'gantry group ls'.");
-                if (tx.State.Users.Where(u => u.Groups.Contains(name)).Select(u => u.Name).ToList() is { Count: > 0 } members)
-                    return new ObjectChangeOutcome<UserGroup>.Rejected($"Group '{name}' still has members: {string.Join(", ", members)}. Remove them from the group with 'gantry user update' first.");
+                    return new ObjectChangeOutcome<UserGroup>.NotFound(
+                        $"Group '{name}' not found. List groups with 'gantry group ls'."
+                    );
+                if (
+                    tx.State.Users.Where(u => u.Groups.Contains(name)).Select(u => u.Name).ToList() is
+                    { Count: > 0 } members
+                )
+                    return new ObjectChangeOutcome<UserGroup>.Rejected(
+                        $"Group '{name}' still has members: {string.Join(", ", members)}. Remove them from the group with 'gantry user update' first."
+                    );
                 tx.Remove(group);
-                tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.GroupRemoved, $"{actor} removed group {name}.") { Actor = actor.Name, Address = actor.Address });
+                tx.AddEvent(
+                    new ClusterEvent(time.GetUtcNow(), EventType.GroupRemoved, $"{actor} removed group {name}.")
+                    {
+                        Actor = actor.Name,
+                        Address = actor.Address,
+                    }
+                );
                 return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
             },
             dryRun,
-            ct);
+            ct
+        );
 
     private static string? FindProblem(Snapshot state, User before, User after, PutUserRequest request, Actor actor) =>
         ValidateRules(before, request)
@@ -121,24 +218,40 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         ?? FindLockout(state, state.Users.Except([before]).Append(after), state.UserGroups, actor);
 
     private static string? FindProblem(Snapshot state, UserGroup group, Actor actor) =>
-        !NameRegex().IsMatch(group.Name) ? $"'{group.Name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ -."
+        !NameRegex().IsMatch(group.Name)
+            ? $"'{group.Name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ -."
         : group.Roles.Count == 0 ? $"Group '{group.Name}' needs at least one role. Set it with --role."
         : ValidateGrants(group.Roles)
             ?? ValidateRules(group.AllowRules)
-            ?? FindLockout(state, state.Users, state.UserGroups.Where(other => other.Name != group.Name).Append(group), actor);
+            ?? FindLockout(
+                state,
+                state.Users,
+                state.UserGroups.Where(other => other.Name != group.Name).Append(group),
+                actor
+            );
 
     // Callers on the server's socket or with its admin token remain administrators, whatever happens to the users.
-    private static string? FindLockout(Snapshot before, IEnumerable<User> users, IEnumerable<UserGroup> groups, Actor actor) =>
+    private static string? FindLockout(
+        Snapshot before,
+        IEnumerable<User> users,
+        IEnumerable<UserGroup> groups,
+        Actor actor
+    ) =>
         !ReservedNames.Contains(actor.Name) && HasAdmin(before.Users, before.UserGroups) && !HasAdmin(users, groups)
             ? "After this change no user would have the role admin. Give it to another user first, or run the command on the server."
             : null;
 
-    private static bool HasAdmin(IEnumerable<User> users, IEnumerable<UserGroup> groups) => users.Any(user =>
-        user.Roles.Contains(Admin) || groups.Any(group => user.Groups.Contains(group.Name) && group.Roles.Contains(Admin)));
+    private static bool HasAdmin(IEnumerable<User> users, IEnumerable<UserGroup> groups) =>
+        users.Any(user =>
+            user.Roles.Contains(Admin)
+            || groups.Any(group => user.Groups.Contains(group.Name) && group.Roles.Contains(Admin))
+        );
 
-    private static bool AreDifferent<T>(IReadOnlyList<T> before, IReadOnlyList<T> after) => !before.All(after.Contains) || !after.All(before.Contains);
+    private static bool AreDifferent<T>(IReadOnlyList<T> before, IReadOnlyList<T> after) =>
+        !before.All(after.Contains) || !after.All(before.Contains);
 
-    private static void EndSessions(Transaction tx, string user) => Revoke(tx, user, c => c.Kind == CredentialKind.Session);
+    private static void EndSessions(Transaction tx, string user) =>
+        Revoke(tx, user, c => c.Kind == CredentialKind.Session);
 
     private static void Revoke(Transaction tx, string user, Func<Credential, bool> isMeant)
     {
@@ -146,28 +259,34 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             tx.Remove(credential);
     }
 
-    private static User ApplyRequest(User user, PutUserRequest request, string? hash) => user with
-    {
-        Roles = request.Roles ?? user.Roles,
-        Groups = request.Groups ?? user.Groups,
-        AllowRules = [.. user.AllowRules.Except(request.AllowRemove ?? []).Union(request.AllowAdd ?? [])],
-        PasswordHash = hash ?? user.PasswordHash,
-    };
+    private static User ApplyRequest(User user, PutUserRequest request, string? hash) =>
+        user with
+        {
+            Roles = request.Roles ?? user.Roles,
+            Groups = request.Groups ?? user.Groups,
+            AllowRules = [.. user.AllowRules.Except(request.AllowRemove ?? []).Union(request.AllowAdd ?? [])],
+            PasswordHash = hash ?? user.PasswordHash,
+        };
 
     // A rule that was misspelt when it was removed would stay in force unnoticed.
-    private static string? ValidateRules(User user, PutUserRequest request) => request.AllowRemove?.Except(user.AllowRules).ToList() is [var missing, ..]
-        ? $"User '{user.Name}' has no rule '{missing}'. Show their rules with 'gantry user inspect {user.Name}', and those of groups with 'gantry group ls'."
-        : ValidateRules(request.AllowAdd);
+    private static string? ValidateRules(User user, PutUserRequest request) =>
+        request.AllowRemove?.Except(user.AllowRules).ToList() is [var missing, ..]
+            ? $"User '{user.Name}' has no rule '{missing}'. Show their rules with 'gantry user inspect {user.Name}', and those of groups with 'gantry group ls'."
+            : ValidateRules(request.AllowAdd);
 
-    private static string? ValidateRules(IReadOnlyList<string>? rules) => rules?.Select(r => Privilege.ValidateRule(r ?? "")).FirstOrDefault(p => p is not null);
+    private static string? ValidateRules(IReadOnlyList<string>? rules) =>
+        rules?.Select(r => Privilege.ValidateRule(r ?? "")).FirstOrDefault(p => p is not null);
 
     private static string FormatRules(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
 
-    private static string FormatRoles(User user) => string.Join(", ", user.Roles.Select(r => $"{r}").Concat(user.Groups.Select(g => $"group {g}")));
+    private static string FormatRoles(User user) =>
+        string.Join(", ", user.Roles.Select(r => $"{r}").Concat(user.Groups.Select(g => $"group {g}")));
 
     private static string? ValidateGrants(Snapshot state, User user) =>
-        user.Groups.FirstOrDefault(g => state.FindUserGroup(g) is null) is { } missing ? $"Group '{missing}' not found. List groups with 'gantry group ls'."
-        : user.Roles.Count == 0 && user.Groups.Count == 0 ? $"User '{user.Name}' needs at least one role or group. Set --role or --group."
+        user.Groups.FirstOrDefault(g => state.FindUserGroup(g) is null) is { } missing
+            ? $"Group '{missing}' not found. List groups with 'gantry group ls'."
+        : user.Roles.Count == 0 && user.Groups.Count == 0
+            ? $"User '{user.Name}' needs at least one role or group. Set --role or --group."
         : ValidateGrants(user.Roles);
 
     private static string? ValidateGrants(IReadOnlyList<RoleGrant> roles) =>

@@ -7,7 +7,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Users;
 
-/// <summary>Roles as the API shows them. What they permit comes from the routes themselves, which <see cref="RouteAccessCheck"/> asks, too.</summary>
+/// <summary>
+/// Roles as the API shows them. What they permit comes from the routes themselves, which <see cref="RouteAccessCheck"/>
+/// asks, too.
+/// </summary>
 internal static class UserRoleItemMapper
 {
     private static readonly Role[] Roles = [Role.Viewer, Role.Deployer, Role.Operator, Role.Admin];
@@ -20,23 +23,42 @@ internal static class UserRoleItemMapper
             let rule = route.Metadata.GetMetadata<RouteMetadata>()
             where rule is { IsLink: false, Access: >= AccessLevel.Read and <= AccessLevel.Admin }
             orderby rule.Access
-            select new PermittedApiRoute(route.DisplayName ?? "", rule.Summary, Array.Find(Roles, r => UserAccessResolver.ToAccessLevel(r) == rule.Access))).ToList();
-        return [.. Roles.Select(role => new UserRoleItem(role, DescribeRole(role), [.. FindHolders(state, role)], [.. actions.Where(a => a.Since <= role)]))];
+            select new PermittedApiRoute(
+                route.DisplayName ?? "",
+                rule.Summary,
+                Array.Find(Roles, r => UserAccessResolver.ToAccessLevel(r) == rule.Access)
+            )
+        ).ToList();
+        return
+        [
+            .. Roles.Select(role => new UserRoleItem(
+                role,
+                DescribeRole(role),
+                [.. FindHolders(state, role)],
+                [.. actions.Where(a => a.Since <= role)]
+            )),
+        ];
     }
 
     private static IEnumerable<UserRoleHolder> FindHolders(Snapshot state, Role role) =>
         from user in state.Users
-        from grant in user.Roles.Select(r => (r.Role, r.Stack, Group: (string?)null)).Concat(
-            user.Groups.Select(state.FindUserGroup).OfType<UserGroup>().SelectMany(g => g.Roles.Select(r => (r.Role, r.Stack, Group: (string?)g.Name))))
+        from grant in user
+            .Roles.Select(r => (r.Role, r.Stack, Group: (string?)null))
+            .Concat(
+                user.Groups.Select(state.FindUserGroup)
+                    .OfType<UserGroup>()
+                    .SelectMany(g => g.Roles.Select(r => (r.Role, r.Stack, Group: (string?)g.Name)))
+            )
         where grant.Role == role
         select new UserRoleHolder(user.Name, grant.Stack, grant.Group);
 
-    private static string DescribeRole(Role role) => role switch
-    {
-        Role.Viewer => "See everything except the values of secrets",
-        Role.Deployer => "Change stacks, services, jobs and secrets, and run commands in containers",
-        Role.Operator => "Deploy containers with access to their node, and manage nodes",
-        Role.Admin => "Manage users, tokens, certificates and settings of the cluster",
-        Role.Unrecognized or _ => "",
-    };
+    private static string DescribeRole(Role role) =>
+        role switch
+        {
+            Role.Viewer => "See everything except the values of secrets",
+            Role.Deployer => "Change stacks, services, jobs and secrets, and run commands in containers",
+            Role.Operator => "Deploy containers with access to their node, and manage nodes",
+            Role.Admin => "Manage users, tokens, certificates and settings of the cluster",
+            Role.Unrecognized or _ => "",
+        };
 }

@@ -6,5 +6,11 @@ namespace Gantry.Manager.Features.Users;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class UsersFeature
 {
-    public static IServiceCollection AddUsers(this IServiceCollection services) => services.AddSingleton<CredentialOperations>().AddSingleton<LoginEndpoint>().AddSingleton<UserOperations>().AddSingleton<IApiRoutes, CredentialRoutes>().AddSingleton<IApiRoutes, UserRoutes>();
+    public static IServiceCollection AddUsers(this IServiceCollection services) =>
+        services
+            .AddSingleton<CredentialOperations>()
+            .AddSingleton<LoginEndpoint>()
+            .AddSingleton<UserOperations>()
+            .AddSingleton<IApiRoutes, CredentialRoutes>()
+            .AddSingleton<IApiRoutes, UserRoutes>();
 }

@@ -7,8 +7,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Gantry.Manager.Features.Users;
 
 /// <summary>
-/// Authenticates webhooks of GitHub, Gitea and others, which can send no token but sign what they send with a secret. That is the
-/// text of an access key; the URL has its ID. They can do one thing only, because whoever copies a delivery can send it again.
+/// Authenticates webhooks of GitHub, Gitea and others, which can send no token but sign what they send with a secret.
+/// That is the text of an access key; the URL has its ID. They can do one thing only, because whoever copies a delivery
+/// can send it again.
 /// source: https://docs.github.com/webhooks/using-webhooks/validating-webhook-deliveries
 /// </summary>
 internal sealed class WebhookAuthenticator(CredentialOperations credentials)
@@ -24,7 +25,10 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
 
     public async Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
-        if (http.GetEndpoint()?.DisplayName != $"{HttpMethods.Post} {Route}" || http.Request.Query[KeyParameter].ToString() is not { Length: > 0 } key)
+        if (
+            http.GetEndpoint()?.DisplayName != $"{HttpMethods.Post} {Route}"
+            || http.Request.Query[KeyParameter].ToString() is not { Length: > 0 } key
+        )
         {
             await next(http);
             return;
@@ -32,8 +36,14 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
 
         var signature = http.Request.Headers[Header].ToString();
         var body = await ReadAsync(http);
-        if (!RandomId.TryParse(key, out var id) || !signature.StartsWith(Algorithm, StringComparison.Ordinal) || credentials.Authenticate(new CredentialId(id), signature[Algorithm.Length..], body) is not { } caller)
-            throw ApiProblemFactory.CreateUnauthorized($"The signature of this webhook does not match access key '{key}'. Set the secret of the webhook to the complete text that 'gantry key create' printed. {Header} must contain the HMAC-SHA-256 of the body.");
+        if (
+            !RandomId.TryParse(key, out var id)
+            || !signature.StartsWith(Algorithm, StringComparison.Ordinal)
+            || credentials.Authenticate(new CredentialId(id), signature[Algorithm.Length..], body) is not { } caller
+        )
+            throw ApiProblemFactory.CreateUnauthorized(
+                $"The signature of this webhook does not match access key '{key}'. Set the secret of the webhook to the complete text that 'gantry key create' printed. {Header} must contain the HMAC-SHA-256 of the body."
+            );
         http.Features.Set(new WebhookCaller(caller));
 
         // Senders repeat a delivery whose answer they did not get. It counts once.

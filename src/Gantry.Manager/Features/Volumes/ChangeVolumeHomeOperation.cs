@@ -11,11 +11,18 @@ internal sealed class ChangeVolumeHomeOperation(StateStore store, IdGenerator id
     /// <param name="change">Returns why it refuses; null if it has made the change.</param>
     /// <param name="describe">Creates the result from the state after the change.</param>
     public ValueTask<ObjectChangeOutcome<T>> RunAsync<T>(
-        Func<ChangeContext, string?> change, Func<Snapshot, T> describe, Actor actor, bool dryRun, CancellationToken ct) =>
+        Func<ChangeContext, string?> change,
+        Func<Snapshot, T> describe,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) =>
         store.UpdateAsync<ObjectChangeOutcome<T>>(
-            tx => change(new ChangeContext(tx, actor, time.GetUtcNow(), ids)) is { } reason
-                ? new ObjectChangeOutcome<T>.Rejected(reason)
-                : new ObjectChangeOutcome<T>.Succeeded(describe(tx.State)),
+            tx =>
+                change(new ChangeContext(tx, actor, time.GetUtcNow(), ids)) is { } reason
+                    ? new ObjectChangeOutcome<T>.Rejected(reason)
+                    : new ObjectChangeOutcome<T>.Succeeded(describe(tx.State)),
             dryRun,
-            ct);
+            ct
+        );
 }

@@ -13,18 +13,38 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
 {
     /// <param name="dryRun">Only says whether services use it.</param>
     /// <returns>The names of the nodes from which it was, or would be, removed.</returns>
-    /// <exception cref="WorkerConnectionException">A node cannot be reached. The volume is gone from those before it.</exception>
-    public async Task<ObjectChangeOutcome<IReadOnlyList<string>>> RunAsync(string volume, IReadOnlyList<Node> nodes, Caller caller, bool dryRun, CancellationToken ct)
+    /// <exception cref="WorkerConnectionException">
+    /// A node cannot be reached. The volume is gone from those before it.
+    /// </exception>
+    public async Task<ObjectChangeOutcome<IReadOnlyList<string>>> RunAsync(
+        string volume,
+        IReadOnlyList<Node> nodes,
+        Caller caller,
+        bool dryRun,
+        CancellationToken ct
+    )
     {
         var (actor, isOperator) = (caller.Actor, caller.Access >= AccessLevel.Operate);
         if (CheckNotInUse(store.Current, volume, nodes) is { } used)
             return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected(used);
         foreach (var node in dryRun ? [] : nodes)
         {
-            await using (var worker = await streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.RemoveVolume) { Volume = volume, IsForced = isOperator && nodes.Count == 1 }, ct))
+            await using (
+                var worker = await streams.OpenAsync(
+                    node.Id,
+                    id => new WorkerStreamRequest(id, WorkerStreamType.RemoveVolume)
+                    {
+                        Volume = volume,
+                        IsForced = isOperator && nodes.Count == 1,
+                    },
+                    ct
+                )
+            )
             {
                 if ((await worker.ReadMessageAsync<VolumeOperationResult>(ct)).Problem is { } problem)
-                    return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected($"Node {node.Name} did not remove volume {volume}: {problem}");
+                    return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected(
+                        $"Node {node.Name} did not remove volume {volume}: {problem}"
+                    );
             }
 
             await store.UpdateAsync(tx => Forget(tx, volume, node.Id, actor, time.GetUtcNow()), CancellationToken.None);
@@ -39,20 +59,34 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
         if (existing?.Move is { IsActive: true })
             return $"Volume {volume} is being moved. Wait for that, or cancel it with 'gantry volume move {volume} --cancel'.";
 
-        // The compose file does not name an anonymous volume, so only a container can be using it; its node checks that.
-        var services = existing is not null && state.IsLocal(existing)
-            ? state.FindUses(volume).Where(use => use.Service.Spec.Container.MountsVolume(volume) && NeedsAny(use, nodes)).Select(use => use.Service)
-            : state.Services.Where(s => !s.IsRemoved && s.Spec.Container.MountsVolume(volume));
-        var users = services.Where(s => !JobRunQueries.IsFinishedCommand(state, s)).Select(s => s.FullName)
-            .Union(state.FindPendingServices(service => service.Container.MountsVolume(volume))).Order(StringComparer.Ordinal).ToList();
+        // The compose file does not name an anonymous volume, so only a container can be using it; its node checks
+        // that.
+        var services =
+            existing is not null && state.IsLocal(existing)
+                ? state
+                    .FindUses(volume)
+                    .Where(use => use.Service.Spec.Container.MountsVolume(volume) && NeedsAny(use, nodes))
+                    .Select(use => use.Service)
+                : state.Services.Where(s => !s.IsRemoved && s.Spec.Container.MountsVolume(volume));
+        var users = services
+            .Where(s => !JobRunQueries.IsFinishedCommand(state, s))
+            .Select(s => s.FullName)
+            .Union(state.FindPendingServices(service => service.Container.MountsVolume(volume)))
+            .Order(StringComparer.Ordinal)
+            .ToList();
         return users.Count == 0
             ? null
             : $"Volume {volume} is used by {(users.Count == 1 ? "service" : "services")} {string.Join(", ", users)}. Remove {(users.Count == 1 ? "it" : "them")} first with 'gantry service rm', or remove the volume from the compose file and deploy again.";
     }
 
     // While it is undecided which copy is the current one, any may be.
-    private static bool NeedsAny(VolumeUse use, IReadOnlyList<Node> nodes) => nodes.Count == 0 || nodes.Any(node =>
-        use.Volume.Homes.Count == 0 ? !use.Volume.StaleNodes.Contains(node.Id) : use.FindHome(node.Id)?.Node == node.Id);
+    private static bool NeedsAny(VolumeUse use, IReadOnlyList<Node> nodes) =>
+        nodes.Count == 0
+        || nodes.Any(node =>
+            use.Volume.Homes.Count == 0
+                ? !use.Volume.StaleNodes.Contains(node.Id)
+                : use.FindHome(node.Id)?.Node == node.Id
+        );
 
     // Otherwise services would still be sent to the node for data that is gone.
     private static void Forget(Transaction tx, string volume, NodeId id, Actor actor, DateTimeOffset now)
@@ -62,6 +96,17 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
         if (tx.State.Find(id) is not { } node)
             return;
         tx.Put(node.RemoveVolumes([volume]));
-        tx.AddEvent(new ClusterEvent(now, EventType.VolumeRemoved, $"{actor} removed volume {volume} and its data from node {node.Name}.") { NodeId = id, Actor = actor.Name, Address = actor.Address });
+        tx.AddEvent(
+            new ClusterEvent(
+                now,
+                EventType.VolumeRemoved,
+                $"{actor} removed volume {volume} and its data from node {node.Name}."
+            )
+            {
+                NodeId = id,
+                Actor = actor.Name,
+                Address = actor.Address,
+            }
+        );
     }
 }

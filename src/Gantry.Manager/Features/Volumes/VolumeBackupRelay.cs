@@ -14,14 +14,30 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
     public async Task BackUpAsync(HttpContext http, CancellationToken ct)
     {
         var volume = http.GetRouteText("volume");
-        ApiProblemFactory.ThrowIf(http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectVolume(api.Store.Current, volume)));
-        var (node, isPaused) = (VolumeLocator.ToRead(api.Store.Current, volume, http.GetQueryText("node")), http.GetQueryFlag("pause"));
-        await using var worker = await api.Streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume) { Volume = volume, IsPaused = isPaused, MustBePlain = MustBePlain(http, volume) }, ct);
+        ApiProblemFactory.ThrowIf(
+            http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectVolume(api.Store.Current, volume))
+        );
+        var (node, isPaused) = (
+            VolumeLocator.ToRead(api.Store.Current, volume, http.GetQueryText("node")),
+            http.GetQueryFlag("pause")
+        );
+        await using var worker = await api.Streams.OpenAsync(
+            node.Id,
+            id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume)
+            {
+                Volume = volume,
+                IsPaused = isPaused,
+                MustBePlain = MustBePlain(http, volume),
+            },
+            ct
+        );
         var result = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
         if (result.Problem is { } problem)
             throw ApiProblemFactory.CreateRefused($"Node {node.Name} cannot read volume {volume}: {problem}");
         if (isPaused && !result.IsPaused)
-            throw ApiProblemFactory.CreateRefused($"Node {node.Name} runs an older version of Gantry, which cannot pause containers. Upgrade Gantry on the node, or do not use --pause.");
+            throw ApiProblemFactory.CreateRefused(
+                $"Node {node.Name} runs an older version of Gantry, which cannot pause containers. Upgrade Gantry on the node, or do not use --pause."
+            );
         http.Response.ContentType = "application/x-tar";
         try
         {
@@ -37,33 +53,77 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
     public async Task RestoreAsync(HttpContext http, CancellationToken ct)
     {
         var (volume, isForced, state) = (http.GetRouteText("volume"), http.GetQueryFlag("force"), api.Store.Current);
-        ApiProblemFactory.ThrowIf(http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectVolume(state, volume).Concat(StackHostPrivilegeDetector.InspectVolumeUsers(state, volume))));
-        if (!http.WebSockets.IsWebSocketRequest || !http.WebSockets.WebSocketRequestedProtocols.Contains(VolumeOperationResult.Protocol))
-            throw ApiProblemFactory.CreateInvalidRequest($"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'.");
+        ApiProblemFactory.ThrowIf(
+            http.Caller.CheckPrivilegedUse(
+                StackHostPrivilegeDetector
+                    .InspectVolume(state, volume)
+                    .Concat(StackHostPrivilegeDetector.InspectVolumeUsers(state, volume))
+            )
+        );
+        if (
+            !http.WebSockets.IsWebSocketRequest
+            || !http.WebSockets.WebSocketRequestedProtocols.Contains(VolumeOperationResult.Protocol)
+        )
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'."
+            );
         var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.GetQueryText("node"));
         if (VolumeLocator.FindRestoreObstacle(api.Store.Current, volume, node, isForced) is { } used)
             throw ApiProblemFactory.CreateRefused(used);
         var spec = VolumeLocator.GetSpecToRestore(api.Store.Current, volume, node);
         await using var worker = await api.Streams.OpenAsync(
-            node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume) { Volume = volume, VolumeSpec = spec, IsForced = isForced, MustBePlain = MustBePlain(http, volume) }, ct);
+            node.Id,
+            id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume)
+            {
+                Volume = volume,
+                VolumeSpec = spec,
+                IsForced = isForced,
+                MustBePlain = MustBePlain(http, volume),
+            },
+            ct
+        );
         using var socket = await http.WebSockets.AcceptWebSocketAsync(VolumeOperationResult.Protocol);
         await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
-        await ClientUploadRelay.RelayAsync(client, worker, async clientLeft =>
-        {
-            var result = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
-            if (result.Problem is null)
-                await RecordAsync(volume, node, http.Caller.Actor, ct);
-            await client.WriteMessageAsync(result with { Node = node.Name, IsStale = spec.StaleUpTo is not null }, ct);
-        }, api.Time, ct);
+        await ClientUploadRelay.RelayAsync(
+            client,
+            worker,
+            async clientLeft =>
+            {
+                var result = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
+                if (result.Problem is null)
+                    await RecordAsync(volume, node, http.Caller.Actor, ct);
+                await client.WriteMessageAsync(
+                    result with
+                    {
+                        Node = node.Name,
+                        IsStale = spec.StaleUpTo is not null,
+                    },
+                    ct
+                );
+            },
+            api.Time,
+            ct
+        );
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
 
     // The node may have a volume of this name that it has not reported yet.
-    private bool MustBePlain(HttpContext http, string volume) => http.Caller.Access < AccessLevel.Operate && !StackHostPrivilegeDetector.InspectVolume(api.Store.Current, volume).Any();
+    private bool MustBePlain(HttpContext http, string volume) =>
+        http.Caller.Access < AccessLevel.Operate
+        && !StackHostPrivilegeDetector.InspectVolume(api.Store.Current, volume).Any();
 
     private async Task RecordAsync(string volume, Node node, Actor actor, CancellationToken ct)
     {
-        var restored = new ClusterEvent(api.Time.GetUtcNow(), EventType.VolumeRestored, $"{actor} restored volume {volume} on node {node.Name} from a backup.") { NodeId = node.Id, Actor = actor.Name, Address = actor.Address };
+        var restored = new ClusterEvent(
+            api.Time.GetUtcNow(),
+            EventType.VolumeRestored,
+            $"{actor} restored volume {volume} on node {node.Name} from a backup."
+        )
+        {
+            NodeId = node.Id,
+            Actor = actor.Name,
+            Address = actor.Address,
+        };
         await api.Store.UpdateAsync(tx => tx.AddEvent(restored), ct);
 
         // The user's next command may need the copy, which the node has reported as incomplete meanwhile.

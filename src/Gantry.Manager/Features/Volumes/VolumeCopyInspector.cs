@@ -13,84 +13,134 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Volumes;
 
-/// <summary>Asks the nodes for their copies of some volumes, for decisions that must not rest on a report from seconds ago.</summary>
+/// <summary>
+/// Asks the nodes for their copies of some volumes, for decisions that must not rest on a report from seconds ago.
+/// </summary>
 internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener streams, TimeProvider time)
 {
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Returns when the store knows which ready nodes have these volumes. Of nodes that do not answer, the last report counts.</summary>
+    /// <summary>
+    /// Returns when the store knows which ready nodes have these volumes. Of nodes that do not answer, the last report
+    /// counts.
+    /// </summary>
     /// <param name="names">Names or name templates.</param>
-    public Task RefreshAsync(IReadOnlyList<string> names, CancellationToken ct) => InspectAsync(names, isMeasured: false, ct);
+    public Task RefreshAsync(IReadOnlyList<string> names, CancellationToken ct) =>
+        InspectAsync(names, isMeasured: false, ct);
 
-    /// <summary>Describes each copy of a volume in one line, for example <c>two: 38.4 MiB, last changed 2026-12-27 06:10 UTC</c>.</summary>
+    /// <summary>
+    /// Describes each copy of a volume in one line, for example
+    /// <c>two: 38.4 MiB, last changed 2026-12-27 06:10 UTC</c>.
+    /// </summary>
     private async Task<List<string>> DescribeCopiesAsync(string volume, CancellationToken ct)
     {
         var measured = await InspectAsync([volume], isMeasured: true, ct);
-        return store.Current.FindCopies(volume).ConvertAll(copy =>
-        {
-            var state = copy.IsUsable ? "" : $" ({copy.Marker?.State.ToString().ToLowerInvariant()})";
-            return measured.Find(m => m.Node == copy.Node.Name) is { ModifiedAt: { } timestamp, Bytes: var bytes }
-                ? string.Create(CultureInfo.InvariantCulture, $"{copy.Node.Name}: {QuantityFormatter.FormatBytes(bytes)}, last changed {timestamp:yyyy-MM-dd HH:mm:ss} UTC{state}")
-                : $"{copy.Node.Name}: size and last change are unknown{state}";
-        });
+        return store
+            .Current.FindCopies(volume)
+            .ConvertAll(copy =>
+            {
+                var state = copy.IsUsable ? "" : $" ({copy.Marker?.State.ToString().ToLowerInvariant()})";
+                return measured.Find(m => m.Node == copy.Node.Name) is { ModifiedAt: { } timestamp, Bytes: var bytes }
+                    ? string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"{copy.Node.Name}: {QuantityFormatter.FormatBytes(bytes)}, last changed {timestamp:yyyy-MM-dd HH:mm:ss} UTC{state}"
+                    )
+                    : $"{copy.Node.Name}: size and last change are unknown{state}";
+            });
     }
 
-    /// <summary>Returns when the store knows that a node has a complete copy of a volume, or after a few seconds.</summary>
+    /// <summary>
+    /// Returns when the store knows that a node has a complete copy of a volume, or after a few seconds.
+    /// </summary>
     public Task WaitForRestoreAsync(string volume, NodeId node, CancellationToken ct) =>
         WaitAsync(state => HasCompleteCopy(state.Find(node), volume), ct);
 
     /// <summary>
     /// Returns when all tasks on stale copies of a volume have been marked to stop, or after a few seconds.
     /// </summary>
-    public Task WaitForStopRequestsAsync(string name, CancellationToken ct) => WaitAsync(
-        state => state.FindVolume(name) is not { } volume
-            || !volume.StaleNodes.SelectMany(node => state.FindHolders(node, [volume])).Any(task => task is { IsLive: true, State: TaskState.Running }),
-        ct);
+    public Task WaitForStopRequestsAsync(string name, CancellationToken ct) =>
+        WaitAsync(
+            state =>
+                state.FindVolume(name) is not { } volume
+                || !volume
+                    .StaleNodes.SelectMany(node => state.FindHolders(node, [volume]))
+                    .Any(task => task is { IsLive: true, State: TaskState.Running }),
+            ct
+        );
 
     /// <summary>Like <see cref="RefreshAsync"/>, for the volumes of a stack that have no home yet.</summary>
     public Task RefreshHomelessAsync(StackSpec stack, CancellationToken ct) =>
-        FindHomeless(stack).Select(v => v.Template).Distinct().ToList() is { Count: > 0 } names ? RefreshAsync(names, ct) : Task.CompletedTask;
+        FindHomeless(stack).Select(v => v.Template).Distinct().ToList() is { Count: > 0 } names
+            ? RefreshAsync(names, ct)
+            : Task.CompletedTask;
 
-    /// <summary>Returns one text for each volume of a stack whose copy a user must choose before it is deployed.</summary>
+    /// <summary>
+    /// Returns one text for each volume of a stack whose copy a user must choose before it is deployed.
+    /// </summary>
     public async Task<List<string>> FindChoicesAsync(StackSpec stack, CancellationToken ct)
     {
         var choices = new List<string>();
-        foreach (var uses in FindHomeless(stack).GroupBy(v => v.Name).Where(uses => IsUndecided(store.Current, uses.Key, uses.Any(u => u.IsPerNode))))
+        foreach (
+            var uses in FindHomeless(stack)
+                .GroupBy(v => v.Name)
+                .Where(uses => IsUndecided(store.Current, uses.Key, uses.Any(u => u.IsPerNode)))
+        )
         {
-            choices.Add($"Volume {uses.Key} exists already, and it is unknown which copy has the current data. {string.Join("; ", await DescribeCopiesAsync(uses.Key, ct))}. "
-                + $"Choose one with 'gantry volume use {uses.Key} --node NODE', or start empty with 'gantry volume reset {uses.Key}'. Then deploy again.");
+            choices.Add(
+                $"Volume {uses.Key} exists already, and it is unknown which copy has the current data. {string.Join("; ", await DescribeCopiesAsync(uses.Key, ct))}. "
+                    + $"Choose one with 'gantry volume use {uses.Key} --node NODE', or start empty with 'gantry volume reset {uses.Key}'. Then deploy again."
+            );
         }
 
         return choices;
     }
 
-    /// <summary>Returns one text for each service that a deploy would start empty, although it has data in an unnamed volume.</summary>
+    /// <summary>
+    /// Returns one text for each service that a deploy would start empty, although it has data in an unnamed volume.
+    /// </summary>
     public async Task<List<string>> FindAbandonedDataAsync(StackSpec stack, bool prune, CancellationToken ct)
     {
-        var switches = VolumeSwitchFinder.Find(store.Current, stack, prune).Where(change => change.NeedsConsent).ToList();
+        var switches = VolumeSwitchFinder
+            .Find(store.Current, stack, prune)
+            .Where(change => change.NeedsConsent)
+            .ToList();
         if (switches.Count == 0)
             return [];
         var sizes = await InspectAsync([.. switches.Select(change => change.Source)], isMeasured: true, ct);
         return [.. switches.Where(change => !change.Volumes.All(IsEmpty)).Select(change => change.DescribeRejection())];
 
         // A copy that could not be measured may have data.
-        bool IsEmpty(string volume) => store.Current.FindCopies(volume)
-            .TrueForAll(copy => sizes.Exists(size => (size.Name, size.Node, size.Bytes) == (volume, copy.Node.Name, 0)));
+        bool IsEmpty(string volume) =>
+            store
+                .Current.FindCopies(volume)
+                .TrueForAll(copy =>
+                    sizes.Exists(size => (size.Name, size.Node, size.Bytes) == (volume, copy.Node.Name, 0))
+                );
     }
 
     private async Task WaitAsync(Func<Snapshot, bool> condition, CancellationToken ct)
     {
         var started = time.GetTimestamp();
-        while (store.Current is var state && !condition(state) && ReportTimeout - time.GetElapsedTime(started) is var remaining && remaining > TimeSpan.Zero)
+        while (
+            store.Current is var state
+            && !condition(state)
+            && ReportTimeout - time.GetElapsedTime(started) is var remaining
+            && remaining > TimeSpan.Zero
+        )
             await store.TryWaitForChangeAsync(state.Revision, remaining, time, ct);
     }
 
     private IEnumerable<(string Template, string Name, bool IsPerNode)> FindHomeless(StackSpec stack) =>
         from service in stack.Services
-        from name in service.Container.GetVolumeNames().Where(name => stack.Volumes.Any(v => v.Name == name && v.IsLocal))
+        from name in service
+            .Container.GetVolumeNames()
+            .Where(name => stack.Volumes.Any(v => v.Name == name && v.IsLocal))
         where !service.Mode.IsGlobal || !VolumeNameTemplate.IsTemplate(name)
-        from slot in Enumerable.Range(1, VolumeNameTemplate.IsTemplate(name) ? Math.Clamp(service.Replicas, 0, ServiceSpec.MaxReplicas) : 1)
+        from slot in Enumerable.Range(
+            1,
+            VolumeNameTemplate.IsTemplate(name) ? Math.Clamp(service.Replicas, 0, ServiceSpec.MaxReplicas) : 1
+        )
         let volume = VolumeNameTemplate.Expand(name, slot, node: null)
         where store.Current.FindVolume(volume) is not { Homes.Count: > 0 }
         select (name, volume, name == volume && VolumeUse.NeedsVolumePerNode(service));
@@ -98,33 +148,72 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
     private static bool IsUndecided(Snapshot state, string name, bool isPerNode)
     {
         var volume = state.FindVolume(name) ?? new Volume(null, new VolumeSpec(name), []);
-        return state.IsLocal(volume) && VolumeHomeDecision.FindUndecided(volume, state.FindCopies(name), isPerNode).Count > 0;
+        return state.IsLocal(volume)
+            && VolumeHomeDecision.FindUndecided(volume, state.FindCopies(name), isPerNode).Count > 0;
     }
 
-    private async Task<List<VolumeDiskUsage>> InspectAsync(IReadOnlyList<string> names, bool isMeasured, CancellationToken ct) =>
-        [.. (await Task.WhenAll(WorkerStreamOpener.GetReachableNodes(store.Current).Select(node => InspectAsync(node, names, isMeasured, ct)))).SelectMany(found => found)];
+    private async Task<List<VolumeDiskUsage>> InspectAsync(
+        IReadOnlyList<string> names,
+        bool isMeasured,
+        CancellationToken ct
+    ) =>
+        [
+            .. (
+                await Task.WhenAll(
+                    WorkerStreamOpener
+                        .GetReachableNodes(store.Current)
+                        .Select(node => InspectAsync(node, names, isMeasured, ct))
+                )
+            ).SelectMany(found => found),
+        ];
 
-    private async Task<IEnumerable<VolumeDiskUsage>> InspectAsync(Node node, IReadOnlyList<string> names, bool isMeasured, CancellationToken ct)
+    private async Task<IEnumerable<VolumeDiskUsage>> InspectAsync(
+        Node node,
+        IReadOnlyList<string> names,
+        bool isMeasured,
+        CancellationToken ct
+    )
     {
         using var timeout = new CancellationTokenSource(isMeasured ? MeasureTimeout : ReportTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try
         {
-            await using var stream = await streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, WorkerStreamType.InspectVolumes) { Volumes = names, IsMeasured = isMeasured }, linkedCts.Token);
+            await using var stream = await streams.OpenAsync(
+                node.Id,
+                id => new WorkerStreamRequest(id, WorkerStreamType.InspectVolumes)
+                {
+                    Volumes = names,
+                    IsMeasured = isMeasured,
+                },
+                linkedCts.Token
+            );
             var found = await stream.ReadMessageAsync<IReadOnlyList<VolumeDiskUsage>>(linkedCts.Token);
-            while (store.Current is var state && state.Find(node.Id) is { } stored && !HasReported(stored, names, found))
+            while (
+                store.Current is var state && state.Find(node.Id) is { } stored && !HasReported(stored, names, found)
+            )
                 await store.WaitForChangeAsync(state.Revision, linkedCts.Token);
             return found.Select(usage => usage with { Node = node.Name });
         }
-        catch (Exception ex) when (ex is WorkerConnectionException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
+        catch (Exception ex)
+            when (ex is WorkerConnectionException or IOException or OperationCanceledException
+                && !ct.IsCancellationRequested
+            )
         {
             return [];
         }
     }
 
     private static bool HasCompleteCopy(Node? node, string volume) =>
-        node?.GetVolumeNames().Contains(volume) is true && node.FindMarker(volume)?.State is null or VolumeCopyState.Current or VolumeCopyState.Stale or VolumeCopyState.Shared;
+        node?.GetVolumeNames().Contains(volume) is true
+        && node.FindMarker(volume)?.State
+            is null
+                or VolumeCopyState.Current
+                or VolumeCopyState.Stale
+                or VolumeCopyState.Shared;
 
     private static bool HasReported(Node node, IReadOnlyList<string> names, IReadOnlyList<VolumeDiskUsage> found) =>
-        node.GetVolumeNames().Where(volume => names.Any(name => VolumeNameTemplate.Matches(name, volume))).ToHashSet().SetEquals(found.Select(f => f.Name));
+        node.GetVolumeNames()
+            .Where(volume => names.Any(name => VolumeNameTemplate.Matches(name, volume)))
+            .ToHashSet()
+            .SetEquals(found.Select(f => f.Name));
 }

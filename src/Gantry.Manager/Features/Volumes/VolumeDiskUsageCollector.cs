@@ -13,9 +13,20 @@ internal sealed class VolumeDiskUsageCollector(ControlApiDependencies api)
 
     public async Task<VolumeDiskUsageResponse> ReadAsync(bool isMeasured, CancellationToken ct)
     {
-        var results = await NodeQueryResults<IReadOnlyList<VolumeDiskUsage>>.ReadAsync(api, id => new WorkerStreamRequest(id, WorkerStreamType.VolumeUses) { IsMeasured = isMeasured }, MaxResponseBytes, ct);
+        var results = await NodeQueryResults<IReadOnlyList<VolumeDiskUsage>>.ReadAsync(
+            api,
+            id => new WorkerStreamRequest(id, WorkerStreamType.VolumeUses) { IsMeasured = isMeasured },
+            MaxResponseBytes,
+            ct
+        );
         return new VolumeDiskUsageResponse(
-            [.. results.All.SelectMany(a => a.Answer.Select(v => v with { Node = a.Node.Name })).OrderBy(v => v.Name, StringComparer.Ordinal).ThenBy(v => v.Node, StringComparer.Ordinal)],
-            results.Missing);
+            [
+                .. results
+                    .All.SelectMany(a => a.Answer.Select(v => v with { Node = a.Node.Name }))
+                    .OrderBy(v => v.Name, StringComparer.Ordinal)
+                    .ThenBy(v => v.Node, StringComparer.Ordinal),
+            ],
+            results.Missing
+        );
     }
 }

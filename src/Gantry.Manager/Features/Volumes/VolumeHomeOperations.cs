@@ -10,8 +10,8 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Features.Volumes;
 
 /// <summary>
-/// The commands that change the home of a local volume. None of them deletes data: a copy that is given up becomes stale.
-/// Each changes the transaction, and returns why it refuses, or null.
+/// The commands that change the home of a local volume. None of them deletes data: a copy that is given up becomes
+/// stale. Each changes the transaction, and returns why it refuses, or null.
 /// </summary>
 internal static class VolumeHomeOperations
 {
@@ -23,7 +23,10 @@ internal static class VolumeHomeOperations
         var volume = state.FindVolume(name) ?? VolumeHomeDecision.Decide(state, FindOrCreate(state, name), [], []);
         if (!state.IsLocal(volume))
             return $"Volume {name} is not stored on a node, so there is nothing to move: every node can mount it.";
-        if ((volume.Move is { IsActive: true } active && active.To == to.Id) || (volume.Homes is [var only] && only.Node == to.Id))
+        if (
+            (volume.Move is { IsActive: true } active && active.To == to.Id)
+            || (volume.Homes is [var only] && only.Node == to.Id)
+        )
             return null;
         return FindSource(state, volume, from) is { } source
             ? EnqueueMove(context, new VolumeMovePlan(state, volume, source, context.Now), source, to)
@@ -54,12 +57,28 @@ internal static class VolumeHomeOperations
 
         var uses = state.FindUses(name);
         var replaced = FindReplaced(state, volume, node, from, uses);
-        var slots = replaced.Append(volume.FindHome(node.Id)).SelectMany(home => home?.Slots ?? []).Union(uses.Where(u => !u.IsPerNode && u.Service.OneOffOf is null).Select(u => u.Key)).ToList();
+        var slots = replaced
+            .Append(volume.FindHome(node.Id))
+            .SelectMany(home => home?.Slots ?? [])
+            .Union(uses.Where(u => !u.IsPerNode && u.Service.OneOffOf is null).Select(u => u.Key))
+            .ToList();
         var next = replaced.Aggregate(volume, (v, home) => v.MarkStale(home.Node));
-        next = next with { Homes = [.. next.Homes.Select(home => home with { Slots = [.. home.Slots.Except(slots)] })] };
+        next = next with
+        {
+            Homes = [.. next.Homes.Select(home => home with { Slots = [.. home.Slots.Except(slots)] })],
+        };
         context.Tx.Put(VolumeHomeDecision.Choose(next, copy, copies, slots));
-        var instead = replaced.Count == 0 ? "" : $", instead of that on {string.Join(", ", replaced.Select(home => state.GetNodeName(home.Node)))}";
-        RecordEvent(context, volume, EventType.VolumeHomeChanged, node.Id, $"made the copy of volume {name} on node {node.Name} the current one{instead}");
+        var instead =
+            replaced.Count == 0
+                ? ""
+                : $", instead of that on {string.Join(", ", replaced.Select(home => state.GetNodeName(home.Node)))}";
+        RecordEvent(
+            context,
+            volume,
+            EventType.VolumeHomeChanged,
+            node.Id,
+            $"made the copy of volume {name} on node {node.Name} the current one{instead}"
+        );
         return null;
     }
 
@@ -69,7 +88,9 @@ internal static class VolumeHomeOperations
     {
         var state = context.Tx.State;
         var (volume, copies) = (FindOrCreate(state, name), state.FindCopies(name));
-        var lost = volume.Homes.Where(home => (node is null || node.Id == home.Node) && IsLost(state, volume, home)).ToList();
+        var lost = volume
+            .Homes.Where(home => (node is null || node.Id == home.Node) && IsLost(state, volume, home))
+            .ToList();
         var undecided = VolumeHomeDecision.FindUndecided(volume, copies, isPerNode: false);
         if (lost.Count == 0 && undecided.Count == 0)
             return $"Volume {name} has not lost its data, so there is nothing to reset. To delete the data, remove the services that use it, then run 'gantry volume rm {name}'.";
@@ -79,9 +100,18 @@ internal static class VolumeHomeOperations
         // A generation above all others, so that no copy counts as newer than the empty one.
         var next = volume with { Generation = copies.Select(c => c.Generation).Append(volume.Generation).Max() };
         next = lost.Select(home => home.Node).Aggregate(next, (v, id) => v.RemoveNode(id));
-        next = copies.Select(c => c.Node.Id).Where(id => next.FindHome(id) is null).Aggregate(next, (v, id) => v.MarkStale(id));
+        next = copies
+            .Select(c => c.Node.Id)
+            .Where(id => next.FindHome(id) is null)
+            .Aggregate(next, (v, id) => v.MarkStale(id));
         context.Tx.Put(next);
-        RecordEvent(context, volume, EventType.VolumeReset, node?.Id, $"reset volume {name}: tasks start with an empty volume");
+        RecordEvent(
+            context,
+            volume,
+            EventType.VolumeReset,
+            node?.Id,
+            $"reset volume {name}: tasks start with an empty volume"
+        );
         return null;
     }
 
@@ -89,25 +119,47 @@ internal static class VolumeHomeOperations
     {
         if ((plan.FindProblem() ?? plan.FindProblem(target)) is { } problem)
             return problem;
-        var move = new VolumeMove(context.Ids.CreateTaskId().ToString(), source.Id, target.Id, VolumeMovePhase.Queued, context.Now);
+        var move = new VolumeMove(
+            context.Ids.CreateTaskId().ToString(),
+            source.Id,
+            target.Id,
+            VolumeMovePhase.Queued,
+            context.Now
+        );
         foreach (var volume in plan.Volumes)
             context.Tx.Put(volume with { Move = move });
-        RecordEvent(context, plan.Volumes[0], EventType.VolumeMoveStarted, target.Id, $"started to move {VolumeMoveTransitions.FormatNames(plan.Volumes)} from {source.Name} to {target.Name}");
+        RecordEvent(
+            context,
+            plan.Volumes[0],
+            EventType.VolumeMoveStarted,
+            target.Id,
+            $"started to move {VolumeMoveTransitions.FormatNames(plan.Volumes)} from {source.Name} to {target.Name}"
+        );
         return null;
     }
 
     private static Node? FindSource(Snapshot state, Volume volume, Node? node) =>
-        volume.Homes.Where(home => node is null || home.Node == node.Id).ToList() is [var only] ? state.Find(only.Node) : null;
+        volume.Homes.Where(home => node is null || home.Node == node.Id).ToList() is [var only]
+            ? state.Find(only.Node)
+            : null;
 
     // Where each node has a volume of its own, the other homes stay.
-    private static List<VolumeHome> FindReplaced(Snapshot state, Volume volume, Node node, Node? from, List<VolumeUse> uses)
+    private static List<VolumeHome> FindReplaced(
+        Snapshot state,
+        Volume volume,
+        Node node,
+        Node? from,
+        List<VolumeUse> uses
+    )
     {
         var others = volume.Homes.Where(home => home.Node != node.Id).ToList();
         if (!uses.Exists(use => use.IsPerNode))
             return others;
         if (from is not null)
             return others.FindAll(home => home.Node == from.Id);
-        return volume.FindHome(node.Id) is null && others.FindAll(home => IsLost(state, volume, home)) is [var lost] ? [lost] : [];
+        return volume.FindHome(node.Id) is null && others.FindAll(home => IsLost(state, volume, home)) is [var lost]
+            ? [lost]
+            : [];
     }
 
     private static bool IsLost(Snapshot state, Volume volume, VolumeHome home) =>
@@ -118,13 +170,29 @@ internal static class VolumeHomeOperations
         : volume.Homes.Count == 0 ? $"Volume {volume.Name} has no data on any node yet."
         : $"The current data of volume {volume.Name} is on {string.Join(", ", volume.Homes.Select(h => state.GetNodeName(h.Node)))}. Choose one of these with --from.";
 
-    private static string? FindMoveProblem(Volume volume) => volume.Move is { IsActive: true }
-        ? $"Volume {volume.Name} is being moved. Wait for that, or cancel it with 'gantry volume move {volume.Name} --cancel'."
-        : null;
+    private static string? FindMoveProblem(Volume volume) =>
+        volume.Move is { IsActive: true }
+            ? $"Volume {volume.Name} is being moved. Wait for that, or cancel it with 'gantry volume move {volume.Name} --cancel'."
+            : null;
 
     // A volume that no stack declares has no record.
-    private static Volume FindOrCreate(Snapshot state, string name) => state.FindVolume(name) ?? new Volume(null, new VolumeSpec(name), []);
+    private static Volume FindOrCreate(Snapshot state, string name) =>
+        state.FindVolume(name) ?? new Volume(null, new VolumeSpec(name), []);
 
-    private static void RecordEvent(ChangeContext context, Volume volume, string type, NodeId? node, string description) => context.Tx.AddEvent(
-        new ClusterEvent(context.Now, type, $"{context.Actor} {description}.") { Stack = volume.Stack, NodeId = node, Actor = context.Actor.Name, Address = context.Actor.Address });
+    private static void RecordEvent(
+        ChangeContext context,
+        Volume volume,
+        string type,
+        NodeId? node,
+        string description
+    ) =>
+        context.Tx.AddEvent(
+            new ClusterEvent(context.Now, type, $"{context.Actor} {description}.")
+            {
+                Stack = volume.Stack,
+                NodeId = node,
+                Actor = context.Actor.Name,
+                Address = context.Actor.Address,
+            }
+        );
 }

@@ -10,46 +10,95 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Volumes;
 
 /// <summary>The routes that show and change which node has the data of a volume.</summary>
-internal sealed class VolumeHomeRoutes(ControlApiDependencies api, VolumeCopyInspector volumeCopies, ChangeVolumeHomeOperation changeVolumeHome) : IApiRoutes
+internal sealed class VolumeHomeRoutes(
+    ControlApiDependencies api,
+    VolumeCopyInspector volumeCopies,
+    ChangeVolumeHomeOperation changeVolumeHome
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/volumes/{volume}/move",
-            Describe("Starts to move the data of a volume to another node. The member move of the volume shows its progress and result.", typeof(VolumeMoveRequest)),
-            request => ChangeAsync(request, request.Read<VolumeMoveRequest>, (context, name, body) =>
-                VolumeHomeOperations.Move(context, name, FindNode(context, body.From), context.Tx.State.ResolveNode(body.To))));
+            Describe(
+                "Starts to move the data of a volume to another node. The member move of the volume shows its progress and result.",
+                typeof(VolumeMoveRequest)
+            ),
+            request =>
+                ChangeAsync(request, request.Read<VolumeMoveRequest>, (context, name, body) =>
+                    VolumeHomeOperations.Move(
+                        context,
+                        name,
+                        FindNode(context, body.From),
+                        context.Tx.State.ResolveNode(body.To)
+                    )
+                )
+        );
         routes.MapMutation(
             HttpMethods.Delete,
             "/v1/volumes/{volume}/move",
             Describe("Cancels the move of a volume. Its data stays where it is.", request: null),
-            request => ChangeAsync(request, () => new EmptyRequestBody(), (context, name, _) => VolumeHomeOperations.CancelMove(context, name)));
+            request =>
+                ChangeAsync(
+                    request,
+                    () => new EmptyRequestBody(),
+                    (context, name, _) => VolumeHomeOperations.CancelMove(context, name)
+                )
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/volumes/{volume}/use",
-            Describe("Makes the copy of a volume on one node the current one. The previous one is kept as a stale copy.", typeof(VolumeUseRequest)),
-            request => ChangeAsync(request, request.Read<VolumeUseRequest>, (context, name, body) =>
-                VolumeHomeOperations.Use(context, name, context.Tx.State.ResolveNode(body.Node), FindNode(context, body.From))));
+            Describe(
+                "Makes the copy of a volume on one node the current one. The previous one is kept as a stale copy.",
+                typeof(VolumeUseRequest)
+            ),
+            request =>
+                ChangeAsync(request, request.Read<VolumeUseRequest>, (context, name, body) =>
+                    VolumeHomeOperations.Use(
+                        context,
+                        name,
+                        context.Tx.State.ResolveNode(body.Node),
+                        FindNode(context, body.From)
+                    )
+                )
+        );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/volumes/{volume}/reset",
-            Describe("Gives up the lost data of a volume, so that its tasks start with an empty one. No copy is deleted.", typeof(VolumeResetRequest)),
-            request => ChangeAsync(request, request.Read<VolumeResetRequest>, (context, name, body) =>
-                VolumeHomeOperations.Reset(context, name, FindNode(context, body.Node))));
+            Describe(
+                "Gives up the lost data of a volume, so that its tasks start with an empty one. No copy is deleted.",
+                typeof(VolumeResetRequest)
+            ),
+            request =>
+                ChangeAsync(request, request.Read<VolumeResetRequest>, (context, name, body) =>
+                    VolumeHomeOperations.Reset(context, name, FindNode(context, body.Node))
+                )
+        );
         routes.Read(
             "/v1/nodes/{node}/drain-plan",
             "Returns the volumes and tasks that cannot leave a node by themselves if it is drained.",
-            http => DrainPlanBuilder.Build(api.Store.Current, api.Store.Current.ResolveNode(http.GetRouteText("node")), api.Time.GetUtcNow()),
-            ApiJsonContext.Default.DrainPlan);
+            http =>
+                DrainPlanBuilder.Build(
+                    api.Store.Current,
+                    api.Store.Current.ResolveNode(http.GetRouteText("node")),
+                    api.Time.GetUtcNow()
+                ),
+            ApiJsonContext.Default.DrainPlan
+        );
     }
 
-    private static RouteMetadata Describe(string summary, Type? request) => new(AccessLevel.Operate, summary) { Request = request, Response = typeof(VolumeItem) };
+    private static RouteMetadata Describe(string summary, Type? request) =>
+        new(AccessLevel.Operate, summary) { Request = request, Response = typeof(VolumeItem) };
 
-    private static Node? FindNode(ChangeContext context, string? name) => name is null ? null : context.Tx.State.ResolveNode(name);
+    private static Node? FindNode(ChangeContext context, string? name) =>
+        name is null ? null : context.Tx.State.ResolveNode(name);
 
     private async Task<ApiResponse> ChangeAsync<TBody>(
-        MutatingApiRequest request, Func<TBody> readBody, Func<ChangeContext, string, TBody, string?> change)
+        MutatingApiRequest request,
+        Func<TBody> readBody,
+        Func<ChangeContext, string, TBody, string?> change
+    )
     {
         request.RejectPrecondition("A volume");
         var (name, body) = (request.Http.GetRouteText("volume"), readBody());
@@ -57,8 +106,15 @@ internal sealed class VolumeHomeRoutes(ControlApiDependencies api, VolumeCopyIns
             await volumeCopies.RefreshAsync([name], request.Aborted);
         if (VolumeItemMapper.Find(api.Store.Current, name) is null && api.Store.Current.FindCopies(name).Count == 0)
             throw ApiProblemFactory.CreateNotFound($"No volume '{name}' found. List volumes with 'gantry volume ls'.");
-        var item = ChangeResponseMapper.GetResultOrThrow(await changeVolumeHome.RunAsync(
-            context => change(context, name, body), state => VolumeItemMapper.Find(state, name) ?? new VolumeItem(name, null, "local", false, [], []), request.Actor, request.IsDryRun, request.Aborted));
+        var item = ChangeResponseMapper.GetResultOrThrow(
+            await changeVolumeHome.RunAsync(
+                context => change(context, name, body),
+                state => VolumeItemMapper.Find(state, name) ?? new VolumeItem(name, null, "local", false, [], []),
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
+            )
+        );
 
         // Clients follow the restart in the list of tasks, and must not find it unchanged.
         await volumeCopies.WaitForStopRequestsAsync(name, request.Aborted);

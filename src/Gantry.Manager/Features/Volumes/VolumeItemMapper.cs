@@ -15,8 +15,16 @@ internal static class VolumeItemMapper
     public static IEnumerable<VolumeItem> GetAll(Snapshot state)
     {
         var users = GetUsers(state);
-        var retained = state.Nodes.SelectMany(n => n.MadeVolumes ?? []).Select(v => v.Name).Distinct().Where(name => state.FindVolume(name) is null).Order(StringComparer.Ordinal);
-        return state.Volumes.Where(v => !VolumeNameTemplate.IsTemplate(v.Name)).Select(v => ToItem(state, v, users)).Concat(retained.Select(name => FindRetained(state, name)).OfType<VolumeItem>());
+        var retained = state
+            .Nodes.SelectMany(n => n.MadeVolumes ?? [])
+            .Select(v => v.Name)
+            .Distinct()
+            .Where(name => state.FindVolume(name) is null)
+            .Order(StringComparer.Ordinal);
+        return state
+            .Volumes.Where(v => !VolumeNameTemplate.IsTemplate(v.Name))
+            .Select(v => ToItem(state, v, users))
+            .Concat(retained.Select(name => FindRetained(state, name)).OfType<VolumeItem>());
     }
 
     /// <returns>Null if <see cref="GetAll"/> has no volume of this name.</returns>
@@ -25,46 +33,80 @@ internal static class VolumeItemMapper
         : state.FindVolume(name) is { } volume ? ToItem(state, volume, GetUsers(state))
         : FindRetained(state, name);
 
-    private static ILookup<string, string> GetUsers(Snapshot state) => (
-        from service in state.Services
-        where !service.IsRemoved && !JobRunQueries.IsFinishedCommand(state, service)
-        from name in service.GetVolumes(service.Spec.Container)
-        from slot in VolumeNameTemplate.IsTemplate(name) ? state.GetSlots(service) : [default]
-        select (Volume: VolumeNameTemplate.Expand(name, slot.Number, slot.Node), service.FullName))
-        .OrderBy(user => user.FullName, StringComparer.Ordinal)
-        .ToLookup(user => user.Volume, user => user.FullName);
+    private static ILookup<string, string> GetUsers(Snapshot state) =>
+        (
+            from service in state.Services
+            where !service.IsRemoved && !JobRunQueries.IsFinishedCommand(state, service)
+            from name in service.GetVolumes(service.Spec.Container)
+            from slot in VolumeNameTemplate.IsTemplate(name) ? state.GetSlots(service) : [default]
+            select (Volume: VolumeNameTemplate.Expand(name, slot.Number, slot.Node), service.FullName)
+        )
+            .OrderBy(user => user.FullName, StringComparer.Ordinal)
+            .ToLookup(user => user.Volume, user => user.FullName);
 
     private static VolumeItem ToItem(Snapshot state, Volume volume, ILookup<string, string> users)
     {
         var nodes = state.IsLocal(volume) ? volume.Homes.Select(home => home.Node) : volume.Nodes;
-        return new VolumeItem(volume.Name, volume.Stack, volume.Spec.Driver, volume.Spec.External, GetNames(state, nodes), [.. users[volume.Name]])
+        return new VolumeItem(
+            volume.Name,
+            volume.Stack,
+            volume.Spec.Driver,
+            volume.Spec.External,
+            GetNames(state, nodes),
+            [.. users[volume.Name]]
+        )
         {
             Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Detect(state, volume.Spec)),
             Kept = volume is { Stack: null, Spec.External: false } && !HasPrefixOfStack(state, volume.Name),
             StaleNodes = GetNames(state, volume.StaleNodes),
             Problem = VolumeProblem.Find(state, volume) is { } problem ? $"{problem.Reason} {problem.Fix}" : null,
-            Move = volume.Move is not { } move ? null : new VolumeMoveItem(
-                move.Id, state.GetNodeName(move.From), state.GetNodeName(move.To), move.Phase, state.FindMoving(move.Id).ConvertAll(v => v.Name), move.CopiedBytes, move.TotalBytes, move.Message),
+            Move = volume.Move is not { } move
+                ? null
+                : new VolumeMoveItem(
+                    move.Id,
+                    state.GetNodeName(move.From),
+                    state.GetNodeName(move.To),
+                    move.Phase,
+                    state.FindMoving(move.Id).ConvertAll(v => v.Name),
+                    move.CopiedBytes,
+                    move.TotalBytes,
+                    move.Message
+                ),
         };
     }
 
-    // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes report.
+    // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes
+    // report.
     private static VolumeItem? FindRetained(Snapshot state, string name)
     {
-        var created = state.Nodes.SelectMany(node => (node.MadeVolumes ?? []).Where(v => v.Name == name).Select(v => (Node: node, v.Driver, v.Stack))).ToList();
-        var byStaleness = created.ToLookup(m => m.Node.FindMarker(name)?.State == VolumeCopyState.Stale, m => m.Node.Id);
+        var created = state
+            .Nodes.SelectMany(node =>
+                (node.MadeVolumes ?? []).Where(v => v.Name == name).Select(v => (Node: node, v.Driver, v.Stack))
+            )
+            .ToList();
+        var byStaleness = created.ToLookup(
+            m => m.Node.FindMarker(name)?.State == VolumeCopyState.Stale,
+            m => m.Node.Id
+        );
         var original = SetAsideVolumeName.FindOriginal(name) is { } copied ? state.FindVolume(copied) : null;
-        var stack = original?.Stack ?? created.Select(m => m.Stack).FirstOrDefault(owner => owner is not null && state.FindStack(owner) is not null);
-        return created.Count == 0 ? null : new VolumeItem(name, stack, created[0].Driver, false, GetNames(state, byStaleness[false]), [])
-        {
-            Kept = original is null && stack is null && !(created[0].Stack is null && HasPrefixOfStack(state, name)),
-            StaleNodes = GetNames(state, byStaleness[true]),
-        };
+        var stack = original?.Stack
+            ?? created
+                .Select(m => m.Stack)
+                .FirstOrDefault(owner => owner is not null && state.FindStack(owner) is not null);
+        return created.Count == 0
+            ? null
+            : new VolumeItem(name, stack, created[0].Driver, false, GetNames(state, byStaleness[false]), [])
+            {
+                Kept =
+                    original is null && stack is null && !(created[0].Stack is null && HasPrefixOfStack(state, name)),
+                StaleNodes = GetNames(state, byStaleness[true]),
+            };
     }
 
     // A volume that was restored for the next deploy has no stack yet.
     private static bool HasPrefixOfStack(Snapshot state, string volume) =>
         state.Stacks.Any(stack => volume.StartsWith($"{stack.Name}_", StringComparison.Ordinal));
 
-    private static List<string> GetNames(Snapshot state, IEnumerable<NodeId> nodes) => [.. nodes.Select(node => state.GetNodeName(node)).Order(StringComparer.Ordinal)];
+    private static List<string> GetNames(Snapshot state, IEnumerable<NodeId> nodes) =>
+        [.. nodes.Select(node => state.GetNodeName(node)).Order(StringComparer.Ordinal)];
 }

@@ -10,27 +10,38 @@ namespace Gantry.Manager.Features.Volumes;
 /// <summary>Defines the watchable lists for volumes, and the changes that affect them.</summary>
 internal static class VolumeLists
 {
-    public static WatchableList<VolumeItem> Create() => new(
-        VolumeItemMapper.GetAll,
-        item => item.Name,
-        VolumeItemMapper.Find,
-        (state, change) => change switch
+    public static WatchableList<VolumeItem> Create() =>
+        new(
+            VolumeItemMapper.GetAll,
+            item => item.Name,
+            VolumeItemMapper.Find,
+            (state, change) =>
+                change switch
+                {
+                    ObjectChange.Of<Model.Volumes.Volume> { Latest: var volume } => [volume.Name],
+                    ObjectChange.Of<JobRun> { Latest: { HasFinished: true } run } => GetMountedVolumes(
+                        state,
+                        state.Find(run.ServiceId)
+                    ),
+                    ObjectChange.Of<Service> service => GetMountedVolumes(state, service.Old)
+                        .Union(GetMountedVolumes(state, service.New)),
+                    ObjectChange.Of<Node> node
+                        when !ReferenceEquals(node.Old?.MadeVolumes, node.New?.MadeVolumes)
+                            || !ReferenceEquals(node.Old?.VolumeCopies, node.New?.VolumeCopies) => GetVolumes(node.Old)
+                        .Union(GetVolumes(node.New)),
+                    _ => [],
+                },
+            ApiJsonContext.Default.ListResponseVolumeItem,
+            ApiJsonContext.Default.WatchEventVolumeItem
+        )
         {
-            ObjectChange.Of<Model.Volumes.Volume> { Latest: var volume } => [volume.Name],
-            ObjectChange.Of<JobRun> { Latest: { HasFinished: true } run } => GetMountedVolumes(state, state.Find(run.ServiceId)),
-            ObjectChange.Of<Service> service => GetMountedVolumes(state, service.Old).Union(GetMountedVolumes(state, service.New)),
-            ObjectChange.Of<Node> node when !ReferenceEquals(node.Old?.MadeVolumes, node.New?.MadeVolumes) || !ReferenceEquals(node.Old?.VolumeCopies, node.New?.VolumeCopies) =>
-                GetVolumes(node.Old).Union(GetVolumes(node.New)),
-            _ => [],
-        },
-        ApiJsonContext.Default.ListResponseVolumeItem,
-        ApiJsonContext.Default.WatchEventVolumeItem)
-    {
-        PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
-    };
+            PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
+        };
 
-    private static IEnumerable<string> GetMountedVolumes(Snapshot state, Service? service) => (service?.GetVolumes(service.Spec.Container) ?? [])
-        .SelectMany(name => state.Volumes.Select(v => v.Name).Where(volume => Model.Volumes.VolumeNameTemplate.Matches(name, volume)));
+    private static IEnumerable<string> GetMountedVolumes(Snapshot state, Service? service) =>
+        (service?.GetVolumes(service.Spec.Container) ?? []).SelectMany(name =>
+            state.Volumes.Select(v => v.Name).Where(volume => Model.Volumes.VolumeNameTemplate.Matches(name, volume))
+        );
 
     private static IEnumerable<string> GetVolumes(Node? node) =>
         (node?.MadeVolumes ?? []).Select(v => v.Name).Concat((node?.VolumeCopies ?? []).Select(v => v.Name));

@@ -7,7 +7,9 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Volumes;
 
-/// <summary>Finds the node for an operation on a volume, and the services that the operation would disturb. Pure.</summary>
+/// <summary>
+/// Finds the node for an operation on a volume, and the services that the operation would disturb. Pure.
+/// </summary>
 internal static class VolumeLocator
 {
     /// <summary>The nodes that have a volume of this name, also one that no stack declares, by name.</summary>
@@ -16,8 +18,8 @@ internal static class VolumeLocator
         var known = state.FindVolume(volume)?.Nodes ?? [];
         return
         [
-            .. state.Nodes
-                .Where(n => known.Contains(n.Id) || n.GetVolumeNames().Contains(volume))
+            .. state
+                .Nodes.Where(n => known.Contains(n.Id) || n.GetVolumeNames().Contains(volume))
                 .OrderBy(n => n.Name, StringComparer.Ordinal),
         ];
     }
@@ -27,11 +29,17 @@ internal static class VolumeLocator
     {
         var holders = FindHolders(state, volume);
         if (holders.Count == 0)
-            throw ApiProblemFactory.CreateNotFound($"No node has a volume '{volume}'. List volumes with 'gantry volume ls'.");
+            throw ApiProblemFactory.CreateNotFound(
+                $"No node has a volume '{volume}'. List volumes with 'gantry volume ls'."
+            );
         if (requested is null)
             return EnsureConnected(GetSingleHolder(state, volume, holders), volume);
         var node = state.ResolveNode(requested);
-        return holders.Contains(node) ? EnsureConnected(node, volume) : throw ApiProblemFactory.CreateNotFound($"Node {node.Name} has no volume '{volume}'. It is on {FormatNames(holders)}.");
+        return holders.Contains(node)
+            ? EnsureConnected(node, volume)
+            : throw ApiProblemFactory.CreateNotFound(
+                $"Node {node.Name} has no volume '{volume}'. It is on {FormatNames(holders)}."
+            );
     }
 
     /// <inheritdoc cref="ToRead"/>
@@ -43,15 +51,21 @@ internal static class VolumeLocator
         var holders = FindHolders(state, volume);
         return holders.Count > 0
             ? EnsureConnected(GetSingleHolder(state, volume, holders), volume)
-            : throw ApiProblemFactory.CreateNotFound($"No node has a volume '{volume}'. Correct the name, or create it on a node with --node.");
+            : throw ApiProblemFactory.CreateNotFound(
+                $"No node has a volume '{volume}'. Correct the name, or create it on a node with --node."
+            );
     }
 
     /// <summary>All nodes that have the volume, or the given one. All must be reachable.</summary>
     public static IReadOnlyList<Node> ToRemove(Snapshot state, string volume, string? requested) =>
-        requested is not null ? [ToRead(state, volume, requested)] : [.. FindHolders(state, volume).Select(n => EnsureConnected(n, volume))];
+        requested is not null
+            ? [ToRead(state, volume, requested)]
+            : [.. FindHolders(state, volume).Select(n => EnsureConnected(n, volume))];
 
     /// <param name="isForced">The tasks of a local volume may be stopped for the restore.</param>
-    /// <returns>Which services use the data that a restore would replace, and how to stop them; null if none does.</returns>
+    /// <returns>
+    /// Which services use the data that a restore would replace, and how to stop them; null if none does.
+    /// </returns>
     public static string? FindRestoreObstacle(Snapshot state, string volume, Node node, bool isForced)
     {
         var isShared = state.FindVolume(volume) is { } existing && !state.IsLocal(existing);
@@ -64,25 +78,37 @@ internal static class VolumeLocator
             + $"Stop {pronoun} first with {FormatStopCommands(services)}{force}.";
     }
 
-    /// <summary>Returns how a node creates the volume for a restore, and whether the restored copy is the current one.</summary>
+    /// <summary>
+    /// Returns how a node creates the volume for a restore, and whether the restored copy is the current one.
+    /// </summary>
     public static VolumeSpec GetSpecToRestore(Snapshot state, string name, Node node)
     {
         if (state.FindVolume(name) is not { } volume)
             return new VolumeSpec(name);
-        var isElsewhere = volume.Homes.Count > 0 && volume.FindHome(node.Id) is null && !state.FindUses(name).Exists(use => use.IsPerNode);
+        var isElsewhere =
+            volume.Homes.Count > 0
+            && volume.FindHome(node.Id) is null
+            && !state.FindUses(name).Exists(use => use.IsPerNode);
         return (isElsewhere ? volume.MarkStale(node.Id) : volume).GetNodeSpec(node.Id);
     }
 
     /// <param name="node">Null: on any node.</param>
     private static List<Service> FindUsers(Snapshot state, string volume, Node? node) =>
-    [
-        .. from service in state.Services
-           where state.GetTasks(service.Id).Any(task => (node is null || task.NodeId == node.Id)
-               && task is { HasEnded: false, State: >= Model.Tasks.TaskState.Ready }
-               && service.GetVolumes(service.Spec.Container).Any(name => VolumeNameTemplate.Expand(name, task.Slot, task.NodeId) == volume))
-           orderby service.FullName
-           select service,
-    ];
+        [
+            .. from service in state.Services
+            where
+                state
+                    .GetTasks(service.Id)
+                    .Any(task =>
+                        (node is null || task.NodeId == node.Id)
+                        && task is { HasEnded: false, State: >= Model.Tasks.TaskState.Ready }
+                        && service
+                            .GetVolumes(service.Spec.Container)
+                            .Any(name => VolumeNameTemplate.Expand(name, task.Slot, task.NodeId) == volume)
+                    )
+            orderby service.FullName
+            select service,
+        ];
 
     private static string FormatStopCommands(List<Service> services)
     {
@@ -100,15 +126,29 @@ internal static class VolumeLocator
     {
         // A stale copy is only read or written if the user names its node.
         var existing = state.FindVolume(volume);
-        var current = holders.Where(n => existing is { Homes.Count: > 0 } ? existing.FindHome(n.Id) is not null : n.FindMarker(volume)?.State != VolumeCopyState.Stale).ToList();
+        var current = holders
+            .Where(n =>
+                existing is { Homes.Count: > 0 }
+                    ? existing.FindHome(n.Id) is not null
+                    : n.FindMarker(volume)?.State != VolumeCopyState.Stale
+            )
+            .ToList();
         return current is [var only] ? only
-            : current.Count == 0 ? throw ApiProblemFactory.CreateAmbiguous($"No node has the current data of volume '{volume}'; there are stale copies on {FormatNames(holders)}. Choose a node with --node.")
-            : throw ApiProblemFactory.CreateAmbiguous($"Several nodes have a volume '{volume}', each with its own data: {FormatNames(current)}. Choose one with --node.");
+            : current.Count == 0
+                ? throw ApiProblemFactory.CreateAmbiguous(
+                    $"No node has the current data of volume '{volume}'; there are stale copies on {FormatNames(holders)}. Choose a node with --node."
+                )
+            : throw ApiProblemFactory.CreateAmbiguous(
+                $"Several nodes have a volume '{volume}', each with its own data: {FormatNames(current)}. Choose one with --node."
+            );
     }
 
-    private static Node EnsureConnected(Node node, string volume) => node.State is not (NodeState.Down or NodeState.Unknown)
-        ? node
-        : throw ApiProblemFactory.CreateWorkerUnreachable($"Node {node.Name}, which has volume {volume}, is unreachable. Run 'gantry node ls' to see how long it has been unreachable.");
+    private static Node EnsureConnected(Node node, string volume) =>
+        node.State is not (NodeState.Down or NodeState.Unknown)
+            ? node
+            : throw ApiProblemFactory.CreateWorkerUnreachable(
+                $"Node {node.Name}, which has volume {volume}, is unreachable. Run 'gantry node ls' to see how long it has been unreachable."
+            );
 
     private static string FormatNames(IReadOnlyList<Node> nodes) => string.Join(", ", nodes.Select(n => n.Name));
 }

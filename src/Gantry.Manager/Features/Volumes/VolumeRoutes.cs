@@ -8,7 +8,11 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Volumes;
 
 /// <summary>The API routes for volumes.</summary>
-internal sealed class VolumeRoutes(ControlApiDependencies api, RemoveVolumeOperation removeVolume, VolumeBackupRelay backups) : IApiRoutes
+internal sealed class VolumeRoutes(
+    ControlApiDependencies api,
+    RemoveVolumeOperation removeVolume,
+    VolumeBackupRelay backups
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -17,12 +21,21 @@ internal sealed class VolumeRoutes(ControlApiDependencies api, RemoveVolumeOpera
         routes.MapItem(
             "/v1/volumes/{volume}",
             "Returns the volume with this full name, for example shop_data.",
-            (http, state) => (volumes.Find(state, http.GetRouteText("volume")) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", http.GetRouteText("volume")), null),
-            ApiJsonContext.Default.VolumeItem);
+            (http, state) =>
+                (
+                    volumes.Find(state, http.GetRouteText("volume"))
+                        ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", http.GetRouteText("volume")),
+                    null
+                ),
+            ApiJsonContext.Default.VolumeItem
+        );
         routes.MapMutation(
             HttpMethods.Delete,
             "/v1/volumes/{volume}",
-            new RouteMetadata(AccessLevel.Write, "Removes a volume and its data. Fails if a service uses the data; a stale copy can always be removed.")
+            new RouteMetadata(
+                AccessLevel.Write,
+                "Removes a volume and its data. Fails if a service uses the data; a stale copy can always be removed."
+            )
             {
                 Response = typeof(VolumeItem),
                 Query = [("node", "Only remove the volume from this node (default: from all nodes).")],
@@ -33,18 +46,38 @@ internal sealed class VolumeRoutes(ControlApiDependencies api, RemoveVolumeOpera
                 var (name, state) = (request.Http.GetRouteText("volume"), api.Store.Current);
                 var item = volumes.Find(state, name) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", name);
                 var nodes = VolumeLocator.ToRemove(state, name, request.Http.GetQueryText("node"));
-                var removed = ChangeResponseMapper.GetResultOrThrow(await removeVolume.RunAsync(name, nodes, request.Caller, request.IsDryRun, request.Aborted));
-                return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item with { Nodes = removed, StaleNodes = [.. item.StaleNodes.Intersect(removed)] }, ApiJsonContext.Default.VolumeItem));
-            });
+                var removed = ChangeResponseMapper.GetResultOrThrow(
+                    await removeVolume.RunAsync(name, nodes, request.Caller, request.IsDryRun, request.Aborted)
+                );
+                return new ApiResponse(
+                    200,
+                    JsonSerializer.SerializeToUtf8Bytes(
+                        item with
+                        {
+                            Nodes = removed,
+                            StaleNodes = [.. item.StaleNodes.Intersect(removed)],
+                        },
+                        ApiJsonContext.Default.VolumeItem
+                    )
+                );
+            }
+        );
         routes.Read(
             "/v1/volume-uses",
             "How many containers mount each volume on each node and, with size=true, the size of each volume.",
             (http, ct) => new VolumeDiskUsageCollector(api).ReadAsync(http.GetQueryFlag("size"), ct),
             ApiJsonContext.Default.VolumeDiskUsageResponse,
-            ("size", "If true, includes the sizes. Docker has to read all files in the volumes for this, which can take minutes."));
+            (
+                "size",
+                "If true, includes the sizes. Docker has to read all files in the volumes for this, which can take minutes."
+            )
+        );
         routes.MapStream(
             "/v1/volumes/{volume}/archive",
-            new RouteMetadata(AccessLevel.Write, "Returns the content of a volume as a tar archive. Its last entry contains the checksum of everything before it.")
+            new RouteMetadata(
+                AccessLevel.Write,
+                "Returns the content of a volume as a tar archive. Its last entry contains the checksum of everything before it."
+            )
             {
                 ContentType = "application/x-tar",
                 Problems = [404, 409, 422, 503],
@@ -54,21 +87,32 @@ internal sealed class VolumeRoutes(ControlApiDependencies api, RemoveVolumeOpera
                     ("pause", "If true, pauses the containers that use the volume while it is read."),
                 ],
             },
-            backups.BackUpAsync);
+            backups.BackUpAsync
+        );
         routes.MapStream(
             "/v1/volumes/{volume}/restore",
-            new RouteMetadata(AccessLevel.Write, $"Replaces the content of a volume with a backup. Send the backup over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}.")
+            new RouteMetadata(
+                AccessLevel.Write,
+                $"Replaces the content of a volume with a backup. Send the backup over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}."
+            )
             {
                 ContentType = "application/octet-stream",
                 Problems = [404, 409, 422, 503],
                 Query =
                 [
-                    ("node", "Node to write the volume to (default: the one with the current data). On another node, the result is a stale copy."),
-                    ("force", "If true, stops the tasks that use a local volume, and starts them again after the restore."),
+                    (
+                        "node",
+                        "Node to write the volume to (default: the one with the current data). On another node, the result is a stale copy."
+                    ),
+                    (
+                        "force",
+                        "If true, stops the tasks that use a local volume, and starts them again after the restore."
+                    ),
                 ],
             },
             backups.RestoreAsync,
             HttpMethods.Get,
-            HttpMethods.Connect);
+            HttpMethods.Connect
+        );
     }
 }

@@ -6,5 +6,12 @@ namespace Gantry.Manager.Features.Volumes;
 /// <summary>Registers the operations and routes of this folder.</summary>
 internal static class VolumesFeature
 {
-    public static IServiceCollection AddVolumes(this IServiceCollection services) => services.AddSingleton<ChangeVolumeHomeOperation>().AddSingleton<RemoveVolumeOperation>().AddSingleton<VolumeBackupRelay>().AddSingleton<VolumeCopyInspector>().AddSingleton<IApiRoutes, VolumeHomeRoutes>().AddSingleton<IApiRoutes, VolumeRoutes>();
+    public static IServiceCollection AddVolumes(this IServiceCollection services) =>
+        services
+            .AddSingleton<ChangeVolumeHomeOperation>()
+            .AddSingleton<RemoveVolumeOperation>()
+            .AddSingleton<VolumeBackupRelay>()
+            .AddSingleton<VolumeCopyInspector>()
+            .AddSingleton<IApiRoutes, VolumeHomeRoutes>()
+            .AddSingleton<IApiRoutes, VolumeRoutes>();
 }

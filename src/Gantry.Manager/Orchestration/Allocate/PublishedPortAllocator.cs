@@ -22,21 +22,28 @@ internal static class PublishedPortAllocator
     /// <param name="taken">Every published port in the cluster, including chosen ones and ports of mode host.</param>
     public static PortAllocation Choose(string service, PublishedPort port, IReadOnlyList<PortClaim> taken)
     {
-        var (first, last) = port.ChosenFrom is { } range ? (range.First, range.Last) : (FirstDynamicPort, LastDynamicPort);
+        var (first, last) = port.ChosenFrom is { } range
+            ? (range.First, range.Last)
+            : (FirstDynamicPort, LastDynamicPort);
         var count = last - first + 1;
         var used = new bool[count];
         foreach (var claim in taken)
         {
             var offset = claim.Port.Published - first;
-            if (offset >= 0 && offset < count
+            if (
+                offset >= 0
+                && offset < count
                 && string.Equals(claim.Port.Protocol, port.Protocol, StringComparison.OrdinalIgnoreCase)
-                && PortClaim.SharesAddress(claim.Port.HostIp, port.HostIp))
+                && PortClaim.SharesAddress(claim.Port.HostIp, port.HostIp)
+            )
             {
                 used[offset] = true;
             }
         }
 
-        var start = port.ChosenFrom is null ? (int)(StableHash.Compute(service, $"{port.HostIp}:{port.Protocol}", port.Target) % (ulong)count) : 0;
+        var start = port.ChosenFrom is null
+            ? (int)(StableHash.Compute(service, $"{port.HostIp}:{port.Protocol}", port.Target) % (ulong)count)
+            : 0;
         for (var i = 0; i < count; i++)
         {
             var offset = (start + i) % count;
@@ -46,7 +53,8 @@ internal static class PublishedPortAllocator
 
         return new PortAllocation.Exhausted(
             $"No free port for {port.Target}/{port.Protocol} of service '{service}': all ports of {first}-{last} are in use. "
-            + "Set a published port outside this range, or remove a published port.");
+                + "Set a published port outside this range, or remove a published port."
+        );
     }
 
     /// <returns>
@@ -85,9 +93,7 @@ internal static class PublishedPortAllocator
 /// <summary>The node port chosen for a published port that names none, or why none is available.</summary>
 internal abstract record PortAllocation
 {
-    private PortAllocation()
-    {
-    }
+    private PortAllocation() { }
 
     internal sealed record AllocatedPort(int Published) : PortAllocation;
 

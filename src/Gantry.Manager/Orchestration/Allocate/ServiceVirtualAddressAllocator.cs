@@ -7,8 +7,8 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Orchestration.Allocate;
 
 /// <summary>
-/// Gives each service an address of its own on each of its networks, which stays the same while replicas come and go: many
-/// programs resolve a name only once. Idempotent.
+/// Gives each service an address of its own on each of its networks, which stays the same while replicas come and go:
+/// many programs resolve a name only once. Idempotent.
 /// </summary>
 internal static class ServiceVirtualAddressAllocator
 {
@@ -28,7 +28,14 @@ internal static class ServiceVirtualAddressAllocator
             var specified = new Dictionary<string, string>();
             foreach (var network in networks)
             {
-                if ((IsGiven(service, network, range) ? service.VirtualAddresses[network] : FindFreeAddress(range, service, network, taken)) is { } address)
+                if (
+                    (
+                        IsGiven(service, network, range)
+                            ? service.VirtualAddresses[network]
+                            : FindFreeAddress(range, service, network, taken)
+                    ) is
+                    { } address
+                )
                     specified[network] = address;
             }
 
@@ -38,8 +45,15 @@ internal static class ServiceVirtualAddressAllocator
     }
 
     private static List<string> GetNetworks(Snapshot state, Service service) =>
-        service.Spec is { Mode: ServiceMode.Replicated or ServiceMode.Global, EndpointMode: null or EndpointMode.Vip } && service.OneOffOf is null
-            ? [.. service.Container.Networks.Select(n => n.Network).Distinct().Where(n => state.FindNetwork(n) is { Spec.SpansNodes: true })]
+        service.Spec is { Mode: ServiceMode.Replicated or ServiceMode.Global, EndpointMode: null or EndpointMode.Vip }
+        && service.OneOffOf is null
+            ?
+            [
+                .. service
+                    .Container.Networks.Select(n => n.Network)
+                    .Distinct()
+                    .Where(n => state.FindNetwork(n) is { Spec.SpansNodes: true }),
+            ]
             : [];
 
     private static bool IsGiven(Service service, string network, IPNetwork range) =>

@@ -29,19 +29,23 @@ internal sealed class SubnetPool
     /// Ranges in use by others, for example routes of the hosts: never allocated, never accepted. Anything but IPv4 is
     /// ignored.
     /// </param>
-    /// <exception cref="FormatException">The pool is not an IPv4 network, or the prefixes do not nest; the message says which.</exception>
+    /// <exception cref="FormatException">
+    /// The pool is not an IPv4 network, or the prefixes do not nest; the message says which.
+    /// </exception>
     public SubnetPool(
         string pool = DefaultPool,
         int nodePrefix = DefaultNodePrefix,
         int networkPrefix = DefaultNetworkPrefix,
-        IReadOnlyList<string>? foreign = null)
+        IReadOnlyList<string>? foreign = null
+    )
     {
         _pool = Ipv4Range.Parse(pool);
         if (nodePrefix < _pool.PrefixLength || networkPrefix < nodePrefix || networkPrefix > MaxNetworkPrefixLength)
         {
             throw new FormatException(
                 $"Address pool {pool} cannot be divided into /{nodePrefix} per node and /{networkPrefix} per network: "
-                + $"each prefix must be at least as long as the previous one, and at most /{MaxNetworkPrefixLength}.");
+                    + $"each prefix must be at least as long as the previous one, and at most /{MaxNetworkPrefixLength}."
+            );
         }
 
         _nodePrefix = nodePrefix;
@@ -49,7 +53,9 @@ internal sealed class SubnetPool
         _foreign = ParseRanges(foreign ?? []);
     }
 
-    /// <summary>Without the last part, if there are four or more: <see cref="NodeSubnetCalculator.GetVirtualRange"/>.</summary>
+    /// <summary>
+    /// Without the last part, if there are four or more: <see cref="NodeSubnetCalculator.GetVirtualRange"/>.
+    /// </summary>
     public int MostNodes => Parts >= 4 ? Parts - 1 : Parts;
 
     /// <summary>One less than would fit: the last is the node's own, for its address in the mesh.</summary>
@@ -64,7 +70,8 @@ internal sealed class SubnetPool
         {
             return new SubnetAllocation.Exhausted(
                 $"No free address range for network '{network}': address pool {_pool} has room for {MostNodes} nodes with a /{_nodePrefix} each, "
-                + $"and this node is number {nodeIndex + 1}. Set a larger pool with 'gantry cluster update --address-pool'.");
+                    + $"and this node is number {nodeIndex + 1}. Set a larger pool with 'gantry cluster update --address-pool'."
+            );
         }
 
         var ranges = ParseRanges(taken);
@@ -78,7 +85,8 @@ internal sealed class SubnetPool
         var usage = GetUsage(nodeIndex, taken);
         return new SubnetAllocation.Exhausted(
             $"No free address range for network '{network}': {usage.Range} has {usage.Total} ranges of /{_networkPrefix}, {usage.Used} in use "
-            + $"and {usage.Blocked} overlapping with other networks. Remove a network, or set another pool with 'gantry cluster update --address-pool'.");
+                + $"and {usage.Blocked} overlapping with other networks. Remove a network, or set another pool with 'gantry cluster update --address-pool'."
+        );
     }
 
     /// <exception cref="ArgumentOutOfRangeException">The pool has no part for this node.</exception>
@@ -102,7 +110,12 @@ internal sealed class SubnetPool
 
     /// <summary>Whether a subnet belongs to the node's part of the pool.</summary>
     public bool IsInNodeRange(int nodeIndex, string subnet) =>
-        nodeIndex >= 0 && nodeIndex < MostNodes && Ipv4Range.TryParse(subnet, out var range) && GetNodeRange(nodeIndex) is var part && part.First <= range.First && range.Last <= part.Last;
+        nodeIndex >= 0
+        && nodeIndex < MostNodes
+        && Ipv4Range.TryParse(subnet, out var range)
+        && GetNodeRange(nodeIndex) is var part
+        && part.First <= range.First
+        && range.Last <= part.Last;
 
     /// <summary>Whether a subnet that a file asks for may be used on a node.</summary>
     /// <returns>Why not, for display; null when it may.</returns>
@@ -127,7 +140,10 @@ internal sealed class SubnetPool
             return $"'{pool}' is not a valid IPv4 network. Use CIDR notation without host bits, for example {DefaultPool}.";
         if (range.PrefixLength > DefaultNodePrefix)
             return $"Address pool {pool} is too small: each node needs a /{DefaultNodePrefix}. Use a prefix length of at most {DefaultNodePrefix}.";
-        var (capacity, highest) = (new SubnetPool(pool).MostNodes, nodes.Select(n => n.Index + 1).DefaultIfEmpty(0).Max());
+        var (capacity, highest) = (
+            new SubnetPool(pool).MostNodes,
+            nodes.Select(n => n.Index + 1).DefaultIfEmpty(0).Max()
+        );
         return capacity >= highest
             ? null
             : $"Address pool {pool} has room for {capacity} nodes with a /{DefaultNodePrefix} each, but this cluster already has node number {highest}. Use a larger pool.";
@@ -157,9 +173,7 @@ internal sealed class SubnetPool
 /// <summary>The subnet for one network on one node, or why none is available.</summary>
 internal abstract record SubnetAllocation
 {
-    private SubnetAllocation()
-    {
-    }
+    private SubnetAllocation() { }
 
     /// <param name="Subnet">CIDR, as <c>Network.Subnets</c> stores it.</param>
     internal sealed record AllocatedSubnet(string Subnet) : SubnetAllocation;

@@ -21,6 +21,14 @@ internal sealed class SubnetsOutsideNodeRange(Transaction tx)
             from range in network.Subnets
             where state.Find(range.Key) is not { } node || !pool.IsInNodeRange(node.Index, range.Value)
             select range.Value;
-        return [.. state.Networks.Where(n => !n.Spec.External).Select(n => n.Spec.Subnet).OfType<string>().Concat(given).Distinct()];
+        return
+        [
+            .. state
+                .Networks.Where(n => !n.Spec.External)
+                .Select(n => n.Spec.Subnet)
+                .OfType<string>()
+                .Concat(given)
+                .Distinct(),
+        ];
     }
 }

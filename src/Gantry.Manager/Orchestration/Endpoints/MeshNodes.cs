@@ -6,7 +6,9 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Orchestration.Endpoints;
 
-/// <summary>The nodes between which containers reach each other, and the parts that networks have on them. Pure.</summary>
+/// <summary>
+/// The nodes between which containers reach each other, and the parts that networks have on them. Pure.
+/// </summary>
 internal sealed class MeshNodes
 {
     private static readonly IReadOnlyList<string> None = [];
@@ -22,11 +24,18 @@ internal sealed class MeshNodes
     {
         (_nodes, _networks, _settings) = (state.Tables.Nodes, state.Tables.Networks, state.Settings);
         _blocks = SharedSubnetAddressMap.Build(state, before?._blocks);
-        var isSame = before is not null && ReferenceEquals(before._nodes, _nodes) && before._settings == _settings && _blocks.IsSameAs(before._blocks);
+        var isSame =
+            before is not null
+            && ReferenceEquals(before._nodes, _nodes)
+            && before._settings == _settings
+            && _blocks.IsSameAs(before._blocks);
         Mesh = isSame ? before!.Mesh : BuildMesh(state, _blocks, before?.Mesh);
-        _parts = before is not null && ReferenceEquals(before._networks, _networks)
-            ? before._parts
-            : state.Networks.Where(n => n.Spec.SpansNodes).ToDictionary(n => n.Name, n => (n, GetSubnets(n, before)), StringComparer.Ordinal);
+        _parts =
+            before is not null && ReferenceEquals(before._networks, _networks)
+                ? before._parts
+                : state
+                    .Networks.Where(n => n.Spec.SpansNodes)
+                    .ToDictionary(n => n.Name, n => (n, GetSubnets(n, before)), StringComparer.Ordinal);
     }
 
     /// <summary>The same object as before if unchanged.</summary>
@@ -49,16 +58,23 @@ internal sealed class MeshNodes
         List<MeshNode> nodes =
         [
             .. from node in state.Nodes
-               where isEncrypted ? node.Mesh is not null : node.State != NodeState.Unknown
-               orderby node.Index
-               select new MeshNode(node.Id, node.Name, node.Address, $"{NodeSubnetCalculator.GetNodeRange(state.Settings.AddressPool, node.Index)}")
-               {
-                   PublicKey = node.Mesh?.PublicKey,
-                   Port = node.Mesh?.Port ?? 0,
-                   Blocks = blocks.GetRanges(node.Id),
-                   Ipv6Blocks = blocks.GetIpv6Ranges(node.Id),
-               },
+            where isEncrypted ? node.Mesh is not null : node.State != NodeState.Unknown
+            orderby node.Index
+            select new MeshNode(
+                node.Id,
+                node.Name,
+                node.Address,
+                $"{NodeSubnetCalculator.GetNodeRange(state.Settings.AddressPool, node.Index)}"
+            )
+            {
+                PublicKey = node.Mesh?.PublicKey,
+                Port = node.Mesh?.Port ?? 0,
+                Blocks = blocks.GetRanges(node.Id),
+                Ipv6Blocks = blocks.GetIpv6Ranges(node.Id),
+            },
         ];
-        return before is not null && before.IsEncrypted == isEncrypted && before.Nodes.SequenceEqual(nodes) ? before : new AssignedMesh(isEncrypted, nodes);
+        return before is not null && before.IsEncrypted == isEncrypted && before.Nodes.SequenceEqual(nodes)
+            ? before
+            : new AssignedMesh(isEncrypted, nodes);
     }
 }

@@ -20,20 +20,30 @@ internal sealed class NetworkServiceAddresses
     {
         _services = state.Tables.Services;
         _publishedNodes = DnsPublishedNodes.Build(state, before?._publishedNodes);
-        _members = before is not null && ReferenceEquals(before._services, _services) ? before._members : ServiceOnNetwork.GroupByNetwork(state);
+        _members =
+            before is not null && ReferenceEquals(before._services, _services)
+                ? before._members
+                : ServiceOnNetwork.GroupByNetwork(state);
         foreach (var (network, members) in _members)
             _networks[network] = BuildEndpoints(state, network, members, before);
     }
 
     /// <param name="before">The result for an earlier snapshot; null is slower but gives the same result.</param>
-    public static NetworkServiceAddresses Build(Snapshot state, NetworkServiceAddresses? before = null) => new(state, before);
+    public static NetworkServiceAddresses Build(Snapshot state, NetworkServiceAddresses? before = null) =>
+        new(state, before);
 
     public DnsPublishedNodes Nodes => _publishedNodes;
 
     /// <summary>The services on a network, given by its full name.</summary>
-    public IReadOnlyList<ServiceNetworkEndpoints> GetEndpoints(string network) => _networks.GetValueOrDefault(network) ?? [];
+    public IReadOnlyList<ServiceNetworkEndpoints> GetEndpoints(string network) =>
+        _networks.GetValueOrDefault(network) ?? [];
 
-    private IReadOnlyList<ServiceNetworkEndpoints> BuildEndpoints(Snapshot state, string network, IReadOnlyList<ServiceOnNetwork> members, NetworkServiceAddresses? before)
+    private IReadOnlyList<ServiceNetworkEndpoints> BuildEndpoints(
+        Snapshot state,
+        string network,
+        IReadOnlyList<ServiceOnNetwork> members,
+        NetworkServiceAddresses? before
+    )
     {
         var known = before?._networks.GetValueOrDefault(network) ?? [];
         var byName = known.ToDictionary(s => s.FullName, StringComparer.Ordinal);
@@ -43,7 +53,12 @@ internal sealed class NetworkServiceAddresses
             var (service, names, ports) = members[i];
             var same = byName.GetValueOrDefault(service.FullName);
             var addresses = GetAddresses(state, service.Id, before);
-            var answer = new ServiceNetworkEndpoints(service.Stack, service.Name, names.ReuseIfEqual(same?.Aliases), addresses.GetAddresses(network))
+            var answer = new ServiceNetworkEndpoints(
+                service.Stack,
+                service.Name,
+                names.ReuseIfEqual(same?.Aliases),
+                addresses.GetAddresses(network)
+            )
             {
                 Ipv6Replicas = addresses.GetIpv6Addresses(network),
                 Hostnames = addresses.GetHostnames(network),
@@ -60,14 +75,19 @@ internal sealed class NetworkServiceAddresses
     private ServiceTaskAddresses GetAddresses(Snapshot state, ServiceId id, NetworkServiceAddresses? before)
     {
         if (!_addresses.TryGetValue(id, out var addresses))
-            _addresses[id] = addresses = ServiceTaskAddresses.Build(state, id, _publishedNodes.Names, before?._addresses.GetValueOrDefault(id));
+            _addresses[id] = addresses = ServiceTaskAddresses.Build(
+                state,
+                id,
+                _publishedNodes.Names,
+                before?._addresses.GetValueOrDefault(id)
+            );
         return addresses;
     }
 }
 
 /// <summary>
-/// The nodes whose task addresses may be published, with what <see cref="ServingTaskSelector"/> reads of them. Nodes whose
-/// engine is down are included: their worker withdraws the addresses of containers that ended.
+/// The nodes whose task addresses may be published, with what <see cref="ServingTaskSelector"/> reads of them. Nodes
+/// whose engine is down are included: their worker withdraws the addresses of containers that ended.
 /// </summary>
 /// <param name="Seen">The node records that this was built from.</param>
 /// <param name="Names">The same object as before if unchanged.</param>
@@ -78,9 +98,17 @@ internal sealed record DnsPublishedNodes(object Seen, IReadOnlyDictionary<NodeId
         var nodes = state.Tables.Nodes;
         if (before is not null && ReferenceEquals(before.Seen, nodes))
             return before;
-        var names = nodes.Values.Where(n => !n.HasUnseenTasks).ToDictionary(n => n.Id, n => new PublishedNode(n.Name, ServingTaskSelector.IsSilent(n)));
-        return before is not null && names.Count == before.Names.Count && names.All(n => before.Names.GetValueOrDefault(n.Key) == n.Value)
-            ? before with { Seen = nodes }
+        var names = nodes
+            .Values.Where(n => !n.HasUnseenTasks)
+            .ToDictionary(n => n.Id, n => new PublishedNode(n.Name, ServingTaskSelector.IsSilent(n)));
+        return
+            before is not null
+            && names.Count == before.Names.Count
+            && names.All(n => before.Names.GetValueOrDefault(n.Key) == n.Value)
+            ? before with
+            {
+                Seen = nodes,
+            }
             : new DnsPublishedNodes(nodes, names);
     }
 }

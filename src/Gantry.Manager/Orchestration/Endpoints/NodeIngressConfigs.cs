@@ -19,51 +19,86 @@ internal sealed class NodeIngressConfigs
     private readonly IngressRouteInputs _input;
     private readonly List<IReadOnlyList<ServiceEndpoint>> _endpoints;
 
-    private NodeIngressConfigs(Snapshot state, TableVersions read, ServiceEndpoints endpoints, NodeIngressConfigs? before)
+    private NodeIngressConfigs(
+        Snapshot state,
+        TableVersions read,
+        ServiceEndpoints endpoints,
+        NodeIngressConfigs? before
+    )
     {
         (_state, _read) = (state, read);
         _input = before is not null && read == before._read ? before._input : CollectInputs(state, read, before);
         _endpoints = [.. _input.Services.Select(endpoints.GetForService)];
-        var isUnchanged = before is not null && ReferenceEquals(before._input, _input) && before._endpoints.SequenceEqual(_endpoints, ReferenceEqualityComparer.Instance);
+        var isUnchanged =
+            before is not null
+            && ReferenceEquals(before._input, _input)
+            && before._endpoints.SequenceEqual(_endpoints, ReferenceEqualityComparer.Instance);
         Mark = isUnchanged ? before!.Mark : new object();
     }
 
-    /// <summary>The same object as long as no node's ingress has anything new to answer. Nodes report their load every few seconds.</summary>
+    /// <summary>
+    /// The same object as long as no node's ingress has anything new to answer. Nodes report their load every few
+    /// seconds.
+    /// </summary>
     public object Mark { get; }
 
     /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>
-    public static NodeIngressConfigs Build(Snapshot state, ServiceEndpoints endpoints, NodeIngressConfigs? before = null)
+    public static NodeIngressConfigs Build(
+        Snapshot state,
+        ServiceEndpoints endpoints,
+        NodeIngressConfigs? before = null
+    )
     {
-        var read = new TableVersions(state.Tables.Services, state.Tables.GetNameTable<StoredIngressCertificate>(), state.Tables.Secrets, state.Tables.Nodes);
+        var read = new TableVersions(
+            state.Tables.Services,
+            state.Tables.GetNameTable<StoredIngressCertificate>(),
+            state.Tables.Secrets,
+            state.Tables.Nodes
+        );
         return new NodeIngressConfigs(state, read, endpoints, before);
     }
 
     /// <summary>With the containers of all nodes that this one can reach.</summary>
-    public IngressConfig GetForNode(NodeId node) => !IsOn(node) ? IngressConfig.None : _input.Shared with
-    {
-        Services =
-        [
-            .. _input.Services.Zip(_endpoints, (s, endpoints) => new IngressBackendService(s.Stack, s.Name, s.Spec.Ingress, [.. endpoints.Where(e => e.IsReachableFrom(node)).Select(e => e.Address)])
+    public IngressConfig GetForNode(NodeId node) =>
+        !IsOn(node)
+            ? IngressConfig.None
+            : _input.Shared with
             {
-                IsPaused = s.IsIngressPaused,
-                EarlierPorts = GetPreviousPorts(s, endpoints),
-                AuthServices = GetAuthServices(s),
-            }),
-        ],
-    };
+                Services = [.. _input.Services.Zip(_endpoints, (s, endpoints) => new IngressBackendService(
+                            s.Stack,
+                            s.Name,
+                            s.Spec.Ingress,
+                            [.. endpoints.Where(e => e.IsReachableFrom(node)).Select(e => e.Address)]
+                        )
+                        {
+                            IsPaused = s.IsIngressPaused,
+                            EarlierPorts = GetPreviousPorts(s, endpoints),
+                            AuthServices = GetAuthServices(s),
+                        })],
+            };
 
     /// <summary>Whether the node's ingress needs this version: other nodes get neither passwords nor keys.</summary>
-    public bool Needs(NodeId node, SecretKind kind, string name, int version) => IsOn(node) && (kind == SecretKind.Certificate
-        ? _input.Shared.Certificates.Any(c => c.Name == name && c.Version == version)
-        : kind == SecretKind.Secret && _input.Shared.Passwords.Any(p => p.Secret == name && p.Version == version));
+    public bool Needs(NodeId node, SecretKind kind, string name, int version) =>
+        IsOn(node)
+        && (
+            kind == SecretKind.Certificate
+                ? _input.Shared.Certificates.Any(c => c.Name == name && c.Version == version)
+                : kind == SecretKind.Secret
+                    && _input.Shared.Passwords.Any(p => p.Secret == name && p.Version == version)
+        );
 
     private static IngressRouteInputs CollectInputs(Snapshot state, TableVersions read, NodeIngressConfigs? before)
     {
         var isSame = before is not null && read with { Nodes = before._read.Nodes } == before._read;
         var services = isSame ? before!._input.Services : GetRoutedServices(state);
         var shared = isSame ? before!._input.Shared : BuildSharedConfig(state, services);
-        var without = state.Nodes.Where(n => n.Labels.GetValueOrDefault(NodeLabel) == "false").Select(n => n.Id).ToHashSet();
-        return before is not null && before._input.Equals(services, shared, without) ? before._input : new IngressRouteInputs(services, shared, without);
+        var without = state
+            .Nodes.Where(n => n.Labels.GetValueOrDefault(NodeLabel) == "false")
+            .Select(n => n.Id)
+            .ToHashSet();
+        return before is not null && before._input.Equals(services, shared, without)
+            ? before._input
+            : new IngressRouteInputs(services, shared, without);
     }
 
     private Dictionary<string, int>? GetPreviousPorts(Service service, IReadOnlyList<ServiceEndpoint> endpoints)
@@ -81,40 +116,60 @@ internal sealed class NodeIngressConfigs
     }
 
     private static List<Service> GetRoutedServices(Snapshot state) =>
-    [
-        .. state.Services.Where(s => s is { IsRemoved: false, Spec.Ingress.Count: > 0 })
-            .SelectMany(s => AuthServiceResolver.Resolve(state.Services, s).Select(auth => auth.Service).Append(s))
-            .DistinctBy(s => s.Id).OrderBy(s => s.FullName, StringComparer.Ordinal),
-    ];
+        [
+            .. state
+                .Services.Where(s => s is { IsRemoved: false, Spec.Ingress.Count: > 0 })
+                .SelectMany(s => AuthServiceResolver.Resolve(state.Services, s).Select(auth => auth.Service).Append(s))
+                .DistinctBy(s => s.Id)
+                .OrderBy(s => s.FullName, StringComparer.Ordinal),
+        ];
 
-    private Dictionary<string, string>? GetAuthServices(Service service) => service.Spec.Ingress.Any(route => route.ForwardAuth is not null)
-        ? AuthServiceResolver.Resolve(_state.Services, service).ToDictionary(auth => auth.Name, auth => auth.Service.FullName)
-        : null;
+    private Dictionary<string, string>? GetAuthServices(Service service) =>
+        service.Spec.Ingress.Any(route => route.ForwardAuth is not null)
+            ? AuthServiceResolver
+                .Resolve(_state.Services, service)
+                .ToDictionary(auth => auth.Name, auth => auth.Service.FullName)
+            : null;
 
     private bool IsOn(NodeId node) => _input.Services.Count > 0 && !_input.NodesWithout.Contains(node);
 
     private static IngressConfig BuildSharedConfig(Snapshot state, List<Service> services)
     {
         var routes = services.SelectMany(s => s.Spec.Ingress).ToList();
-        return services.Count == 0 ? IngressConfig.None : new IngressConfig([])
-        {
-            Certificates =
-            [
-                .. from shown in routes.SelectMany(GeneratedIngressCertificateNames.GetCandidates)
-                   let certificate = shown.Names.Select(state.FindCertificate).FirstOrDefault(c => c?.Version > 0)
-                   where certificate is not null
-                   group shown.Host by certificate into hosts
-                   orderby hosts.Key.Name
-                   select new IngressCertificate(hosts.Key.Name, hosts.Key.Version, [.. hosts.Distinct().Order(StringComparer.Ordinal)]) { Fingerprint = StableHash.ComputeSha256Hex(hosts.Key.Chain) },
-            ],
-            Passwords =
-            [
-                .. routes.Select(r => r.BasicAuth).OfType<string>().Distinct().Order(StringComparer.Ordinal)
-                    .Select(s => state.FindSecret(SecretKind.Secret, s)).OfType<StoredSecretVersion>().Select(s => new IngressBasicAuthSecret(s.Name, s.Version) { Fingerprint = s.Fingerprint }),
-            ],
-            Challenges = [.. state.Certificates.SelectMany(c => c.Challenges)],
-            PublishedPorts = [.. GetPublishedTcpPorts(state)],
-        };
+        return services.Count == 0
+            ? IngressConfig.None
+            : new IngressConfig([])
+            {
+                Certificates =
+                [
+                    .. from shown in routes.SelectMany(GeneratedIngressCertificateNames.GetCandidates)
+                    let certificate = shown.Names.Select(state.FindCertificate).FirstOrDefault(c => c?.Version > 0)
+                    where certificate is not null
+                    group shown.Host by certificate into hosts
+                    orderby hosts.Key.Name
+                    select new IngressCertificate(
+                        hosts.Key.Name,
+                        hosts.Key.Version,
+                        [.. hosts.Distinct().Order(StringComparer.Ordinal)]
+                    )
+                    {
+                        Fingerprint = StableHash.ComputeSha256Hex(hosts.Key.Chain),
+                    },
+                ],
+                Passwords =
+                [
+                    .. routes
+                        .Select(r => r.BasicAuth)
+                        .OfType<string>()
+                        .Distinct()
+                        .Order(StringComparer.Ordinal)
+                        .Select(s => state.FindSecret(SecretKind.Secret, s))
+                        .OfType<StoredSecretVersion>()
+                        .Select(s => new IngressBasicAuthSecret(s.Name, s.Version) { Fingerprint = s.Fingerprint }),
+                ],
+                Challenges = [.. state.Certificates.SelectMany(c => c.Challenges)],
+                PublishedPorts = [.. GetPublishedTcpPorts(state)],
+            };
     }
 
     /// <summary>The TCP ports that services publish, on any node.</summary>
@@ -131,6 +186,11 @@ internal sealed class NodeIngressConfigs
     private sealed record IngressRouteInputs(List<Service> Services, IngressConfig Shared, HashSet<NodeId> NodesWithout)
     {
         public bool Equals(List<Service> services, IngressConfig shared, HashSet<NodeId> without) =>
-            services.SequenceEqual(Services) && without.SetEquals(NodesWithout) && (ReferenceEquals(shared, Shared) || JsonWithoutDefaults.Write(shared) == JsonWithoutDefaults.Write(Shared));
+            services.SequenceEqual(Services)
+            && without.SetEquals(NodesWithout)
+            && (
+                ReferenceEquals(shared, Shared)
+                || JsonWithoutDefaults.Write(shared) == JsonWithoutDefaults.Write(Shared)
+            );
     }
 }

@@ -21,7 +21,8 @@ internal sealed class ServiceEndpoints
     private ServiceEndpoints(Snapshot state, DnsPublishedNodes nodes, ServiceEndpoints? before) =>
         (_state, _nodes, _before) = (state, nodes, before?._known ?? []);
 
-    public static ServiceEndpoints Build(Snapshot state, DnsPublishedNodes nodes, ServiceEndpoints? before = null) => new(state, nodes, before);
+    public static ServiceEndpoints Build(Snapshot state, DnsPublishedNodes nodes, ServiceEndpoints? before = null) =>
+        new(state, nodes, before);
 
     /// <summary>Not for concurrent use: ask for all services that matter before the result is shared.</summary>
     public IReadOnlyList<ServiceEndpoint> GetForService(Service service)
@@ -34,7 +35,12 @@ internal sealed class ServiceEndpoints
     private CachedEndpoints Read(Service service, CachedEndpoints? before)
     {
         var (tasks, serving) = (_state.GetTasksChangeToken(service.Id), service.ServingRevision);
-        if (before is not null && ReferenceEquals(before.Tasks, tasks) && before.Serving == serving && ReferenceEquals(before.Nodes, _nodes.Names))
+        if (
+            before is not null
+            && ReferenceEquals(before.Tasks, tasks)
+            && before.Serving == serving
+            && ReferenceEquals(before.Nodes, _nodes.Names)
+        )
             return before;
 
         // A node that misses heartbeats still routes its local clients to its own tasks.
@@ -43,17 +49,30 @@ internal sealed class ServiceEndpoints
         List<ServiceEndpoint> all =
         [
             .. from task in selected.UnionBy(ServiceTask.FilterServing(_state.GetTasks(service.Id), serving), t => t.Id)
-               orderby task.Slot, task.CreatedAt, task.Id
-               let endpoint = CreateEndpoint(service, task)
-               where endpoint is not null
-               select endpoint with { Revision = task.Revision, IsShared = endpoint.IsShared && sharedIds.Contains(task.Id) },
+            orderby task.Slot, task.CreatedAt, task.Id
+            let endpoint = CreateEndpoint(service, task)
+            where endpoint is not null
+            select endpoint with
+            {
+                Revision = task.Revision,
+                IsShared = endpoint.IsShared && sharedIds.Contains(task.Id),
+            },
         ];
 
         // A fixed address of a global service is the same on every node.
-        var repeated = all.Where(e => e.IsShared).GroupBy(e => e.Address, StringComparer.Ordinal).Where(group => group.Count() > 1).Select(group => group.Key).ToHashSet();
+        var repeated = all.Where(e => e.IsShared)
+            .GroupBy(e => e.Address, StringComparer.Ordinal)
+            .Where(group => group.Count() > 1)
+            .Select(group => group.Key)
+            .ToHashSet();
         if (repeated.Count > 0)
             all = [.. all.Select(e => repeated.Contains(e.Address) ? e with { IsShared = false } : e)];
-        return new CachedEndpoints(tasks, serving, _nodes.Names, before is not null && before.All.SequenceEqual(all) ? before.All : all);
+        return new CachedEndpoints(
+            tasks,
+            serving,
+            _nodes.Names,
+            before is not null && before.All.SequenceEqual(all) ? before.All : all
+        );
     }
 
     // An address on an external network may exist on other nodes too.
@@ -62,14 +81,23 @@ internal sealed class ServiceEndpoints
         if (task.NodeId is not { } id || _state.Find(id) is not { } node)
             return null;
         if (task.Observed.Addresses.Count == 0)
-            return service.Container.Namespaces?.Network == "host" ? new ServiceEndpoint(id, "127.0.0.1", IsShared: false) : null;
+            return service.Container.Namespaces?.Network == "host"
+                ? new ServiceEndpoint(id, "127.0.0.1", IsShared: false)
+                : null;
         var range = NodeSubnetCalculator.GetNodeRange(_state.Settings.AddressPool, node.Index);
         var shared = task.Observed.Addresses.FirstOrDefault(a => range.Contains(IPAddress.Parse(a.Address)))
-            ?? task.Observed.Addresses.FirstOrDefault(a => _state.FindNetwork(a.Network) is { Spec.HasOneSubnet: true });
+            ?? task.Observed.Addresses.FirstOrDefault(a =>
+                _state.FindNetwork(a.Network) is { Spec.HasOneSubnet: true }
+            );
         return new ServiceEndpoint(id, (shared ?? task.Observed.Addresses[0]).Address, shared is not null);
     }
 
-    private sealed record CachedEndpoints(object? Tasks, int? Serving, object Nodes, IReadOnlyList<ServiceEndpoint> All);
+    private sealed record CachedEndpoints(
+        object? Tasks,
+        int? Serving,
+        object Nodes,
+        IReadOnlyList<ServiceEndpoint> All
+    );
 }
 
 /// <summary>The address of one container that serves a service.</summary>
@@ -81,6 +109,9 @@ internal sealed record ServiceEndpoint(NodeId Node, string Address, bool IsShare
 
     public bool IsReachableFrom(NodeId node) => IsShared || Node == node;
 
-    /// <returns>What its service was last deployed with at its revision; null if that is the current one, or unknown.</returns>
-    public ServiceSpec? FindPreviousSpec(Snapshot state, Service service) => Revision == service.Revision ? null : state.FindRevision(service.Id, Revision)?.FileSpec;
+    /// <returns>
+    /// What its service was last deployed with at its revision; null if that is the current one, or unknown.
+    /// </returns>
+    public ServiceSpec? FindPreviousSpec(Snapshot state, Service service) =>
+        Revision == service.Revision ? null : state.FindRevision(service.Id, Revision)?.FileSpec;
 }

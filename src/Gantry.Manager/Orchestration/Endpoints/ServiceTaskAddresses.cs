@@ -17,7 +17,12 @@ internal sealed class ServiceTaskAddresses
     private readonly int? _serving;
     private readonly Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> _networks;
 
-    private ServiceTaskAddresses(object? tasks, int? serving, IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes, Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> networks)
+    private ServiceTaskAddresses(
+        object? tasks,
+        int? serving,
+        IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes,
+        Dictionary<(string Network, AddressKind Kind), IReadOnlyList<ReplicaAddress>> networks
+    )
     {
         _tasks = tasks;
         _serving = serving;
@@ -27,10 +32,20 @@ internal sealed class ServiceTaskAddresses
 
     /// <param name="publishedNodes">Names of the nodes whose addresses are published.</param>
     /// <param name="before">Unchanged parts are reused from it.</param>
-    public static ServiceTaskAddresses Build(Snapshot state, ServiceId service, IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes, ServiceTaskAddresses? before)
+    public static ServiceTaskAddresses Build(
+        Snapshot state,
+        ServiceId service,
+        IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes,
+        ServiceTaskAddresses? before
+    )
     {
         var (tasks, serving) = (state.GetTasksChangeToken(service), state.Find(service)?.ServingRevision);
-        if (before is not null && ReferenceEquals(before._tasks, tasks) && before._serving == serving && ReferenceEquals(before._publishedNodes, publishedNodes))
+        if (
+            before is not null
+            && ReferenceEquals(before._tasks, tasks)
+            && before._serving == serving
+            && ReferenceEquals(before._publishedNodes, publishedNodes)
+        )
             return before;
 
         var networks = new Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>>();
@@ -43,10 +58,19 @@ internal sealed class ServiceTaskAddresses
 
         if (state.Find(service)?.FileSpec.Container.Hostname is not null)
             AddHostnames(networks, state, service, [.. servingTasks.Select(t => t.Id)], publishedNodes);
-        return new ServiceTaskAddresses(tasks, serving, publishedNodes, networks.ToDictionary(n => n.Key, n => n.Value.ReuseIfEqual(before?._networks.GetValueOrDefault(n.Key))));
+        return new ServiceTaskAddresses(
+            tasks,
+            serving,
+            publishedNodes,
+            networks.ToDictionary(n => n.Key, n => n.Value.ReuseIfEqual(before?._networks.GetValueOrDefault(n.Key)))
+        );
     }
 
-    private static void Add(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, ServiceTask task, string node)
+    private static void Add(
+        Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks,
+        ServiceTask task,
+        string node
+    )
     {
         foreach (var address in task.Observed.Addresses)
         {
@@ -55,23 +79,39 @@ internal sealed class ServiceTaskAddresses
         }
     }
 
-    private static void Add(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, (string Network, AddressKind Kind) key, ReplicaAddress replica)
+    private static void Add(
+        Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks,
+        (string Network, AddressKind Kind) key,
+        ReplicaAddress replica
+    )
     {
         if (!networks.TryGetValue(key, out var replicas))
             networks[key] = replicas = [];
         replicas.Add(replica);
     }
 
-    // As with the engine on one machine, also before they are ready: members of a cluster must find each other to become so.
-    // Of several tasks with one hostname, those that serve come first, then those whose worker still reports.
-    private static void AddHostnames(Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks, Snapshot state, ServiceId service, HashSet<TaskId> serving, IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes)
+    // As with the engine on one machine, also before they are ready: members of a cluster must find each other to
+    // become so. Of several tasks with one hostname, those that serve come first, then those whose worker still
+    // reports.
+    private static void AddHostnames(
+        Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks,
+        Snapshot state,
+        ServiceId service,
+        HashSet<TaskId> serving,
+        IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes
+    )
     {
         var named =
             from task in state.GetTasks(service)
-            where task is { State: TaskState.Running, NodeId: { } node } && publishedNodes.ContainsKey(node) && ServingTaskSelector.IsWanted(state, task)
+            where
+                task is { State: TaskState.Running, NodeId: { } node }
+                && publishedNodes.ContainsKey(node)
+                && ServingTaskSelector.IsWanted(state, task)
             group task by GetHostname(state, task, publishedNodes) into same
             where Uri.CheckHostName(same.Key) == UriHostNameType.Dns
-            from task in same.GroupBy(t => (serving.Contains(t.Id), ServingTaskSelector.IsConfirmed(state, t))).MaxBy(rank => rank.Key) ?? same.AsEnumerable()
+            from task in same.GroupBy(t => (serving.Contains(t.Id), ServingTaskSelector.IsConfirmed(state, t)))
+                .MaxBy(rank => rank.Key)
+                ?? same.AsEnumerable()
             from address in task.Observed.Addresses
             where !NetworkSubnetCalculator.IsIpv6(address.Address)
             select (address.Network, Replica: new ReplicaAddress(same.Key, address.Address));
@@ -79,19 +119,37 @@ internal sealed class ServiceTaskAddresses
             Add(networks, (network, AddressKind.Hostname), replica);
     }
 
-    private static string GetHostname(Snapshot state, ServiceTask task, IReadOnlyDictionary<NodeId, PublishedNode> nodes) =>
+    private static string GetHostname(
+        Snapshot state,
+        ServiceTask task,
+        IReadOnlyDictionary<NodeId, PublishedNode> nodes
+    ) =>
         task.NodeId is { } node && state.FindRevision(task.ServiceId, task.Revision)?.Container.Hostname is { } template
-            ? SwarmPlaceholderExpander.Expand(template, AssignedTask.GetPlaceholders(task.Id, task.Slot, task.ServiceId, task.Stack, task.Service, node, nodes[node].Name))
+            ? SwarmPlaceholderExpander.Expand(
+                template,
+                AssignedTask.GetPlaceholders(
+                    task.Id,
+                    task.Slot,
+                    task.ServiceId,
+                    task.Stack,
+                    task.Service,
+                    node,
+                    nodes[node].Name
+                )
+            )
             : "";
 
     /// <summary>Ordered by slot, or by node for a global service.</summary>
-    public IReadOnlyList<ReplicaAddress> GetAddresses(string network) => _networks.GetValueOrDefault((network, AddressKind.Ipv4)) ?? None;
+    public IReadOnlyList<ReplicaAddress> GetAddresses(string network) =>
+        _networks.GetValueOrDefault((network, AddressKind.Ipv4)) ?? None;
 
     /// <returns>Null if they have none.</returns>
-    public IReadOnlyList<ReplicaAddress>? GetIpv6Addresses(string network) => _networks.GetValueOrDefault((network, AddressKind.Ipv6));
+    public IReadOnlyList<ReplicaAddress>? GetIpv6Addresses(string network) =>
+        _networks.GetValueOrDefault((network, AddressKind.Ipv6));
 
     /// <inheritdoc cref="ServiceNetworkEndpoints.Hostnames"/>
-    public IReadOnlyList<ReplicaAddress>? GetHostnames(string network) => _networks.GetValueOrDefault((network, AddressKind.Hostname));
+    public IReadOnlyList<ReplicaAddress>? GetHostnames(string network) =>
+        _networks.GetValueOrDefault((network, AddressKind.Hostname));
 
     private static ReplicaAddress ToReplicaAddress(ServiceTask task, string node, TaskAddress address) =>
         new(task.Slot > 0 ? $"{task.Slot}" : node, address.Address);

@@ -52,14 +52,20 @@ internal static class ClusterConvergenceSimulator
         return state;
     }
 
-    private static int GetGroupSize(int slots) => slots < MaxGroups ? 1 : slots / Math.Clamp(MaxSlotVisits / slots, 2, MaxGroups);
+    private static int GetGroupSize(int slots) =>
+        slots < MaxGroups ? 1 : slots / Math.Clamp(MaxSlotVisits / slots, 2, MaxGroups);
 
     // The real cluster needs several rounds for more tasks than a commit takes, and each round looks at all of them.
     private static Transaction Begin(Snapshot state, CommitSizeLimits limits)
     {
         var slots = state.Services.Select(s => s.WantedReplicas).DefaultIfEmpty().Max();
-        return new Transaction(state, new CommitSizeLimits(Math.Max(limits.Operations, OperationsPerSlot * slots), Bytes: null), static () => { });
+        return new Transaction(
+            state,
+            new CommitSizeLimits(Math.Max(limits.Operations, OperationsPerSlot * slots), Bytes: null),
+            static () => { }
+        );
     }
 
-    private static IEnumerable<ObjectChange> GetChanges(Transaction tx) => ChangeSet.FromTransaction(tx.State.Revision, tx).Changes;
+    private static IEnumerable<ObjectChange> GetChanges(Transaction tx) =>
+        ChangeSet.FromTransaction(tx.State.Revision, tx).Changes;
 }

@@ -11,46 +11,52 @@ namespace Gantry.Manager.Orchestration.Planning;
 /// <summary>Finds what cannot leave a node by itself if the node is drained. Pure.</summary>
 internal static class DrainPlanBuilder
 {
-    public static DrainPlan Build(Snapshot state, Node node, DateTimeOffset now) => new(FindVolumes(state, node, now), FindTasks(state, node, now));
+    public static DrainPlan Build(Snapshot state, Node node, DateTimeOffset now) =>
+        new(FindVolumes(state, node, now), FindTasks(state, node, now));
 
     /// <summary>Returns the volumes on the node without which services cannot run elsewhere.</summary>
     public static List<DrainPlanVolume> FindVolumes(Snapshot state, Node node, DateTimeOffset now) =>
-    [
-        .. from service in state.Services
-           where service is { OneOffOf: null, FileSpec.Mode.IsGlobal: false, WantedReplicas: > 0 }
-           from use in state.GetUses(service)
-           where use.FindHome(null)?.Node == node.Id
-           group use by use.Volume.Name into uses
-           orderby uses.Key
-           let plan = new VolumeMovePlan(state, uses.First().Volume, node, now)
-           let problem = plan.FindProblem()
-           let target = problem is null ? plan.FindBestTarget() : null
-           select new DrainPlanVolume(
-               uses.Key,
-               [.. uses.Select(use => use.Service.FullName).Distinct().Order(StringComparer.Ordinal)],
-               target?.Name,
-               target is null ? problem ?? DescribeNoTarget(state, node, plan) : null),
-    ];
+        [
+            .. from service in state.Services
+            where service is { OneOffOf: null, FileSpec.Mode.IsGlobal: false, WantedReplicas: > 0 }
+            from use in state.GetUses(service)
+            where use.FindHome(null)?.Node == node.Id
+            group use by use.Volume.Name into uses
+            orderby uses.Key
+            let plan = new VolumeMovePlan(state, uses.First().Volume, node, now)
+            let problem = plan.FindProblem()
+            let target = problem is null ? plan.FindBestTarget() : null
+            select new DrainPlanVolume(
+                uses.Key,
+                [.. uses.Select(use => use.Service.FullName).Distinct().Order(StringComparer.Ordinal)],
+                target?.Name,
+                target is null ? problem ?? DescribeNoTarget(state, node, plan) : null
+            ),
+        ];
 
     private static string DescribeNoTarget(Snapshot state, Node node, VolumeMovePlan plan) =>
         $"No other node can take it. {state.Nodes.Where(n => n.Id != node.Id).OrderByDescending(n => n.TakesTasks).Select(plan.FindProblem).FirstOrDefault()}".TrimEnd();
 
     private static List<string> FindTasks(Snapshot state, Node node, DateTimeOffset now) =>
-    [
-        .. from task in state.GetTasksOnNode(node.Id)
-           where task is { IsLive: true, Slot: > 0, HostTask: null } && !state.GetUses(task).Any()
-           group task by task.ServiceId into tasks
-           let first = tasks.First()
-           let reason = FindReason(state, first, now)
-           where reason is not null
-           orderby first.Name
-           select $"No other node can run {first.Stack}_{first.Service} ({reason}).",
-    ];
+        [
+            .. from task in state.GetTasksOnNode(node.Id)
+            where task is { IsLive: true, Slot: > 0, HostTask: null } && !state.GetUses(task).Any()
+            group task by task.ServiceId into tasks
+            let first = tasks.First()
+            let reason = FindReason(state, first, now)
+            where reason is not null
+            orderby first.Name
+            select $"No other node can run {first.Stack}_{first.Service} ({reason}).",
+        ];
 
     // A service that must run beside another one can follow it.
     private static string? FindReason(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        var rejections = PendingTaskScheduler.RankNodes(state, task, now)?.Refusals.Where(r => r.NodeId != task.NodeId && r.Filter != Schedule.Filters.NodeFilterKind.Affinity).ToList() ?? [];
+        var rejections = PendingTaskScheduler
+            .RankNodes(state, task, now)
+            ?.Refusals.Where(r => r.NodeId != task.NodeId && r.Filter != Schedule.Filters.NodeFilterKind.Affinity)
+            .ToList()
+            ?? [];
         return state.Nodes.Any(n => n.Id != task.NodeId && !rejections.Exists(r => r.NodeId == n.Id)) ? null
             : rejections.Count > 0 ? rejections[0].ToString()
             : "the cluster has one node";

@@ -24,10 +24,16 @@ internal static class NetworkAndVolumeDriftDetector
             // Objects that a worker has not reported yet are assumed to match the store.
             var actual = state.Find(id) is { MadeNetworks: { } seen }
                 ? seen.FirstOrDefault(n => n.Name == desired.Name)
-                : existing.Spec with { Subnet = range };
+                : existing.Spec with
+                {
+                    Subnet = range,
+                };
             if (actual is null || AreSame(actual, desired))
                 continue;
-            found[id] = string.Join("; ", SpecDiffBuilder.Diff(actual with { Subnet = desired.Subnet is null ? null : actual.Subnet }, desired));
+            found[id] = string.Join(
+                "; ",
+                SpecDiffBuilder.Diff(actual with { Subnet = desired.Subnet is null ? null : actual.Subnet }, desired)
+            );
         }
 
         return found;
@@ -42,10 +48,13 @@ internal static class NetworkAndVolumeDriftDetector
         var existing = state.FindVolume(desired.Name) is { Spec.External: false } ours ? ours : null;
         foreach (var node in state.Nodes)
         {
-            // Volumes of a removed stack keep their data, and are found again by name. No file says for which stack they were created.
-            var actual = node.MadeVolumes is { } seen
-                ? seen.Where(v => v.Name == desired.Name).Select(v => v with { Stack = null }).FirstOrDefault()
-                : existing?.Nodes.Contains(node.Id) is true ? existing.Spec : null;
+            // Volumes of a removed stack keep their data, and are found again by name. No file says for which stack
+            // they were created.
+            var actual =
+                node.MadeVolumes is { } seen
+                    ? seen.Where(v => v.Name == desired.Name).Select(v => v with { Stack = null }).FirstOrDefault()
+                : existing?.Nodes.Contains(node.Id) is true ? existing.Spec
+                : null;
 
             // Gantry never sets labels on foreign volumes.
             if (actual is not null && node.ForeignVolumes.Contains(desired.Name))
@@ -59,22 +68,23 @@ internal static class NetworkAndVolumeDriftDetector
 
     /// <summary>Lists every network and volume of the stack that differs from its file, with a suggested fix.</summary>
     public static IReadOnlyList<string> GetWarnings(Snapshot state, StackSpec stack) =>
-    [
-        .. from network in stack.Networks
-           let drift = Detect(state, network)
-           where drift.Count > 0
-           select $"Network {network.Name} {DescribeDrift(state, drift)}. To recreate it, remove the stack with 'gantry stack rm {stack.Name}' and deploy it again.",
-        .. from volume in stack.Volumes
-           let drift = Detect(state, volume)
-           where drift.Count > 0
-           select $"Volume {volume.Name} {DescribeDrift(state, drift)}, with its data. {SuggestRemedy(state, stack.Name, volume.Name, drift.Keys)}",
-    ];
+        [
+            .. from network in stack.Networks
+            let drift = Detect(state, network)
+            where drift.Count > 0
+            select $"Network {network.Name} {DescribeDrift(state, drift)}. To recreate it, remove the stack with 'gantry stack rm {stack.Name}' and deploy it again.",
+            .. from volume in stack.Volumes
+            let drift = Detect(state, volume)
+            where drift.Count > 0
+            select $"Volume {volume.Name} {DescribeDrift(state, drift)}, with its data. {SuggestRemedy(state, stack.Name, volume.Name, drift.Keys)}",
+        ];
 
     /// <summary>Describes the differences, as a suffix to the object's name.</summary>
     /// <param name="drift">Not empty.</param>
     public static string DescribeDrift(Snapshot state, IReadOnlyDictionary<NodeId, string> drift)
     {
-        var places = drift.GroupBy(d => d.Value, d => state.Find(d.Key)?.Name ?? d.Key.ToString())
+        var places = drift
+            .GroupBy(d => d.Value, d => state.Find(d.Key)?.Name ?? d.Key.ToString())
             .Select(g => $"on {string.Join(", ", g.Order(StringComparer.Ordinal))} ({g.Key})");
         return $"exists with options that differ from the compose file {string.Join(" and ", places)} and is used unchanged";
     }
@@ -82,16 +92,28 @@ internal static class NetworkAndVolumeDriftDetector
     // Our volumes can be removed with the stack; foreign ones must be removed by their owner.
     private static string SuggestRemedy(Snapshot state, string stack, string volume, IEnumerable<NodeId> nodes)
     {
-        var finders = nodes.Select(state.Find).OfType<Node>().Where(n => n.ForeignVolumes.Contains(volume)).Select(n => n.Name).ToList();
+        var finders = nodes
+            .Select(state.Find)
+            .OfType<Node>()
+            .Where(n => n.ForeignVolumes.Contains(volume))
+            .Select(n => n.Name)
+            .ToList();
         return finders.Count == 0
             ? $"To recreate it, save its data, remove the stack and its volumes with 'gantry stack rm --volumes {stack}', and deploy again."
-            : $"Gantry only removes volumes that it created: save its data, remove the stack with 'gantry stack rm {stack}', " +
-                $"then the volume with 'docker volume rm {volume}' on {string.Join(", ", finders)}, and deploy again.";
+            : $"Gantry only removes volumes that it created: save its data, remove the stack with 'gantry stack rm {stack}', "
+                + $"then the volume with 'docker volume rm {volume}' on {string.Join(", ", finders)}, and deploy again.";
     }
 
     // Most are equal, and checking that is cheap, unlike listing the differences.
     private static bool AreSame(NetworkSpec actual, NetworkSpec desired) =>
-        actual with { Subnet = desired.Subnet is null ? null : actual.Subnet, Addresses = desired.Addresses, Ipv6Addresses = desired.Ipv6Addresses, Options = desired.Options, Labels = desired.Labels } == desired
+        actual with
+        {
+            Subnet = desired.Subnet is null ? null : actual.Subnet,
+            Addresses = desired.Addresses,
+            Ipv6Addresses = desired.Ipv6Addresses,
+            Options = desired.Options,
+            Labels = desired.Labels,
+        } == desired
         && IpamSpec.AreSame(actual.Addresses, desired.Addresses)
         && IpamSpec.AreSame(actual.Ipv6Addresses, desired.Ipv6Addresses)
         && AreSame(actual.Options, desired.Options)

@@ -12,15 +12,33 @@ internal static class PlannedTaskChangeFinder
     /// Null when there was no such service, likewise <paramref name="nextId"/>. They differ when another service took
     /// over the name.
     /// </param>
-    public static IReadOnlyList<PlannedTaskChange> Find(Snapshot before, ServiceId? oldId, Snapshot after, ServiceId? nextId)
+    public static IReadOnlyList<PlannedTaskChange> Find(
+        Snapshot before,
+        ServiceId? oldId,
+        Snapshot after,
+        ServiceId? nextId
+    )
     {
         var old = oldId is { } previous ? GetTasksBySlot(before, previous) : [];
         var next = nextId is { } updated ? GetTasksBySlot(after, updated) : [];
         var slots = old.Keys.Union(next.Keys).OrderBy(k => k.Slot).ThenBy(k => k.Node);
-        return [.. slots.Select(slot => FindChange(before, after, slot.Slot, old.GetValueOrDefault(slot), next.GetValueOrDefault(slot))).OfType<PlannedTaskChange>()];
+        return
+        [
+            .. slots
+                .Select(slot =>
+                    FindChange(before, after, slot.Slot, old.GetValueOrDefault(slot), next.GetValueOrDefault(slot))
+                )
+                .OfType<PlannedTaskChange>(),
+        ];
     }
 
-    private static PlannedTaskChange? FindChange(Snapshot before, Snapshot after, int slot, ServiceTask? old, ServiceTask? next)
+    private static PlannedTaskChange? FindChange(
+        Snapshot before,
+        Snapshot after,
+        int slot,
+        ServiceTask? old,
+        ServiceTask? next
+    )
     {
         var from = GetNodeName(before, old?.NodeId);
         if (next is null)
@@ -30,11 +48,19 @@ internal static class PlannedTaskChangeFinder
 
         var blocked = next.State < TaskState.Assigned ? GetBlockedReason(next) : null;
         var node = blocked is null ? GetNodeName(after, next.NodeId) : null;
-        return new PlannedTaskChange(slot, old is null || old.Id == next.Id ? PlannedChangeType.Create : PlannedChangeType.Replace, node, from, blocked);
+        return new PlannedTaskChange(
+            slot,
+            old is null || old.Id == next.Id ? PlannedChangeType.Create : PlannedChangeType.Replace,
+            node,
+            from,
+            blocked
+        );
     }
 
     private static string GetBlockedReason(ServiceTask task) =>
-        task.NotBefore is { } timestamp ? $"waits until {timestamp:HH:mm:ss} UTC, because the previous task failed" : task.Observed.Message;
+        task.NotBefore is { } timestamp
+            ? $"waits until {timestamp:HH:mm:ss} UTC, because the previous task failed"
+            : task.Observed.Message;
 
     /// <summary>The newest task of each slot that is wanted, or whose task finished successfully.</summary>
     private static Dictionary<(int Slot, NodeId? Node), ServiceTask> GetTasksBySlot(Snapshot state, ServiceId id)
@@ -43,7 +69,8 @@ internal static class PlannedTaskChangeFinder
         foreach (var task in state.GetTasks(id).Where(t => t.IsLive || t.State == TaskState.Complete))
         {
             var slot = (task.Slot, task.Slot > 0 ? null : task.NodeId);
-            var isNewer = !holders.TryGetValue(slot, out var holder)
+            var isNewer =
+                !holders.TryGetValue(slot, out var holder)
                 || task.Revision > holder.Revision
                 || (task.Revision == holder.Revision && task.IsLive && !holder.IsLive);
             if (isNewer)
@@ -53,5 +80,6 @@ internal static class PlannedTaskChangeFinder
         return holders;
     }
 
-    private static string? GetNodeName(Snapshot state, NodeId? id) => id is { } node ? state.Find(node)?.Name ?? node.ToString() : null;
+    private static string? GetNodeName(Snapshot state, NodeId? id) =>
+        id is { } node ? state.Find(node)?.Name ?? node.ToString() : null;
 }

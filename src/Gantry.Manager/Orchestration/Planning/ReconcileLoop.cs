@@ -7,14 +7,19 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Orchestration.Planning;
 
-/// <summary>The leader's reconcile loop: runs a round and commits the result whenever the store changes or something is due.</summary>
+/// <summary>
+/// The leader's reconcile loop: runs a round and commits the result whenever the store changes or something is due.
+/// </summary>
 /// <param name="decide">
 /// One reconcile round, pure: receives its scope and the time, and returns what to check again later even if nothing
 /// changes.
 /// </param>
 internal sealed partial class ReconcileLoop(
-    StateStore store, Func<Transaction, ReconcileScope, DateTimeOffset, ReconcileSchedule> decide, TimeProvider time, ILogger<ReconcileLoop> log)
-    : LeaderLoop(time, log)
+    StateStore store,
+    Func<Transaction, ReconcileScope, DateTimeOffset, ReconcileSchedule> decide,
+    TimeProvider time,
+    ILogger<ReconcileLoop> log
+) : LeaderLoop(time, log)
 {
     /// <summary>
     /// Maximum consecutive rounds that were triggered only by the previous round. A change settles in a few, the
@@ -24,7 +29,9 @@ internal sealed partial class ReconcileLoop(
 
     private const int MaxChangesShown = 5;
 
-    /// <summary>Changes are only hints: everything is reconciled at this interval, whatever changes were seen.</summary>
+    /// <summary>
+    /// Changes are only hints: everything is reconciled at this interval, whatever changes were seen.
+    /// </summary>
     private static readonly TimeSpan FullPassInterval = TimeSpan.FromSeconds(30);
 
     private readonly TimeProvider _time = time;
@@ -67,9 +74,13 @@ internal sealed partial class ReconcileLoop(
     }
 
     /// <summary>Whether the only changes seen are those that the round itself wrote.</summary>
-    private static bool IsOwn(IReadOnlyList<ChangeSet> changeSets, bool hasWritten) => changeSets.Count == (hasWritten ? 1 : 0);
+    private static bool IsOwn(IReadOnlyList<ChangeSet> changeSets, bool hasWritten) =>
+        changeSets.Count == (hasWritten ? 1 : 0);
 
-    private async Task<(ReconcileSchedule Schedule, bool HasWritten, bool IsFull)> RunRoundAsync(ReconcileScope scope, CancellationToken ct)
+    private async Task<(ReconcileSchedule Schedule, bool HasWritten, bool IsFull)> RunRoundAsync(
+        ReconcileScope scope,
+        CancellationToken ct
+    )
     {
         return await store.UpdateAsync(
             tx =>
@@ -78,23 +89,36 @@ internal sealed partial class ReconcileLoop(
                 Failpoint.Hit("manager.after-decide");
                 return (schedule, tx.Writes.Count > 0, tx.IsFull);
             },
-            ct);
+            ct
+        );
     }
 
     // A server whose reconcile loop never settles responds to nobody: report what it was working on, and pause until
     // something else changes.
-    private async Task<ClusterRevision> PutOffAsync(ClusterRevision seenRevision, IReadOnlyList<ChangeSet> last, CancellationToken ct)
+    private async Task<ClusterRevision> PutOffAsync(
+        ClusterRevision seenRevision,
+        IReadOnlyList<ChangeSet> last,
+        CancellationToken ct
+    )
     {
         var changes = last.SelectMany(s => s.Changes).ToList();
         var named = string.Join(", ", changes.Take(MaxChangesShown).Select(c => $"{c.Key}"));
-        var description = changes.Count == 0 ? "changed nothing and requested another round immediately" : $"changed {changes.Count} objects ({named})";
+        var description =
+            changes.Count == 0
+                ? "changed nothing and requested another round immediately"
+                : $"changed {changes.Count} objects ({named})";
         LogUnsettled(MaxUnpromptedRounds, description, FullPassInterval.TotalSeconds);
         await store.UpdateAsync(
-            tx => tx.AddEvent(new ClusterEvent(
-                _time.GetUtcNow(),
-                EventType.ClusterUnsettled,
-                $"Reconciling did not converge in {MaxUnpromptedRounds} rounds and was paused; the last round {description}. This is a bug in Gantry: please report it with the server's log.")),
-            ct);
+            tx =>
+                tx.AddEvent(
+                    new ClusterEvent(
+                        _time.GetUtcNow(),
+                        EventType.ClusterUnsettled,
+                        $"Reconciling did not converge in {MaxUnpromptedRounds} rounds and was paused; the last round {description}. This is a bug in Gantry: please report it with the server's log."
+                    )
+                ),
+            ct
+        );
 
         // The event is a change too. Any other changes at the same time count as something else.
         (_, seenRevision, var sets) = GetScopeSince(seenRevision);
@@ -123,12 +147,18 @@ internal sealed partial class ReconcileLoop(
         return true;
     }
 
-    private (ReconcileScope Scope, ClusterRevision Seen, IReadOnlyList<ChangeSet> Sets) GetScopeSince(ClusterRevision after)
+    private (ReconcileScope Scope, ClusterRevision Seen, IReadOnlyList<ChangeSet> Sets) GetScopeSince(
+        ClusterRevision after
+    )
     {
         try
         {
             var sets = store.GetChangesAfter(after);
-            return (ReconcileScope.FromChanges(sets.SelectMany(s => s.Changes)), sets.Count == 0 ? after : sets[^1].Revision, sets);
+            return (
+                ReconcileScope.FromChanges(sets.SelectMany(s => s.Changes)),
+                sets.Count == 0 ? after : sets[^1].Revision,
+                sets
+            );
         }
         catch (RevisionCompactedException)
         {
@@ -137,6 +167,9 @@ internal sealed partial class ReconcileLoop(
         }
     }
 
-    [LoggerMessage(LogLevel.Error, "Reconciling did not converge in {Rounds} rounds and is paused until something else changes, or for {Seconds} s; the last round {What}. This is a bug in Gantry: please report it")]
+    [LoggerMessage(
+        LogLevel.Error,
+        "Reconciling did not converge in {Rounds} rounds and is paused until something else changes, or for {Seconds} s; the last round {What}. This is a bug in Gantry: please report it"
+    )]
     private partial void LogUnsettled(int rounds, string what, double seconds);
 }

@@ -18,7 +18,9 @@ namespace Gantry.Manager.Orchestration.Planning;
 /// </summary>
 internal static class ReconcileRound
 {
-    /// <param name="watchedSince">See <see cref="ReconcileContext.WatchedSince"/>; not used in a plan, where no time passes.</param>
+    /// <param name="watchedSince">
+    /// See <see cref="ReconcileContext.WatchedSince"/>; not used in a plan, where no time passes.
+    /// </param>
     /// <param name="placer">Reused by a leader from round to round.</param>
     /// <param name="slotsAtATime">See <see cref="ReconcileContext.SlotsAtATime"/>.</param>
     /// <returns>
@@ -26,9 +28,18 @@ internal static class ReconcileRound
     /// that was reached, and the same scope must be run again.
     /// </returns>
     public static ReconcileSchedule Advance(
-        Transaction tx, ReconcileScope scope, DateTimeOffset now, IdGenerator ids, DateTimeOffset watchedSince = default, TaskPlacerCache? placer = null, Func<int, int>? slotsAtATime = null)
+        Transaction tx,
+        ReconcileScope scope,
+        DateTimeOffset now,
+        IdGenerator ids,
+        DateTimeOffset watchedSince = default,
+        TaskPlacerCache? placer = null,
+        Func<int, int>? slotsAtATime = null
+    )
     {
-        var context = new ReconcileContext(tx, now, ids, service => PendingTaskScheduler.GetGlobalNodes(tx.State, service))
+        var context = new ReconcileContext(tx, now, ids, service =>
+            PendingTaskScheduler.GetGlobalNodes(tx.State, service)
+        )
         {
             WatchedSince = watchedSince,
             SlotsAtATime = slotsAtATime ?? (_ => 1),
@@ -54,7 +65,9 @@ internal static class ReconcileRound
 
         // Before placement, so that existing data attracts its tasks; and after it, to record where new data is.
         VolumeReconciler.Apply(context, services, scope.IsEverything);
-        var waiting = tx.State.WaitingServices.Where(s => scope.HasPlaceChanged || services.Contains(s.Id) || HasLeaderIn(tx.State, s, services));
+        var waiting = tx.State.WaitingServices.Where(s =>
+            scope.HasPlaceChanged || services.Contains(s.Id) || HasLeaderIn(tx.State, s, services)
+        );
         if (!tx.IsFull)
             PendingTaskScheduler.Apply(tx, waiting, now, context.Schedule.Schedule, placer);
         VolumeReconciler.Apply(context, services.Union(waiting.Select(s => s.Id)), scope.IsEverything);
@@ -90,14 +103,21 @@ internal static class ReconcileRound
             ReleaseReconciler.Apply(context, stack);
     }
 
-    /// <summary>Whether the release holds the service for the other, or judges its failures by the state of the others.</summary>
+    /// <summary>
+    /// Whether the release holds the service for the other, or judges its failures by the state of the others.
+    /// </summary>
     private static bool IsTiedByRelease(Snapshot state, Service service, Service other) =>
         ReleaseHold.IsHeldBy(state, service, other)
-        || (service.Rollout is not null && state.GetTasks(service.Id).Any(t => t.CreatedAt >= service.UpdatedAt && (t.HasFailed || t.HasCompleted)));
+        || (
+            service.Rollout is not null
+            && state.GetTasks(service.Id).Any(t => t.CreatedAt >= service.UpdatedAt && (t.HasFailed || t.HasCompleted))
+        );
 
     // A node may now fit, because a service that this one depends on for its placement has moved there.
     private static bool HasLeaderIn(Snapshot state, Service service, SortedSet<ServiceId> moved) =>
-        service.Spec.Placement.Affinities.Any(a => state.FindService(service.Stack, a.Service) is { } leader && moved.Contains(leader.Id));
+        service.Spec.Placement.Affinities.Any(a =>
+            state.FindService(service.Stack, a.Service) is { } leader && moved.Contains(leader.Id)
+        );
 
     private static SortedSet<ServiceId> GetServices(Snapshot state, ReconcileScope scope)
     {
@@ -108,15 +128,26 @@ internal static class ReconcileRound
         if (scope.HasPlaceChanged)
             ids.UnionWith(state.Services.Where(s => s.Spec.Mode.IsGlobal).Select(s => s.Id));
 
-        // Services that wait for a changed one, or for what its tasks hold, may start now; services that restart with it count as changed themselves.
+        // Services that wait for a changed one, or for what its tasks hold, may start now; services that restart with
+        // it count as changed themselves.
         var movers = new Queue<Service>(ids.Select(state.Find).OfType<Service>());
         while (movers.TryDequeue(out var moved))
         {
             foreach (var dependent in state.GetServices(moved.Stack))
             {
-                if (dependent.Spec.DependsOn.FirstOrDefault(d => d.Service == moved.Name) is { } dependency && ids.Add(dependent.Id) && dependency.Restart)
+                if (
+                    dependent.Spec.DependsOn.FirstOrDefault(d => d.Service == moved.Name) is { } dependency
+                    && ids.Add(dependent.Id)
+                    && dependency.Restart
+                )
                     movers.Enqueue(dependent);
-                else if (!ids.Contains(dependent.Id) && (ExclusiveResourceHandover.IsNeededBy(state, dependent) || IsTiedByRelease(state, dependent, moved)))
+                else if (
+                    !ids.Contains(dependent.Id)
+                    && (
+                        ExclusiveResourceHandover.IsNeededBy(state, dependent)
+                        || IsTiedByRelease(state, dependent, moved)
+                    )
+                )
                     ids.Add(dependent.Id);
             }
         }

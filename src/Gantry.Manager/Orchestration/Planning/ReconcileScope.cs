@@ -12,14 +12,30 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Orchestration.Planning;
 
-/// <summary>What a reconcile round must check, so that its cost depends on the size of the change and not of the cluster.</summary>
+/// <summary>
+/// What a reconcile round must check, so that its cost depends on the size of the change and not of the cluster.
+/// </summary>
 /// <param name="HasPlaceChanged">A node changed or resources were freed: pending tasks may now fit.</param>
-internal sealed record ReconcileScope(bool IsEverything, IReadOnlySet<string> Stacks, IReadOnlySet<ServiceId> Services, bool HasPlaceChanged)
+internal sealed record ReconcileScope(
+    bool IsEverything,
+    IReadOnlySet<string> Stacks,
+    IReadOnlySet<ServiceId> Services,
+    bool HasPlaceChanged
+)
 {
-    public static ReconcileScope Everything { get; } = new(true, new SortedSet<string>(), new SortedSet<ServiceId>(), true);
+    public static ReconcileScope Everything { get; } =
+        new(true, new SortedSet<string>(), new SortedSet<ServiceId>(), true);
 
     public IEnumerable<string> GetStacks(Snapshot state) =>
-        IsEverything ? [.. state.Stacks.Select(s => s.Name).Union(state.Deployments.Select(d => d.Stack)).Order(StringComparer.Ordinal)] : Stacks;
+        IsEverything
+            ?
+            [
+                .. state
+                    .Stacks.Select(s => s.Name)
+                    .Union(state.Deployments.Select(d => d.Stack))
+                    .Order(StringComparer.Ordinal),
+            ]
+            : Stacks;
 
     /// <summary>Takes everything that is due now from the schedule.</summary>
     public static ReconcileScope TakeDue(ReconcileSchedule schedule, DateTimeOffset now)
@@ -67,8 +83,8 @@ internal sealed record ReconcileScope(bool IsEverything, IReadOnlySet<string> St
                     break;
                 case ObjectChange.Of<Node>:
                 case ObjectChange.Of<ClusterSettings>:
-                    // A node was added, removed, labelled or drained, its subnets changed, or a cluster-wide setting changed: any
-                    // service may be affected.
+                    // A node was added, removed, labelled or drained, its subnets changed, or a cluster-wide setting
+                    // changed: any service may be affected.
                     isEverything = true;
                     break;
             }
@@ -78,7 +94,9 @@ internal sealed record ReconcileScope(bool IsEverything, IReadOnlySet<string> St
     }
 
     private static IEnumerable<string> WithOtherPorts(Node before, Node after) =>
-        ReferenceEquals(before.HeldPorts, after.HeldPorts) ? [] : before.HeldPorts.Concat(after.HeldPorts).Select(p => p.Stack);
+        ReferenceEquals(before.HeldPorts, after.HeldPorts)
+            ? []
+            : before.HeldPorts.Concat(after.HeldPorts).Select(p => p.Stack);
 
     private static bool HasStayed(Node before, Node after) =>
         ReferenceEquals(before.RefusedRanges, after.RefusedRanges)
@@ -94,16 +112,20 @@ internal sealed record ReconcileScope(bool IsEverything, IReadOnlySet<string> St
         && ReferenceEquals(before.VolumeCopies, after.VolumeCopies);
 
     private static bool IsProgressOfMove(ObjectChange.Of<Volume> change) =>
-        change is { Old: { Move: { } before } old, New: { Move: { } after } next } && before.Phase == after.Phase && old with { Move = after } == next;
+        change is { Old: { Move: { } before } old, New: { Move: { } after } next }
+        && before.Phase == after.Phase
+        && old with { Move = after } == next;
 
     // A task that was told to stop still holds its resources, but no longer counts for spreading and replicas per node.
     private static bool HasLeft(ObjectChange.Of<ServiceTask> task) =>
-        (task.Old is { HoldsResources: true } && task.New is not { HoldsResources: true }) ||
-        (task.Old is { NodeId: not null, IsLive: true } && task.New is not { IsLive: true });
+        (task.Old is { HoldsResources: true } && task.New is not { HoldsResources: true })
+        || (task.Old is { NodeId: not null, IsLive: true } && task.New is not { IsLive: true });
 
-    public ReconcileScope With(ReconcileScope other) => new(
-        IsEverything || other.IsEverything,
-        new SortedSet<string>(Stacks.Union(other.Stacks), StringComparer.Ordinal),
-        new SortedSet<ServiceId>(Services.Union(other.Services)),
-        HasPlaceChanged || other.HasPlaceChanged);
+    public ReconcileScope With(ReconcileScope other) =>
+        new(
+            IsEverything || other.IsEverything,
+            new SortedSet<string>(Stacks.Union(other.Stacks), StringComparer.Ordinal),
+            new SortedSet<ServiceId>(Services.Union(other.Services)),
+            HasPlaceChanged || other.HasPlaceChanged
+        );
 }

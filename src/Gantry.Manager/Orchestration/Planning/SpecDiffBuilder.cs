@@ -21,7 +21,15 @@ internal static class SpecDiffBuilder
     private const int ShortDigestLength = 19;
 
     // Their members are names chosen by users, so differences are listed by name; and their values may be secrets.
-    private static readonly HashSet<string> MapMembers = ["environment", "labels", "sysctls", "options", "args", "reserved"];
+    private static readonly HashSet<string> MapMembers =
+    [
+        "environment",
+        "labels",
+        "sysctls",
+        "options",
+        "args",
+        "reserved",
+    ];
 
     // Lists whose order matters: shown as a whole.
     private static readonly HashSet<string> CommandMembers = ["command", "entrypoint", "test"];
@@ -30,26 +38,38 @@ internal static class SpecDiffBuilder
     private static readonly string[] NameMembers = ["network", "service", "name", "kind"];
 
     public static IEnumerable<string> Diff(ServiceSpec old, ServiceSpec next) =>
-        DiffMembers("", ComparedSpec.FromSpec(old, ServiceOverrides.None), ComparedSpec.FromSpec(next, ServiceOverrides.None));
+        DiffMembers(
+            "",
+            ComparedSpec.FromSpec(old, ServiceOverrides.None),
+            ComparedSpec.FromSpec(next, ServiceOverrides.None)
+        );
 
     /// <summary>Lists the differences, and marks those that come from <c>scale</c> and <c>update</c>.</summary>
     public static IEnumerable<string> Diff(Service old, Service next) =>
-        DiffMembers("", ComparedSpec.FromSpec(old.Spec, old.Overrides), ComparedSpec.FromSpec(next.Spec, next.Overrides));
+        DiffMembers(
+            "",
+            ComparedSpec.FromSpec(old.Spec, old.Overrides),
+            ComparedSpec.FromSpec(next.Spec, next.Overrides)
+        );
 
-    public static IEnumerable<string> Diff(NetworkSpec actual, NetworkSpec desired) => DiffMembers("", ComparedSpec.FromSpec(actual), ComparedSpec.FromSpec(desired));
+    public static IEnumerable<string> Diff(NetworkSpec actual, NetworkSpec desired) =>
+        DiffMembers("", ComparedSpec.FromSpec(actual), ComparedSpec.FromSpec(desired));
 
-    public static IEnumerable<string> Diff(VolumeSpec actual, VolumeSpec desired) => DiffMembers("", ComparedSpec.FromSpec(actual), ComparedSpec.FromSpec(desired));
+    public static IEnumerable<string> Diff(VolumeSpec actual, VolumeSpec desired) =>
+        DiffMembers("", ComparedSpec.FromSpec(actual), ComparedSpec.FromSpec(desired));
 
     private static IEnumerable<string> DiffMembers(string path, ComparedSpec old, ComparedSpec next)
     {
         var names = old.Names.Union(next.Names).Order(StringComparer.Ordinal);
-        return names.SelectMany(name => name switch
-        {
-            "imageDigest" => DiffDigest(old, next),
-            "builtImage" => DiffBuiltImage(old, next),
-            "imageByName" => DiffImageByName(old, next),
-            _ => DiffMember(path, name, old[name], next[name]),
-        });
+        return names.SelectMany(name =>
+            name switch
+            {
+                "imageDigest" => DiffDigest(old, next),
+                "builtImage" => DiffBuiltImage(old, next),
+                "imageByName" => DiffImageByName(old, next),
+                _ => DiffMember(path, name, old[name], next[name]),
+            }
+        );
     }
 
     // Without a digest the image itself is different, which is already listed.
@@ -67,7 +87,12 @@ internal static class SpecDiffBuilder
         if (JsonNode.DeepEquals(before.Said, after.Said))
             return [];
         var image = next["image"].Text;
-        return [after.Said is null ? $"image {image}: no longer uses the built image" : $"image {image} was built: {ShortenDigest(after.Text)}"];
+        return
+        [
+            after.Said is null
+                ? $"image {image}: no longer uses the built image"
+                : $"image {image} was built: {ShortenDigest(after.Text)}",
+        ];
     }
 
     private static IEnumerable<string> DiffImageByName(ComparedSpec old, ComparedSpec next)
@@ -80,7 +105,8 @@ internal static class SpecDiffBuilder
             : [$"image {image}: each node now runs its own local image with this name"];
     }
 
-    private static string ShortenDigest(string digest) => digest.Length <= ShortDigestLength ? digest : digest[..ShortDigestLength] + "…";
+    private static string ShortenDigest(string digest) =>
+        digest.Length <= ShortDigestLength ? digest : digest[..ShortDigestLength] + "…";
 
     private static IEnumerable<string> DiffMember(string path, string name, ComparedSpec old, ComparedSpec next)
     {
@@ -88,7 +114,10 @@ internal static class SpecDiffBuilder
             return [];
         var full = path + name;
         if (full == "environment")
-            return [$"{full}: {DiffNames(ToPairs(old.Said), ToPairs(next.Said), variable => GetVariableMark(old, next, variable))}"];
+            return
+            [
+                $"{full}: {DiffNames(ToPairs(old.Said), ToPairs(next.Said), variable => GetVariableMark(old, next, variable))}",
+            ];
         if (MapMembers.Contains(name))
             return [$"{full}: {DiffNames(ToPairs(old.Said), ToPairs(next.Said), _ => "")}"];
         if (old.Said is JsonObject || next.Said is JsonObject)
@@ -96,19 +125,35 @@ internal static class SpecDiffBuilder
         var isList = (old.Said is JsonArray || next.Said is JsonArray) && !CommandMembers.Contains(name);
         return isList
             ? [$"{full}: {DiffNames(IndexItems(old.Said), IndexItems(next.Said), _ => "")}"]
-            : [$"{full}: {FormatChange((old.Text, old.GetOverrideMark(full)), (next.Text, next.GetOverrideMark(full)))}"];
+            :
+            [
+                $"{full}: {FormatChange((old.Text, old.GetOverrideMark(full)), (next.Text, next.GetOverrideMark(full)))}",
+            ];
     }
 
     private static string GetVariableMark(ComparedSpec old, ComparedSpec next, string name) =>
-        next.IsOverridden(name) ? " (override)" : old.IsOverridden(name) ? " (override removed)" : "";
+        next.IsOverridden(name) ? " (override)"
+        : old.IsOverridden(name) ? " (override removed)"
+        : "";
 
     /// <summary>Formats differences between names as <c>+added -gone ~changed</c>.</summary>
-    private static string DiffNames(Dictionary<string, string> old, Dictionary<string, string> next, Func<string, string> getMark)
+    private static string DiffNames(
+        Dictionary<string, string> old,
+        Dictionary<string, string> next,
+        Func<string, string> getMark
+    )
     {
         var added = next.Keys.Except(old.Keys).Select(n => $"+{n}");
         var gone = old.Keys.Except(next.Keys).Select(n => $"-{n}");
-        var changed = next.Keys.Where(n => old.TryGetValue(n, out var before) && before != next[n]).Select(n => $"~{n}");
-        var words = added.Concat(gone).Concat(changed).OrderBy(w => w[1..], StringComparer.Ordinal).Select(w => w + getMark(w[1..])).ToList();
+        var changed = next
+            .Keys.Where(n => old.TryGetValue(n, out var before) && before != next[n])
+            .Select(n => $"~{n}");
+        var words = added
+            .Concat(gone)
+            .Concat(changed)
+            .OrderBy(w => w[1..], StringComparer.Ordinal)
+            .Select(w => w + getMark(w[1..]))
+            .ToList();
         return words.Count > 0 ? string.Join(' ', words) : "order changed";
     }
 
@@ -150,23 +195,33 @@ internal static class SpecDiffBuilder
 
     private static string FormatValue(JsonNode? node) => Truncate(FormatFullValue(node));
 
-    private static string FormatFullValue(JsonNode? node) => node switch
-    {
-        null => "default",
-        JsonArray words => string.Join(' ', words.Select(w => w?.ToString())),
-        _ when ParseDuration(node.ToString()) is { } span => FormatDuration(span),
-        _ => node.ToString(),
-    };
+    private static string FormatFullValue(JsonNode? node) =>
+        node switch
+        {
+            null => "default",
+            JsonArray words => string.Join(' ', words.Select(w => w?.ToString())),
+            _ when ParseDuration(node.ToString()) is { } span => FormatDuration(span),
+            _ => node.ToString(),
+        };
 
     // Requires two colons: 10:10 is a user and a group.
     private static TimeSpan? ParseDuration(string text) =>
-        text.AsSpan().Count(':') == 2 && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var span) ? span : null;
+        text.AsSpan().Count(':') == 2 && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var span)
+            ? span
+            : null;
 
     /// <summary>Formats a duration as in compose files: <c>1m30s</c>.</summary>
     public static string FormatDuration(TimeSpan span)
     {
-        (double Count, string Unit)[] parts = [(Math.Floor(span.TotalHours), "h"), (span.Minutes, "m"), (span.Seconds + (span.Milliseconds / 1000.0), "s")];
-        return span == TimeSpan.Zero ? "0s" : string.Concat(parts.Where(p => p.Count > 0).Select(p => $"{p.Count:0.###}{p.Unit}"));
+        (double Count, string Unit)[] parts =
+        [
+            (Math.Floor(span.TotalHours), "h"),
+            (span.Minutes, "m"),
+            (span.Seconds + (span.Milliseconds / 1000.0), "s"),
+        ];
+        return span == TimeSpan.Zero
+            ? "0s"
+            : string.Concat(parts.Where(p => p.Count > 0).Select(p => $"{p.Count:0.###}{p.Unit}"));
     }
 
     private static string Truncate(string text) => text.Length <= MaxValueLength ? text : text[..MaxValueLength] + "…";
@@ -179,20 +234,37 @@ internal static class SpecDiffBuilder
         public IEnumerable<string> Names => (Said as JsonObject ?? []).Select(m => m.Key);
 
         // If zero is the default it means "not set", for example for a limit.
-        public string Text => FormatFullValue(Said ?? (Effective is JsonValue value && value.ToString() != "0" ? value : null));
+        public string Text =>
+            FormatFullValue(Said ?? (Effective is JsonValue value && value.ToString() != "0" ? value : null));
 
-        public ComparedSpec this[string name] => this with { Said = (Said as JsonObject)?[name], Effective = (Effective as JsonObject)?[name] };
+        public ComparedSpec this[string name] =>
+            this with
+            {
+                Said = (Said as JsonObject)?[name],
+                Effective = (Effective as JsonObject)?[name],
+            };
 
-        public static ComparedSpec FromSpec(ServiceSpec spec, ServiceOverrides changed) => FromSpec(spec) with { Changed = changed };
+        public static ComparedSpec FromSpec(ServiceSpec spec, ServiceOverrides changed) =>
+            FromSpec(spec) with
+            {
+                Changed = changed,
+            };
 
-        public static ComparedSpec FromSpec<T>(T spec) => new(
-            JsonSerializer.SerializeToNode(spec, JsonWithoutDefaults.GetTypeInfo<T>()), JsonSerializer.SerializeToNode(spec, typeof(T), ModelJsonContext.Default), ServiceOverrides.None);
+        public static ComparedSpec FromSpec<T>(T spec) =>
+            new(
+                JsonSerializer.SerializeToNode(spec, JsonWithoutDefaults.GetTypeInfo<T>()),
+                JsonSerializer.SerializeToNode(spec, typeof(T), ModelJsonContext.Default),
+                ServiceOverrides.None
+            );
 
-        public bool IsOverridden(string variable) => Changed.EnvAdd.ContainsKey(variable) || Changed.EnvRemove.Contains(variable);
+        public bool IsOverridden(string variable) =>
+            Changed.EnvAdd.ContainsKey(variable) || Changed.EnvRemove.Contains(variable);
 
         public string GetOverrideMark(string member)
         {
-            var isOverride = (member == "replicas" && Changed.Replicas is not null) || (member == "image" && Changed.Image is not null);
+            var isOverride =
+                (member == "replicas" && Changed.Replicas is not null)
+                || (member == "image" && Changed.Image is not null);
             return isOverride ? " (override)" : "";
         }
     }

@@ -10,15 +10,27 @@ namespace Gantry.Manager.Orchestration.Planning;
 /// </summary>
 internal static class StackChangePlanner
 {
-    /// <param name="limits">Those of the store: rounds end where the real ones would, but for services that need many of them.</param>
+    /// <param name="limits">
+    /// Those of the store: rounds end where the real ones would, but for services that need many of them.
+    /// </param>
     /// <param name="change">Makes the change and returns the name of the stack to show; null when it refuses.</param>
     public static StackChangePlan? Plan(
-        Snapshot before, CommitSizeLimits limits, Func<Transaction, string?> change, DateTimeOffset now, IdGenerator ids)
+        Snapshot before,
+        CommitSizeLimits limits,
+        Func<Transaction, string?> change,
+        DateTimeOffset now,
+        IdGenerator ids
+    )
     {
         var tx = new Transaction(before, limits, static () => { });
         if (change(tx) is not { } stack)
             return null;
         var removesVolumes = tx.State.FindStack(stack) is { IsRemoved: true, RemovesVolumes: true };
-        return StackStateDiffBuilder.Build(stack, before, ClusterConvergenceSimulator.Simulate(tx, limits, now, ids), removesVolumes);
+        return StackStateDiffBuilder.Build(
+            stack,
+            before,
+            ClusterConvergenceSimulator.Simulate(tx, limits, now, ids),
+            removesVolumes
+        );
     }
 }

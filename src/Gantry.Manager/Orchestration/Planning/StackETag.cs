@@ -9,10 +9,18 @@ internal static class StackETag
 {
     private const int Length = 8;
 
-    /// <summary>Covers only changes made by users. A stack that was removed and created again gets different ETags than before.</summary>
+    /// <summary>
+    /// Covers only changes made by users. A stack that was removed and created again gets different ETags than before.
+    /// </summary>
     public static string Compute(Stack stack)
     {
-        var changed = string.Create(CultureInfo.InvariantCulture, $"{stack.CreatedAt:O} {stack.UpdatedAt:O} {stack.IsStopped} {stack.IsRemoved}");
-        return string.Create(CultureInfo.InvariantCulture, $"{stack.Revision}-{StableHash.ComputeSha256Hex(changed)[..Length]}");
+        var changed = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{stack.CreatedAt:O} {stack.UpdatedAt:O} {stack.IsStopped} {stack.IsRemoved}"
+        );
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{stack.Revision}-{StableHash.ComputeSha256Hex(changed)[..Length]}"
+        );
     }
 }

@@ -22,8 +22,11 @@ internal sealed class VolumeMovePlan
         _rejections = new(() => FindRejections(now));
 
         // A task needs all its volumes on its node, and so do its sidecars.
-        var slots = state.Services.SelectMany(s => state.GetUses(s)).Where(use => use.FindHome(use.IsGlobal ? source.Id : null)?.Node == source.Id)
-            .GroupBy(use => (use.Service.Stack, use.Service.Spec.Container.SidecarOf ?? use.Service.Name, use.Slot)).ToList();
+        var slots = state
+            .Services.SelectMany(s => state.GetUses(s))
+            .Where(use => use.FindHome(use.IsGlobal ? source.Id : null)?.Node == source.Id)
+            .GroupBy(use => (use.Service.Stack, use.Service.Spec.Container.SidecarOf ?? use.Service.Name, use.Slot))
+            .ToList();
         while (slots.Find(slot => slot.Any(use => Volumes.Contains(use.Volume))) is { } joined)
         {
             slots.Remove(joined);
@@ -55,18 +58,28 @@ internal sealed class VolumeMovePlan
             return $"Node {target.Name} has current data of its own in volume {present.Name}.";
         if (!target.TakesTasks)
             return $"Node {target.Name} does not accept tasks. Check it with 'gantry node ls'.";
-        if (Volumes.Find(v => target.ForeignVolumes.Contains(v.Name) && target.FindMarker(v.Name) is not { Generation: > 0 }) is { } foreign)
+        if (
+            Volumes.Find(v =>
+                target.ForeignVolumes.Contains(v.Name) && target.FindMarker(v.Name) is not { Generation: > 0 }
+            ) is
+            { } foreign
+        )
             return $"Node {target.Name} has a volume {foreign.Name} that Gantry did not create. If its data is not needed, remove it with 'gantry volume rm {foreign.Name} --node {target.Name}'.";
-        return _rejections.Value.Where(r => r.Rejection.NodeId == target.Id)
+        return _rejections
+            .Value.Where(r => r.Rejection.NodeId == target.Id)
             .Select(r => $"Service {r.Service} could not run on node {target.Name}: {r.Rejection.Reason.TrimEnd('.')}.")
             .FirstOrDefault();
     }
 
-    /// <returns>Of the nodes that can take them, the one with the most free disk space; null if there is none.</returns>
-    public Node? FindBestTarget() => _state.Nodes.Where(node => FindProblem(node) is null)
-        .OrderByDescending(node => node.Facts.DiskBytes - node.Usage.DiskUsedBytes)
-        .ThenBy(node => node.Name, StringComparer.Ordinal)
-        .FirstOrDefault();
+    /// <returns>
+    /// Of the nodes that can take them, the one with the most free disk space; null if there is none.
+    /// </returns>
+    public Node? FindBestTarget() =>
+        _state
+            .Nodes.Where(node => FindProblem(node) is null)
+            .OrderByDescending(node => node.Facts.DiskBytes - node.Usage.DiskUsedBytes)
+            .ThenBy(node => node.Name, StringComparer.Ordinal)
+            .FirstOrDefault();
 
     private string? FindProblem(Volume volume)
     {
@@ -74,7 +87,10 @@ internal sealed class VolumeMovePlan
             return $"Volume {volume.Name} is already moving to {_state.GetNodeName(move.To)}. Wait for that, or cancel it with 'gantry volume move {volume.Name} --cancel'.";
         if (volume.Spec.Options.Count > 0)
             return $"Volume {volume.Name} has driver options, so its data is outside of Docker's own folder. Copy it with 'gantry volume backup' and 'gantry volume restore --use'.";
-        var problem = volume.Homes.Count > 1 ? VolumeProblem.FindLoss(_state, volume, volume.FindHome(_source.Id)!) : VolumeProblem.Find(_state, volume);
+        var problem =
+            volume.Homes.Count > 1
+                ? VolumeProblem.FindLoss(_state, volume, volume.FindHome(_source.Id)!)
+                : VolumeProblem.Find(_state, volume);
         return problem is null ? null : $"{problem.Reason} {problem.Fix}";
     }
 
@@ -85,10 +101,23 @@ internal sealed class VolumeMovePlan
         return
         [
             .. from use in services
-               let task = new ServiceTask(default, use.Service.Id, use.Service.Stack, use.Service.Name, use.Slot, use.Service.Revision, _source.Id, DesiredTaskState.Running, new(TaskState.Pending, now), now)
-               from rejection in PendingTaskScheduler.RankNodes(_state, task, now)?.Refusals ?? []
-               where rejection.Filter != NodeFilterKind.Volume && (rejection.Filter != NodeFilterKind.Affinity || services.Count == 1)
-               select (use.Service.FullName, rejection),
+            let task = new ServiceTask(
+                default,
+                use.Service.Id,
+                use.Service.Stack,
+                use.Service.Name,
+                use.Slot,
+                use.Service.Revision,
+                _source.Id,
+                DesiredTaskState.Running,
+                new(TaskState.Pending, now),
+                now
+            )
+            from rejection in PendingTaskScheduler.RankNodes(_state, task, now)?.Refusals ?? []
+            where
+                rejection.Filter != NodeFilterKind.Volume
+                && (rejection.Filter != NodeFilterKind.Affinity || services.Count == 1)
+            select (use.Service.FullName, rejection),
         ];
     }
 }

@@ -11,11 +11,16 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 /// </summary>
 internal sealed class DisruptionBudget(Snapshot state, Service service)
 {
-    private readonly Dictionary<int, int> _inService = state.GetTasks(service.Id).Where(t => t.IsInService).CountBy(t => t.Slot).ToDictionary();
+    private readonly Dictionary<int, int> _inService = state
+        .GetTasks(service.Id)
+        .Where(t => t.IsInService)
+        .CountBy(t => t.Slot)
+        .ToDictionary();
     private readonly bool _isBoundless = GetMaxUnavailable(service) == int.MaxValue || HasNowhereToGo(state);
     private int _slotsOut = GetUnavailableSlots(state, service).Count();
 
-    public static int GetMaxUnavailable(Service service) => service.UpdatePolicy.Parallelism is > 0 and var max ? max : int.MaxValue;
+    public static int GetMaxUnavailable(Service service) =>
+        service.UpdatePolicy.Parallelism is > 0 and var max ? max : int.MaxValue;
 
     /// <summary>Slots that have no task in service.</summary>
     public static IEnumerable<int> GetUnavailableSlots(Snapshot state, Service service)
@@ -24,7 +29,9 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
         return Enumerable.Range(1, service.WantedReplicas).Where(slot => !serving.Contains(slot));
     }
 
-    /// <summary>Whether every node is drained: then no task can move, and waiting would not keep anything in service.</summary>
+    /// <summary>
+    /// Whether every node is drained: then no task can move, and waiting would not keep anything in service.
+    /// </summary>
     public static bool HasNowhereToGo(Snapshot state) => state.Nodes.All(n => n.Availability == NodeAvailability.Drain);
 
     /// <summary>Whether the task may be stopped now. If so, it counts as stopped from then on.</summary>

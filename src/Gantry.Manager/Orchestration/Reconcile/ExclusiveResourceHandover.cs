@@ -7,50 +7,77 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile;
 
 /// <summary>
-/// Finds tasks that still hold a host port, a fixed address or a subnet that the stack's file now gives to another service
-/// or network: they stop first, and the new owner waits for them. Pure.
+/// Finds tasks that still hold a host port, a fixed address or a subnet that the stack's file now gives to another
+/// service or network: they stop first, and the new owner waits for them. Pure.
 /// </summary>
 internal static class ExclusiveResourceHandover
 {
     public static bool IsNeededBy(Snapshot state, Service service) =>
         service.Container is var container
-        && (container.HostPorts.Count > 0 || container.Networks.Any(n => n.Ipv4Address is not null || n.Ipv6Address is not null || GetSubnet(state, n) is not null));
+        && (
+            container.HostPorts.Count > 0
+            || container.Networks.Any(n =>
+                n.Ipv4Address is not null || n.Ipv6Address is not null || GetSubnet(state, n) is not null
+            )
+        );
 
     /// <returns>What the service waits for, for display; null when nobody else holds what it needs.</returns>
     public static string? GetWaitReason(Snapshot state, Service service)
     {
         if (service.IsRemoved || !IsNeededBy(state, service))
             return null;
-        return (from other in state.GetServices(service.Stack)
-                where other.Id != service.Id
-                from task in state.GetTasks(other.Id)
-                where task is { HoldsResources: true, IsLost: false }
-                let resource = HasGivenUp(state, other, task) ? FindConflict(state, FindSpec(state, task), service.Container) : FindTakenAddress(task, service.Container)
-                where resource is not null
-                select $"waiting for {task.Name} to stop, which still has {resource}").FirstOrDefault();
+        return (
+            from other in state.GetServices(service.Stack)
+            where other.Id != service.Id
+            from task in state.GetTasks(other.Id)
+            where task is { HoldsResources: true, IsLost: false }
+            let resource = HasGivenUp(state, other, task)
+                ? FindConflict(state, FindSpec(state, task), service.Container)
+                : FindTakenAddress(task, service.Container)
+            where resource is not null
+            select $"waiting for {task.Name} to stop, which still has {resource}"
+        ).FirstOrDefault();
     }
 
     /// <summary>The addresses that the stack's file fixes for other services, and not for this one.</summary>
     public static IEnumerable<TaskAddress> FindAddressesReservedForOthers(Snapshot state, Service service) =>
-        state.GetServices(service.Stack).Where(other => !other.IsRemoved && other.Id != service.Id)
+        state
+            .GetServices(service.Stack)
+            .Where(other => !other.IsRemoved && other.Id != service.Id)
             .SelectMany(other => other.Container.GetFixedAddresses())
             .Except(service.Container.GetFixedAddresses())
             .Select(a => new TaskAddress(a.Network, a.Address));
 
     private static string? FindTakenAddress(ServiceTask task, ContainerSpec desired) =>
-        desired.GetFixedAddresses().Where(a => task.Observed.Addresses.Contains(new TaskAddress(a.Network, a.Address))).Select(a => $"address {a.Address}").FirstOrDefault();
+        desired
+            .GetFixedAddresses()
+            .Where(a => task.Observed.Addresses.Contains(new TaskAddress(a.Network, a.Address)))
+            .Select(a => $"address {a.Address}")
+            .FirstOrDefault();
 
-    /// <summary>Whether an outdated task of the service holds what the newest file gives to another service or network.</summary>
+    /// <summary>
+    /// Whether an outdated task of the service holds what the newest file gives to another service or network.
+    /// </summary>
     public static bool IsHeldBy(Snapshot state, Service service, ServiceTask outdated) =>
         FindSpec(state, outdated) is { } held && IsHeldBy(state, service, held);
 
     /// <summary>As above, for any task with these containers.</summary>
     public static bool IsHeldBy(Snapshot state, Service service, ContainerSpec held) =>
-        state.GetServices(service.Stack).Any(other => !other.IsRemoved && (other.Id == service.Id
-            ? FindSharedSubnet(state, held, other.Container) is not null
-            : FindConflict(state, held, other.Container) is not null && FindConflict(state, service.Container, other.Container) is null));
+        state
+            .GetServices(service.Stack)
+            .Any(other =>
+                !other.IsRemoved
+                && (
+                    other.Id == service.Id
+                        ? FindSharedSubnet(state, held, other.Container) is not null
+                        : FindConflict(state, held, other.Container) is not null
+                            && FindConflict(state, service.Container, other.Container) is null
+                )
+            );
 
-    /// <summary>What a change takes from the running tasks of a service and gives to another service or network.</summary>
+    /// <summary>
+    /// What a change takes from the running tasks of a service and gives to another service or network.
+    /// </summary>
     /// <returns>User-facing text, for example <c>port 8080/tcp moves from a to b</c>.</returns>
     public static IEnumerable<string> DescribeHandovers(Snapshot before, Service old, Snapshot after)
     {
@@ -60,50 +87,76 @@ internal static class ExclusiveResourceHandover
         var retained = after.Find(old.Id) is { IsRemoved: false } next ? GetHeldResources(next.Container, []) : [];
         var moving = GetHeldResources(old.Container, running).Except(retained).ToList();
         var owners = after.GetServices(old.Stack).Where(s => !s.IsRemoved).ToList();
-        var moves = from owner in owners
-                    where owner.Id != old.Id
-                    from resource in moving.Intersect(GetHeldResources(owner.Container, []))
-                    select $"{resource} moves from {old.Name} to {owner.Name}";
-        var renamed = from attachment in old.Container.Networks
-                      let subnet = GetSubnet(before, attachment)
-                      where subnet is not null
-                      from other in owners.SelectMany(o => o.Container.Networks)
-                      where other.Network != attachment.Network && GetSubnet(after, other) is { } taken && taken.Overlaps(subnet.Value)
-                      select $"subnet {subnet} moves from network {attachment.Network} to {other.Network}";
+        var moves =
+            from owner in owners
+            where owner.Id != old.Id
+            from resource in moving.Intersect(GetHeldResources(owner.Container, []))
+            select $"{resource} moves from {old.Name} to {owner.Name}";
+        var renamed =
+            from attachment in old.Container.Networks
+            let subnet = GetSubnet(before, attachment)
+            where subnet is not null
+            from other in owners.SelectMany(o => o.Container.Networks)
+            where
+                other.Network != attachment.Network
+                && GetSubnet(after, other) is { } taken
+                && taken.Overlaps(subnet.Value)
+            select $"subnet {subnet} moves from network {attachment.Network} to {other.Network}";
         return moves.Concat(renamed).Distinct();
     }
 
     /// <param name="tasks">Their engines may have given them addresses that no file had fixed.</param>
     private static IEnumerable<string> GetHeldResources(ContainerSpec container, IEnumerable<ServiceTask> tasks) =>
-        GetPorts(container).Concat(container.GetFixedAddresses().Select(a => a.Address).Concat(tasks.SelectMany(t => t.Observed.Addresses).Select(a => a.Address)).Select(a => $"address {a}"));
+        GetPorts(container)
+            .Concat(
+                container
+                    .GetFixedAddresses()
+                    .Select(a => a.Address)
+                    .Concat(tasks.SelectMany(t => t.Observed.Addresses).Select(a => a.Address))
+                    .Select(a => $"address {a}")
+            );
 
     /// <summary>Whether two containers of this spec cannot run beside each other on one node.</summary>
-    public static bool HasAny(ContainerSpec container) => GetPorts(container).Any() || container.GetFixedAddresses().Any();
+    public static bool HasAny(ContainerSpec container) =>
+        GetPorts(container).Any() || container.GetFixedAddresses().Any();
 
-    private static bool HasGivenUp(Snapshot state, Service owner, ServiceTask task) => owner.IsRemoved || IsHeldBy(state, owner, task);
+    private static bool HasGivenUp(Snapshot state, Service owner, ServiceTask task) =>
+        owner.IsRemoved || IsHeldBy(state, owner, task);
 
-    private static ContainerSpec? FindSpec(Snapshot state, ServiceTask task) => state.FindRevision(task.ServiceId, task.Revision)?.Container;
+    private static ContainerSpec? FindSpec(Snapshot state, ServiceTask task) =>
+        state.FindRevision(task.ServiceId, task.Revision)?.Container;
 
     /// <returns>What both cannot have at the same time, for display.</returns>
     private static string? FindConflict(Snapshot state, ContainerSpec? held, ContainerSpec desired)
     {
         if (held is null)
             return null;
-        var addresses = held.GetFixedAddresses().Intersect(desired.GetFixedAddresses()).Select(a => $"address {a.Address}");
-        return GetPorts(held).Intersect(GetPorts(desired)).Concat(addresses).FirstOrDefault() ?? FindSharedSubnet(state, held, desired);
+        var addresses = held.GetFixedAddresses()
+            .Intersect(desired.GetFixedAddresses())
+            .Select(a => $"address {a.Address}");
+        return GetPorts(held).Intersect(GetPorts(desired)).Concat(addresses).FirstOrDefault()
+            ?? FindSharedSubnet(state, held, desired);
     }
 
     private static string? FindSharedSubnet(Snapshot state, ContainerSpec held, ContainerSpec desired) =>
-        (from old in held.Networks
-         let subnet = GetSubnet(state, old)
-         where subnet is not null
-         where desired.Networks.Any(n => n.Network != old.Network && GetSubnet(state, n) is { } other && other.Overlaps(subnet.Value))
-         select $"subnet {subnet}").FirstOrDefault();
+        (
+            from old in held.Networks
+            let subnet = GetSubnet(state, old)
+            where subnet is not null
+            where
+                desired.Networks.Any(n =>
+                    n.Network != old.Network && GetSubnet(state, n) is { } other && other.Overlaps(subnet.Value)
+                )
+            select $"subnet {subnet}"
+        ).FirstOrDefault();
 
     // The engine chooses a free number for a port without one.
     private static IEnumerable<string> GetPorts(ContainerSpec container) =>
         container.HostPorts.Where(p => p.Published > 0).Select(p => $"port {p.Published}/{p.Protocol}");
 
     private static IPNetwork? GetSubnet(Snapshot state, NetworkAttachment attachment) =>
-        state.FindNetwork(attachment.Network) is { Spec: { External: false, Subnet: { } subnet } } && IPNetwork.TryParse(subnet, out var range) ? range : null;
+        state.FindNetwork(attachment.Network) is { Spec: { External: false, Subnet: { } subnet } }
+        && IPNetwork.TryParse(subnet, out var range)
+            ? range
+            : null;
 }

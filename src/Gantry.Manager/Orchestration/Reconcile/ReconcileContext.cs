@@ -5,13 +5,16 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Orchestration.Reconcile;
 
-/// <summary>What a reconcile step works with. It contains all external input, so that the same context gives the same result.</summary>
+/// <summary>
+/// What a reconcile step works with. It contains all external input, so that the same context gives the same result.
+/// </summary>
 /// <param name="NodesFor">The nodes that a global service runs on: those that meet its constraints.</param>
 internal sealed record ReconcileContext(
     Transaction Tx,
     DateTimeOffset Now,
     IdGenerator Ids,
-    Func<Service, IReadOnlyList<NodeId>> NodesFor)
+    Func<Service, IReadOnlyList<NodeId>> NodesFor
+)
 {
     /// <summary>
     /// Start of the period that the manager has observed without interruption: before that it was not running, or its
@@ -22,10 +25,14 @@ internal sealed record ReconcileContext(
     /// <summary>Returns how many slots an update replaces at a time, given their number.</summary>
     public Func<int, int> SlotsAtATime { get; init; } = _ => 1;
 
-    /// <summary>Nothing is carried out: the state that the cluster converges to is only computed, and no time passes.</summary>
+    /// <summary>
+    /// Nothing is carried out: the state that the cluster converges to is only computed, and no time passes.
+    /// </summary>
     public bool IsPlan { get; init; }
 
-    /// <summary>Returns the running tasks of a replicated service that its placement rules no longer allow on their node.</summary>
+    /// <summary>
+    /// Returns the running tasks of a replicated service that its placement rules no longer allow on their node.
+    /// </summary>
     public Func<Service, IReadOnlySet<TaskId>> MisplacedOf { get; init; } = _ => ReadOnlySet<TaskId>.Empty;
 
     /// <summary>
@@ -34,8 +41,8 @@ internal sealed record ReconcileContext(
     public Func<Service, string?> MissingNodeOf { get; init; } = _ => null;
 
     /// <summary>
-    /// The tasks that this round created, by slot. A snapshot with them costs as much as the service has tasks, for each
-    /// slot that changed.
+    /// The tasks that this round created, by slot. A snapshot with them costs as much as the service has tasks, for
+    /// each slot that changed.
     /// </summary>
     public Dictionary<(ServiceId Service, int Slot, NodeId? Node), List<TaskId>> Created { get; } = [];
 

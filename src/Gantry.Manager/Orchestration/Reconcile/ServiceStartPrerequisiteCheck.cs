@@ -6,8 +6,8 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile;
 
 /// <summary>
-/// Whether a service has what it needs to start: its ports and addresses, and dependencies that have reached the required condition.
-/// Pure.
+/// Whether a service has what it needs to start: its ports and addresses, and dependencies that have reached the
+/// required condition. Pure.
 /// </summary>
 internal static class ServiceStartPrerequisiteCheck
 {
@@ -30,21 +30,34 @@ internal static class ServiceStartPrerequisiteCheck
                 return missing;
         }
 
-        return ReleaseHold.FindJob(state, service) is { } job ? DescribeIncompleteJob(state, job) : ExclusiveResourceHandover.GetWaitReason(state, service);
+        return ReleaseHold.FindJob(state, service) is { } job
+            ? DescribeIncompleteJob(state, job)
+            : ExclusiveResourceHandover.GetWaitReason(state, service);
     }
 
-    /// <summary>Whether a task of the version before an update may start. The stack's jobs belong to the new one.</summary>
-    public static bool CanRefill(Snapshot state, Service previous) => previous.Spec.DependsOn.All(dependency =>
-        dependency.Condition == DependencyCondition.CompletedSuccessfully
-        || state.FindService(previous.Stack, dependency.Service) is not { IsRemoved: false } other
-        || DescribeUnmetCondition(state, previous, other, dependency.Condition) is null);
+    /// <summary>
+    /// Whether a task of the version before an update may start. The stack's jobs belong to the new one.
+    /// </summary>
+    public static bool CanRefill(Snapshot state, Service previous) =>
+        previous.Spec.DependsOn.All(dependency =>
+            dependency.Condition == DependencyCondition.CompletedSuccessfully
+            || state.FindService(previous.Stack, dependency.Service) is not { IsRemoved: false } other
+            || DescribeUnmetCondition(state, previous, other, dependency.Condition) is null
+        );
 
-    private static string? DescribeUnmetCondition(Snapshot state, Service service, Service other, DependencyCondition condition)
+    private static string? DescribeUnmetCondition(
+        Snapshot state,
+        Service service,
+        Service other,
+        DependencyCondition condition
+    )
     {
         if (other.Spec.Mode.IsJob && condition == DependencyCondition.CompletedSuccessfully)
             return other.WantedReplicas == 0 ? null : DescribeIncompleteJob(state, other);
         var tasks = FindDecidingTasks(state, service, other, condition).ToList();
-        var desired = other.Spec.Mode.IsGlobal ? Math.Max(1, tasks.Where(t => t.IsLive).DistinctBy(t => t.NodeId).Count()) : other.WantedReplicas;
+        var desired = other.Spec.Mode.IsGlobal
+            ? Math.Max(1, tasks.Where(t => t.IsLive).DistinctBy(t => t.NodeId).Count())
+            : other.WantedReplicas;
         if (desired == 0)
             return null;
 
@@ -60,31 +73,48 @@ internal static class ServiceStartPrerequisiteCheck
     }
 
     // A version that has run already need not wait for the end of the other's update, which may be a canary of days.
-    private static IEnumerable<ServiceTask> FindDecidingTasks(Snapshot state, Service service, Service other, DependencyCondition condition) =>
-        condition != DependencyCondition.CompletedSuccessfully && (other.Rollout is not null || other.IsHalted) && HasRun(state, service)
+    private static IEnumerable<ServiceTask> FindDecidingTasks(
+        Snapshot state,
+        Service service,
+        Service other,
+        DependencyCondition condition
+    ) =>
+        condition != DependencyCondition.CompletedSuccessfully
+        && (other.Rollout is not null || other.IsHalted)
+        && HasRun(state, service)
             ? state.GetTasks(other.Id).Where(t => t.IsLive)
             : SlotTasks.GetCurrentTasks(state, other);
 
     private static bool HasRun(Snapshot state, Service service) =>
-        service.Rollout is null && state.GetTasks(service.Id).Any(t => t.Revision == service.Revision && t.InServiceSince is not null);
+        service.Rollout is null
+        && state.GetTasks(service.Id).Any(t => t.Revision == service.Revision && t.InServiceSince is not null);
 
-    private static string? DescribeIncompleteJob(Snapshot state, Service job) => JobRunQueries.FindDecidingRun(state, job) switch
-    {
-        { State: JobRunState.Succeeded } or { Trigger: JobTrigger.Rollback } => null,
-        { Reason: { } reason } run => $"waiting for {job.Name} to complete: run {run.Number} is {run.State.ToString().ToLowerInvariant()} ({reason.TrimEnd('.')})",
-        { } run => $"waiting for {job.Name} to complete: run {run.Number} is {run.State.ToString().ToLowerInvariant()}",
-        null => $"waiting for {job.Name} to complete: it has not run yet",
-    };
+    private static string? DescribeIncompleteJob(Snapshot state, Service job) =>
+        JobRunQueries.FindDecidingRun(state, job) switch
+        {
+            { State: JobRunState.Succeeded } or { Trigger: JobTrigger.Rollback } => null,
+            { Reason: { } reason } run =>
+                $"waiting for {job.Name} to complete: run {run.Number} is {run.State.ToString().ToLowerInvariant()} ({reason.TrimEnd('.')})",
+            { } run =>
+                $"waiting for {job.Name} to complete: run {run.Number} is {run.State.ToString().ToLowerInvariant()}",
+            null => $"waiting for {job.Name} to complete: it has not run yet",
+        };
 
     // Having started is enough, however it ended; a container that could not be created or started has also ended, but
     // never started. What ran before 'stack stop' does not count, here and below: its slot runs again.
     private static bool HasStarted(ServiceTask task) =>
-        !task.IsStopRequested && (task.State is TaskState.Running or TaskState.Complete || task.Observed.StartedAt is not null);
+        !task.IsStopRequested
+        && (task.State is TaskState.Running or TaskState.Complete || task.Observed.StartedAt is not null);
 
     private static int CountCompleted(List<ServiceTask> tasks) =>
         tasks.Where(t => t is { HasCompleted: true, IsStopRequested: false }).Select(t => t.Slot).Distinct().Count();
 
-    private static string DescribeDependencyState(Snapshot state, Service other, List<ServiceTask> tasks, DependencyCondition condition)
+    private static string DescribeDependencyState(
+        Snapshot state,
+        Service other,
+        List<ServiceTask> tasks,
+        DependencyCondition condition
+    )
     {
         var newest = tasks.MaxBy(t => t.CreatedAt);
         var now = newest is null ? "has no task yet" : $"is {newest.State.ToDisplayString()}";
@@ -96,7 +126,8 @@ internal static class ServiceStartPrerequisiteCheck
         {
             DependencyCondition.Healthy => $"waiting for {other.Name} to be healthy: it {now}",
             DependencyCondition.CompletedSuccessfully => $"waiting for {other.Name} to complete: it {now}",
-            DependencyCondition.Started or DependencyCondition.Unrecognized => $"waiting for {other.Name} to start: it {now}",
+            DependencyCondition.Started or DependencyCondition.Unrecognized =>
+                $"waiting for {other.Name} to start: it {now}",
             _ => throw new ArgumentOutOfRangeException(nameof(condition), condition, "No such condition."),
         };
     }

@@ -28,8 +28,8 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
     public ServiceTask? Newest => Tasks.LastOrDefault(t => !HasStoodDown(t)) ?? (Tasks.Count > 0 ? Tasks[^1] : null);
 
     /// <summary>
-    /// The tasks of the service's current revision, without those that ended before the service had another revision for a
-    /// while: a job that completed then runs again, and must be waited for again.
+    /// The tasks of the service's current revision, without those that ended before the service had another revision
+    /// for a while: a job that completed then runs again, and must be waited for again.
     /// </summary>
     public static IEnumerable<ServiceTask> GetCurrentTasks(Snapshot state, Service service) =>
         ListForService(state, service).SelectMany(slot => slot.GetCurrentTasks(service.Revision));
@@ -52,7 +52,14 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
     /// <summary>All slots of a service that have tasks, in order.</summary>
     public static IReadOnlyList<SlotTasks> ListForService(Snapshot state, Service service) =>
         service.Spec.Mode.IsGlobal
-            ? [.. state.GetTasks(service.Id).GroupBy(t => t.NodeId).OrderBy(g => g.Key).Select(g => new SlotTasks(0, g.Key, OrderByAge([.. g])))]
+            ?
+            [
+                .. state
+                    .GetTasks(service.Id)
+                    .GroupBy(t => t.NodeId)
+                    .OrderBy(g => g.Key)
+                    .Select(g => new SlotTasks(0, g.Key, OrderByAge([.. g]))),
+            ]
             : GroupBySlot(state.GetTasks(service.Id));
 
     // The tasks are ordered by slot.
@@ -77,18 +84,35 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
     }
 
     /// <summary>The current state of the same slot.</summary>
-    public SlotTasks Reload(ReconcileContext context, ServiceId service) => this with
-    {
-        Tasks = OrderByAge([.. Tasks.Select(t => t.Id).Union(context.Created.GetValueOrDefault((service, Slot, Node)) ?? []).Select(context.Tx.Find).OfType<ServiceTask>()]),
-    };
+    public SlotTasks Reload(ReconcileContext context, ServiceId service) =>
+        this with
+        {
+            Tasks = OrderByAge([
+                .. Tasks
+                    .Select(t => t.Id)
+                    .Union(context.Created.GetValueOrDefault((service, Slot, Node)) ?? [])
+                    .Select(context.Tx.Find)
+                    .OfType<ServiceTask>(),
+            ]),
+        };
 
     /// <param name="tasks">In any order.</param>
-    public static SlotTasks OrderByAge(int slot, NodeId? node, List<ServiceTask> tasks) => new(slot, node, OrderByAge(tasks));
+    public static SlotTasks OrderByAge(int slot, NodeId? node, List<ServiceTask> tasks) =>
+        new(slot, node, OrderByAge(tasks));
 
     /// <summary>The same slot including a task that was just created for it.</summary>
     public SlotTasks With(ServiceTask created) => this with { Tasks = [.. Tasks, created] };
 
     // Tasks of one commit have the same time: the later one has the higher revision or restart count.
     private static List<ServiceTask> OrderByAge(List<ServiceTask> tasks) =>
-        tasks.Count < 2 ? tasks : [.. tasks.OrderBy(t => t.CreatedAt).ThenBy(t => t.Revision).ThenBy(t => t.RestartCount).ThenBy(t => t.Id)];
+        tasks.Count < 2
+            ? tasks
+            :
+            [
+                .. tasks
+                    .OrderBy(t => t.CreatedAt)
+                    .ThenBy(t => t.Revision)
+                    .ThenBy(t => t.RestartCount)
+                    .ThenBy(t => t.Id),
+            ];
 }

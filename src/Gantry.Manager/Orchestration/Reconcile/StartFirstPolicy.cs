@@ -19,15 +19,20 @@ internal static class StartFirstPolicy
         && StorageSharing.FindExclusiveReason(service) is null;
 
     /// <summary>
-    /// Whether an update starts the new task of a slot beside the old one. A host port, a fixed address, or a volume that no other
-    /// replica writes to can only be held by one of them. If the file names no order, neither do they share other data, a job, or
-    /// the node of a global service.
+    /// Whether an update starts the new task of a slot beside the old one. A host port, a fixed address, or a volume
+    /// that no other replica writes to can only be held by one of them. If the file names no order, neither do they
+    /// share other data, a job, or the node of a global service.
     /// </summary>
     public static bool ShouldStartFirst(Service service) =>
-        !SidecarReconciler.IsOne(service) && !ExclusiveResourceHandover.HasAny(service.Container) && StorageSharing.FindExclusiveReason(service) is null
-        && (service.UpdatePolicy.Order is { } order
-            ? order == UpdateOrder.StartFirst
-            : service.Spec is { Mode: ServiceMode.Replicated, Restart.Condition: RestartCondition.Any } && GetStopFirstReason(service) is null);
+        !SidecarReconciler.IsOne(service)
+        && !ExclusiveResourceHandover.HasAny(service.Container)
+        && StorageSharing.FindExclusiveReason(service) is null
+        && (
+            service.UpdatePolicy.Order is { } order
+                ? order == UpdateOrder.StartFirst
+                : service.Spec is { Mode: ServiceMode.Replicated, Restart.Condition: RestartCondition.Any }
+                    && GetStopFirstReason(service) is null
+        );
 
     /// <returns>
     /// Why each slot is out of service while it is updated although the file does not ask for that, for display;
@@ -37,26 +42,41 @@ internal static class StartFirstPolicy
     {
         if (service.UpdatePolicy.Order is { } order)
             return order == UpdateOrder.StartFirst ? StorageSharing.FindExclusiveReason(service) : null;
-        return StorageSharing.FindExclusiveReason(service) ?? (service.WantedReplicas == 1 ? FindReasonOfOnlyTask(service) : FindSharedVolumeReason(service));
+        return StorageSharing.FindExclusiveReason(service)
+            ?? (service.WantedReplicas == 1 ? FindReasonOfOnlyTask(service) : FindSharedVolumeReason(service));
     }
 
     private static string? FindReasonOfOnlyTask(Service service)
     {
-        if (service.Container.Mounts.FirstOrDefault(m => m is { ReadOnly: false, Type: MountType.Volume or MountType.Bind }) is { } mount)
+        if (
+            service.Container.Mounts.FirstOrDefault(m =>
+                m is { ReadOnly: false, Type: MountType.Volume or MountType.Bind }
+            ) is
+            { } mount
+        )
             return $"its only task mounts the writable {(mount.Type == MountType.Bind ? "folder" : "volume")} {mount.Source ?? mount.Target}";
         return ExclusiveResourceHandover.HasAny(service.Container) ? "it has a host port or a fixed address" : null;
     }
 
     // Blue-green asks for old and new tasks side by side, as start-first does.
     private static string? FindSharedVolumeReason(Service service) =>
-        service.Release.Strategy != ReleaseStrategy.BlueGreen && StorageSharing.GetWritableVolumes(service.Spec).FirstOrDefault() is { } volume
+        service.Release.Strategy != ReleaseStrategy.BlueGreen
+        && StorageSharing.GetWritableVolumes(service.Spec).FirstOrDefault() is { } volume
             ? $"its tasks mount the writable volume {volume}"
             : null;
 
-    /// <summary>As above, for one new task: its node must have the memory for both, unless the file asks for it.</summary>
+    /// <summary>
+    /// As above, for one new task: its node must have the memory for both, unless the file asks for it.
+    /// </summary>
     public static bool ShouldStartFirst(Snapshot state, Service service, ServiceTask next) =>
-        ShouldStartFirst(service) && (service.UpdatePolicy.Order is not null || next.NodeId is not { } id || state.Find(id) is not { } node
-            || next.Reservation.MemoryBytes == 0 || state.GetReservedResources(id).MemoryBytes <= node.Facts.MemoryBytes);
+        ShouldStartFirst(service)
+        && (
+            service.UpdatePolicy.Order is not null
+            || next.NodeId is not { } id
+            || state.Find(id) is not { } node
+            || next.Reservation.MemoryBytes == 0
+            || state.GetReservedResources(id).MemoryBytes <= node.Facts.MemoryBytes
+        );
 
     /// <summary>Whether the replacement has progressed far enough for the old task to stop.</summary>
     public static bool IsReady(Service service, ServiceTask successor) =>

@@ -13,7 +13,14 @@ internal static class TaskLifecycleExtensions
         /// <param name="notBefore">See <see cref="ServiceTask.NotBefore"/>, as with the others.</param>
         /// <param name="run">The run of a job, which keeps its revision when the service gets a new one.</param>
         public ServiceTask CreateTask(
-            Service service, SlotTasks slot, DesiredTaskState desired, DateTimeOffset? notBefore = null, int restartCount = 0, bool isCrashLooping = false, JobRun? run = null)
+            Service service,
+            SlotTasks slot,
+            DesiredTaskState desired,
+            DateTimeOffset? notBefore = null,
+            int restartCount = 0,
+            bool isCrashLooping = false,
+            JobRun? run = null
+        )
         {
             var host = SidecarReconciler.FindHostTask(context, service, slot);
             var task = new ServiceTask(
@@ -26,9 +33,13 @@ internal static class TaskLifecycleExtensions
                 slot.Node ?? host?.NodeId,
                 desired,
                 new ObservedTaskStatus(TaskState.Pending, context.Now, TaskStatusMessages.NoNodeYet),
-                context.Now)
+                context.Now
+            )
             {
-                Reservation = ((run is null ? null : context.Tx.FindRevision(service.Id, run.Revision)?.Container) ?? service.Container).Reservation,
+                Reservation = (
+                    (run is null ? null : context.Tx.FindRevision(service.Id, run.Revision)?.Container)
+                    ?? service.Container
+                ).Reservation,
                 HostTask = host?.Id,
                 NotBefore = notBefore,
                 RestartCount = restartCount,
@@ -47,7 +58,13 @@ internal static class TaskLifecycleExtensions
         public void Stop(ServiceTask task)
         {
             if (!task.IsStopRequested)
-                context.Put(task with { IsStopRequested = true }, task.Desired < DesiredTaskState.Shutdown ? DesiredTaskState.Shutdown : task.Desired);
+                context.Put(
+                    task with
+                    {
+                        IsStopRequested = true,
+                    },
+                    task.Desired < DesiredTaskState.Shutdown ? DesiredTaskState.Shutdown : task.Desired
+                );
         }
 
         public void SetDesired(ServiceTask task, DesiredTaskState desired)
@@ -60,12 +77,25 @@ internal static class TaskLifecycleExtensions
         public string DescribeFailure(ServiceTask task)
         {
             var state = context.Tx.State;
-            var place = state.Nodes.Skip(1).Any() && task.NodeId is { } id && state.Find(id) is { } node ? $" on node {node.Name}" : "";
-            return task.HasCompleted ? $"{task.Name} ended{place} instead of running on." : $"{task.Name} failed{place}: {task.Observed.Reason}";
+            var place =
+                state.Nodes.Skip(1).Any() && task.NodeId is { } id && state.Find(id) is { } node
+                    ? $" on node {node.Name}"
+                    : "";
+            return task.HasCompleted
+                ? $"{task.Name} ended{place} instead of running on."
+                : $"{task.Name} failed{place}: {task.Observed.Reason}";
         }
 
         public void RecordEvent(ServiceTask task, string type, string message) =>
-            context.Tx.AddEvent(new ClusterEvent(context.Now, type, message) { Stack = task.Stack, Service = task.Service, TaskId = task.Id, NodeId = task.NodeId });
+            context.Tx.AddEvent(
+                new ClusterEvent(context.Now, type, message)
+                {
+                    Stack = task.Stack,
+                    Service = task.Service,
+                    TaskId = task.Id,
+                    NodeId = task.NodeId,
+                }
+            );
 
         private void Put(ServiceTask task, DesiredTaskState desired)
         {
@@ -76,7 +106,14 @@ internal static class TaskLifecycleExtensions
             {
                 next = next with
                 {
-                    Observed = new ObservedTaskStatus(TaskState.Shutdown, context.Now, "Stopped before it was assigned to a node.") { IsContainerGone = true },
+                    Observed = new ObservedTaskStatus(
+                        TaskState.Shutdown,
+                        context.Now,
+                        "Stopped before it was assigned to a node."
+                    )
+                    {
+                        IsContainerGone = true,
+                    },
                     EndedAt = context.Now,
                 };
             }

@@ -10,22 +10,34 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// </summary>
 internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
 {
-    private static readonly ILookup<string, Service> NoServices = Array.Empty<Service>().ToLookup(service => service.Name);
+    private static readonly ILookup<string, Service> NoServices = Array
+        .Empty<Service>()
+        .ToLookup(service => service.Name);
 
     private string? _stack;
     private ILookup<string, Service> _antiAffinities = NoServices;
 
-    /// <summary>Finds the services that affect where this service's tasks may run, with the location of their tasks.</summary>
+    /// <summary>
+    /// Finds the services that affect where this service's tasks may run, with the location of their tasks.
+    /// </summary>
     public IReadOnlyList<ResolvedServiceAffinity> ResolveAffinities(Service service)
     {
         var placement = service.Spec.Placement;
         var antiAffinities = GetAntiAffinities(service.Stack);
         if (!HasAffinities(service) && antiAffinities.Count == 0)
             return [];
-        var own = placement.Affinities.Select(a => ToNeighbour(service, a, AffinityKind.MustBe, a.Weight ?? 0))
-            .Concat(placement.AntiAffinities.Select(a => ToNeighbour(service, a, AffinityKind.MustNotBe, -a.Weight ?? 0)));
-        var mirrored = antiAffinities[service.Name].Where(other => other.Id != service.Id)
-            .Select(other => new ResolvedServiceAffinity(other.FullName, AffinityKind.MustNotBeForIt, CountTasksByNode(other)));
+        var own = placement
+            .Affinities.Select(a => ToNeighbour(service, a, AffinityKind.MustBe, a.Weight ?? 0))
+            .Concat(
+                placement.AntiAffinities.Select(a => ToNeighbour(service, a, AffinityKind.MustNotBe, -a.Weight ?? 0))
+            );
+        var mirrored = antiAffinities[service.Name]
+            .Where(other => other.Id != service.Id)
+            .Select(other => new ResolvedServiceAffinity(
+                other.FullName,
+                AffinityKind.MustNotBeForIt,
+                CountTasksByNode(other)
+            ));
         return [.. own, .. mirrored];
     }
 
@@ -58,16 +70,30 @@ internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
         return ordered;
     }
 
-    public static bool HasAffinities(Service service) => service.Spec.Placement is not { Affinities.Count: 0, AntiAffinities.Count: 0 };
+    public static bool HasAffinities(Service service) =>
+        service.Spec.Placement is not { Affinities.Count: 0, AntiAffinities.Count: 0 };
 
-    private ResolvedServiceAffinity ToNeighbour(Service service, ServiceAffinity affinity, AffinityKind rule, int weight)
+    private ResolvedServiceAffinity ToNeighbour(
+        Service service,
+        ServiceAffinity affinity,
+        AffinityKind rule,
+        int weight
+    )
     {
         var other = state.FindService(service.Stack, affinity.Service);
         var name = other?.FullName ?? $"{service.Stack}_{affinity.Service}";
-        return new ResolvedServiceAffinity(name, affinity.Weight is null ? rule : AffinityKind.Weighs, other is null ? [] : CountTasksByNode(other)) { Weight = weight };
+        return new ResolvedServiceAffinity(
+            name,
+            affinity.Weight is null ? rule : AffinityKind.Weighs,
+            other is null ? [] : CountTasksByNode(other)
+        )
+        {
+            Weight = weight,
+        };
     }
 
-    private IReadOnlyList<TaskCountOnNode> CountTasksByNode(Service other) => TaskCountOnNode.ListForService(other, [.. state.GetTasks(other.Id)], now);
+    private IReadOnlyList<TaskCountOnNode> CountTasksByNode(Service other) =>
+        TaskCountOnNode.ListForService(other, [.. state.GetTasks(other.Id)], now);
 
     /// <summary>
     /// Services with a strict anti-affinity, by the name of the service that they exclude. Callers go stack by stack,
@@ -96,7 +122,11 @@ internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
 /// <summary>Another service whose tasks make a node better or worse for the service that is being placed.</summary>
 /// <param name="Service">Its full name, for example <c>shop_db</c>.</param>
 /// <param name="Present">The nodes that run its tasks, as of before this cycle.</param>
-internal sealed record ResolvedServiceAffinity(string Service, AffinityKind Rule, IReadOnlyList<TaskCountOnNode> Present)
+internal sealed record ResolvedServiceAffinity(
+    string Service,
+    AffinityKind Rule,
+    IReadOnlyList<TaskCountOnNode> Present
+)
 {
     /// <summary>Added to the score of a node that runs such a task; only for rules that are not strict.</summary>
     public int Weight { get; init; }

@@ -13,7 +13,11 @@ internal sealed class AffinityTaskCounts
         foreach (var affinity in affinities)
         {
             var tasks = new Dictionary<int, int>();
-            foreach (var (node, live, _) in cycle.GetTaskCounts(affinity.Service, affinity.Present, affinity.Present.Count).Entries)
+            foreach (
+                var (node, live, _) in cycle
+                    .GetTaskCounts(affinity.Service, affinity.Present, affinity.Present.Count)
+                    .Entries
+            )
             {
                 if (live > 0)
                     tasks[node] = live;
@@ -23,10 +27,12 @@ internal sealed class AffinityTaskCounts
         }
     }
 
-    public bool Allows(int node) => _counted.TrueForAll(affinity => IsMet(affinity.Of.Rule, affinity.Tasks.ContainsKey(node)));
+    public bool Allows(int node) =>
+        _counted.TrueForAll(affinity => IsMet(affinity.Of.Rule, affinity.Tasks.ContainsKey(node)));
 
     /// <summary>The sum of the weights of the affinities that apply to the node.</summary>
-    public int GetWeight(int node) => _counted.Sum(affinity => affinity.Tasks.ContainsKey(node) ? affinity.Of.Weight : 0);
+    public int GetWeight(int node) =>
+        _counted.Sum(affinity => affinity.Tasks.ContainsKey(node) ? affinity.Of.Weight : 0);
 
     /// <summary>The affinities that the node violates, with the number of such tasks there.</summary>
     public IEnumerable<(ResolvedServiceAffinity Neighbour, int Tasks)> GetViolations(int node)
@@ -38,11 +44,12 @@ internal sealed class AffinityTaskCounts
         }
     }
 
-    private static bool IsMet(AffinityKind rule, bool isThere) => rule switch
-    {
-        AffinityKind.Weighs => true,
-        AffinityKind.MustBe => isThere,
-        AffinityKind.MustNotBe or AffinityKind.MustNotBeForIt => !isThere,
-        _ => throw new ArgumentOutOfRangeException(nameof(rule), rule, "No such rule."),
-    };
+    private static bool IsMet(AffinityKind rule, bool isThere) =>
+        rule switch
+        {
+            AffinityKind.Weighs => true,
+            AffinityKind.MustBe => isThere,
+            AffinityKind.MustNotBe or AffinityKind.MustNotBeForIt => !isThere,
+            _ => throw new ArgumentOutOfRangeException(nameof(rule), rule, "No such rule."),
+        };
 }

@@ -3,11 +3,17 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.Orchestration.Schedule;
 
-/// <summary>Like <see cref="AllocatedNodeResources"/>, but for countable resources. Created for a node only when a task asks for some.</summary>
+/// <summary>
+/// Like <see cref="AllocatedNodeResources"/>, but for countable resources. Created for a node only when a task asks for
+/// some.
+/// </summary>
 /// <param name="held">The reservations of all tasks that have not ended.</param>
 internal sealed class AllocatedDiscreteResources(Node node, IEnumerable<DiscreteResource> held)
 {
-    private readonly List<(DiscreteResource Need, long Amount)> _held = [.. held.Select(required => (required, required.GetRequiredAmount(node.Facts)))];
+    private readonly List<(DiscreteResource Need, long Amount)> _held =
+    [
+        .. held.Select(required => (required, required.GetRequiredAmount(node.Facts))),
+    ];
 
     // Resources of leaving tasks that were already credited to their replacements: each is credited only once.
     private readonly List<(TaskId Leaving, DiscreteResource Need, long Amount)> _given = [];
@@ -43,7 +49,15 @@ internal sealed class AllocatedDiscreteResources(Node node, IEnumerable<Discrete
     {
         if (task.Node != node.Id)
             return 0;
-        var had = task.Counted.Where(resource => resource.IsAlike(required)).Sum(resource => resource.GetRequiredAmount(node.Facts));
-        return Math.Max(0, had - _given.Where(given => given.Leaving == task.Id && given.Need.IsAlike(required)).Sum(given => given.Amount));
+        var had = task
+            .Counted.Where(resource => resource.IsAlike(required))
+            .Sum(resource => resource.GetRequiredAmount(node.Facts));
+        return Math.Max(
+            0,
+            had
+                - _given
+                    .Where(given => given.Leaving == task.Id && given.Need.IsAlike(required))
+                    .Sum(given => given.Amount)
+        );
     }
 }

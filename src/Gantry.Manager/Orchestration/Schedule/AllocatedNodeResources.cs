@@ -15,7 +15,9 @@ internal sealed class AllocatedNodeResources(NodeId node, ResourceAmount reserve
 
     public void Reset(ResourceAmount current) => (Held, _given) = (current, null);
 
-    /// <summary>The resources released when <paramref name="replaced"/> end. Tasks on other nodes are ignored.</summary>
+    /// <summary>
+    /// The resources released when <paramref name="replaced"/> end. Tasks on other nodes are ignored.
+    /// </summary>
     public ResourceAmount GetReleased(IReadOnlyList<PlacedTask> replaced)
     {
         var released = default(ResourceAmount);

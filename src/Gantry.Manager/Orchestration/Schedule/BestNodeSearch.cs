@@ -20,7 +20,9 @@ internal sealed class BestNodeSearch
         _cycle = cycle;
         _query = query;
         _groups = new EquivalentNodeGroups(cycle, query.SpreadMap, query.Preferences);
-        _leaves = BuildLeaves(query.Strategy == SchedulingStrategy.RoundRobin ? query.Class.ByName : query.Class.ByRing);
+        _leaves = BuildLeaves(
+            query.Strategy == SchedulingStrategy.RoundRobin ? query.Class.ByName : query.Class.ByRing
+        );
         _branchTasks = new int[query.SpreadMap.BranchCount];
         for (var i = 0; i < query.Tally.Count; i++)
             CountBranches(query.Tally[i].Node, query.Tally[i].Tasks);
@@ -99,7 +101,9 @@ internal sealed class BestNodeSearch
         return _query.Accepts(candidate) ? NodeSortKey.Compute(candidate) : TournamentTree.None;
     }
 
-    /// <summary>Re-evaluates the nodes of the replaced tasks from the perspective of <paramref name="seenBy"/>.</summary>
+    /// <summary>
+    /// Re-evaluates the nodes of the replaced tasks from the perspective of <paramref name="seenBy"/>.
+    /// </summary>
     private void AdjustForReplacedTasks(PendingTask slot, PendingTask? seenBy, int sign)
     {
         foreach (var task in slot.Replaces)

@@ -10,7 +10,8 @@ internal readonly record struct CandidateNode(
     int Index,
     FreedResources Vacated,
     int ServiceTasks,
-    int Failures)
+    int Failures
+)
 {
     public ResourceAmount Free => Load.Capacity - Load.Held + Vacated.Amount;
 }

@@ -80,7 +80,8 @@ internal sealed class ComputedNodeClass
 /// <param name="Places">Ascending; the sort keys of <see cref="Nodes"/>.</param>
 internal sealed record TieBreakOrder(int[] Nodes, ulong[] Places)
 {
-    public static TieBreakOrder CreateByRing(SchedulingCycle cycle, IEnumerable<int> nodes) => Create(nodes, node => cycle.Nodes[node].RingPlace);
+    public static TieBreakOrder CreateByRing(SchedulingCycle cycle, IEnumerable<int> nodes) =>
+        Create(nodes, node => cycle.Nodes[node].RingPlace);
 
     public static TieBreakOrder CreateByName(SchedulingCycle cycle, IEnumerable<int> nodes) =>
         Create(nodes, node => (ulong)cycle.GetNameRank(node));

@@ -20,9 +20,10 @@ internal sealed class ComputedNodeClassCache(SchedulingCycle cycle)
         if (placement.Platform is null && placement.Constraints.Count == 0)
             return _everything ??= new ComputedNodeClass(cycle, placement, admitsFlapping: false);
 
-        var key = placement.Constraints.Count == 1 && placement.Platform is null
-            ? placement.Constraints[0]
-            : string.Join('\n', placement.Constraints.Append("").Append(placement.Platform));
+        var key =
+            placement.Constraints.Count == 1 && placement.Platform is null
+                ? placement.Constraints[0]
+                : string.Join('\n', placement.Constraints.Append("").Append(placement.Platform));
         if (_retained.TryGetValue(key, out var known))
             return known;
         if (_retained.Count >= MaxEntries)

@@ -27,8 +27,8 @@ internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = fa
             .Where(request => request.Capabilities.Contains(Gpu) && request.Driver is null or GpuDriver)
             .Select(request => request.Ids.Count > 0 ? request.Ids.Count : request.Count)
             .ToList();
-        var needs = service.GenericResources
-            .GroupBy(resource => resource.Kind)
+        var needs = service
+            .GenericResources.GroupBy(resource => resource.Kind)
             .Select(group => new DiscreteResource(group.Key, group.Sum(resource => resource.Value)))
             .Where(required => required.Count > 0)
             .ToList();
@@ -42,12 +42,16 @@ internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = fa
 
     /// <summary>Describes how to make a node provide that many.</summary>
     public string ToAdd(long count) =>
-        IsGpu ? $"add {FormatAmount(count)} with the NVIDIA driver" : $"add {FormatAmount(count)} to node-generic-resources in the Docker configuration";
+        IsGpu
+            ? $"add {FormatAmount(count)} with the NVIDIA driver"
+            : $"add {FormatAmount(count)} to node-generic-resources in the Docker configuration";
 
     /// <returns>Null when this node does not count them.</returns>
-    public long? GetCapacity(ReportedNodeProperties properties) => IsGpu ? properties.Gpus : properties.GenericResources[Kind];
+    public long? GetCapacity(ReportedNodeProperties properties) =>
+        IsGpu ? properties.Gpus : properties.GenericResources[Kind];
 
-    public long GetRequiredAmount(ReportedNodeProperties properties) => Count == All ? Math.Max(1, GetCapacity(properties) ?? 1) : Count;
+    public long GetRequiredAmount(ReportedNodeProperties properties) =>
+        Count == All ? Math.Max(1, GetCapacity(properties) ?? 1) : Count;
 
     public bool IsAlike(DiscreteResource other) => Kind == other.Kind && IsGpu == other.IsGpu;
 }

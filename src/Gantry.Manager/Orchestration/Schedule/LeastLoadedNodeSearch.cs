@@ -4,7 +4,8 @@ namespace Gantry.Manager.Orchestration.Schedule;
 
 /// <summary>
 /// Finds the best node of a spread group without looking at all nodes, as long as most run no task of the service:
-/// those are ordered as in <see cref="ComputedNodeClass.CatchUpByLoad"/>, and any of them that fits precedes all other nodes.
+/// those are ordered as in <see cref="ComputedNodeClass.CatchUpByLoad"/>, and any of them that fits precedes all other
+/// nodes.
 /// </summary>
 internal sealed class LeastLoadedNodeSearch(SchedulingCycle cycle, PreparedPlacementRequest query)
 {
@@ -51,7 +52,9 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle cycle, PreparedPlace
         return -1;
     }
 
-    /// <returns>The first node clockwise that is as good as the best one and has the image; null when there is none.</returns>
+    /// <returns>
+    /// The first node clockwise that is as good as the best one and has the image; null when there is none.
+    /// </returns>
     private int? WithImage(TournamentTree byLoad, PendingTask slot, ulong start)
     {
         var homes = query.NodesWithImage;
@@ -59,7 +62,10 @@ internal sealed class LeastLoadedNodeSearch(SchedulingCycle cycle, PreparedPlace
         for (var i = 0; i < homes.Length; i++)
         {
             var node = homes[(first + i) % homes.Length];
-            var isAsGood = query.Class.Has(node) && byLoad[query.Class.GetPosition(node)] == byLoad.Least && cycle.GetCountsOnNode(query.Tally, node) is (0, 0);
+            var isAsGood =
+                query.Class.Has(node)
+                && byLoad[query.Class.GetPosition(node)] == byLoad.Least
+                && cycle.GetCountsOnNode(query.Tally, node) is (0, 0);
             if (isAsGood && query.Accepts(query.GetCandidate(node, slot)))
                 return node;
         }

@@ -9,8 +9,8 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Schedule;
 
 /// <summary>
-/// Finds running tasks that the placement rules of their service no longer allow on their node: the file was changed, or a
-/// label of the node. Pure.
+/// Finds running tasks that the placement rules of their service no longer allow on their node: the file was changed,
+/// or a label of the node. Pure.
 /// </summary>
 internal static class MisplacedTaskFinder
 {
@@ -19,11 +19,24 @@ internal static class MisplacedTaskFinder
     public static IReadOnlySet<TaskId> Find(Snapshot state, Service service, DateTimeOffset now)
     {
         var placement = service.Spec.Placement;
-        if (service.Spec.Mode != ServiceMode.Replicated || placement is { Constraints.Count: 0, Platform: null, MaxReplicasPerNode: 0, Affinities.Count: 0, AntiAffinities.Count: 0 })
+        if (
+            service.Spec.Mode != ServiceMode.Replicated
+            || placement
+                is {
+                    Constraints.Count: 0,
+                    Platform: null,
+                    MaxReplicasPerNode: 0,
+                    Affinities.Count: 0,
+                    AntiAffinities.Count: 0
+                }
+        )
             return ReadOnlySet<TaskId>.Empty;
 
         var requirements = new LoadIndependentNodeRequirements(placement);
-        var placed = state.GetTasks(service.Id).Where(t => t is { IsLive: true, NodeId: not null } && t.Revision == service.Revision).ToList();
+        var placed = state
+            .GetTasks(service.Id)
+            .Where(t => t is { IsLive: true, NodeId: not null } && t.Revision == service.Revision)
+            .ToList();
         var misplaced = new HashSet<TaskId>();
         foreach (var onNode in placed.GroupBy(t => t.NodeId!.Value))
         {
@@ -37,10 +50,16 @@ internal static class MisplacedTaskFinder
 
         // Affinities hold when a task is placed: it does not follow a neighbour that moves later, only a changed file.
         if (service.AffinityChangedAt is { } changed)
-            misplaced.UnionWith(placed.Where(t => t.CreatedAt < changed && ViolatesAffinity(state, t, now)).Select(t => t.Id));
+            misplaced.UnionWith(
+                placed.Where(t => t.CreatedAt < changed && ViolatesAffinity(state, t, now)).Select(t => t.Id)
+            );
         return misplaced;
     }
 
     private static bool ViolatesAffinity(Snapshot state, ServiceTask task, DateTimeOffset now) =>
-        PendingTaskScheduler.RankNodes(state, task, now)?.Refusals.Any(r => r.NodeId == task.NodeId && r.Filter is NodeFilterKind.Affinity or NodeFilterKind.AntiAffinity) == true;
+        PendingTaskScheduler
+            .RankNodes(state, task, now)
+            ?.Refusals.Any(r =>
+                r.NodeId == task.NodeId && r.Filter is NodeFilterKind.Affinity or NodeFilterKind.AntiAffinity
+            ) == true;
 }

@@ -8,7 +8,10 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <summary>The load of a node while a cycle places tasks on it.</summary>
 internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
 {
-    private readonly AllocatedNodeResources _allocated = new(view.Node.Id, ResourceAmount.FromReservation(view.Held, view.HeldDiskBytes));
+    private readonly AllocatedNodeResources _allocated = new(
+        view.Node.Id,
+        ResourceAmount.FromReservation(view.Held, view.HeldDiskBytes)
+    );
     private List<PortInUse>? _ports;
     private AllocatedDiscreteResources? _counted;
 
@@ -16,10 +19,8 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
 
     public ulong RingPlace => ringPlace;
 
-    public ResourceAmount Capacity { get; } = new(
-        view.Node.Facts.Cpus * ResourceAmount.NanosPerCore,
-        view.Node.Facts.MemoryBytes,
-        view.Node.Facts.DiskBytes);
+    public ResourceAmount Capacity { get; } =
+        new(view.Node.Facts.Cpus * ResourceAmount.NanosPerCore, view.Node.Facts.MemoryBytes, view.Node.Facts.DiskBytes);
 
     public ResourceAmount Held => _allocated.Held;
 
@@ -113,7 +114,9 @@ internal readonly record struct FreedResources(ResourceAmount Amount, int Tasks,
 /// <summary>A port of a node that is in use.</summary>
 /// <param name="HostIp">Null is every address.</param>
 /// <param name="Holder">User-facing text: a task's name, or a description of the foreign process.</param>
-/// <param name="Task">Null for a port held by a foreign process: it counts as in use until the worker reports otherwise.</param>
+/// <param name="Task">
+/// Null for a port held by a foreign process: it counts as in use until the worker reports otherwise.
+/// </param>
 internal sealed record PortInUse(string? HostIp, int Port, string Protocol, string Holder, TaskId? Task = null)
 {
     public bool ConflictsWith(PublishedPort desired) =>

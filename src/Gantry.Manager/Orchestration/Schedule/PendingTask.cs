@@ -6,7 +6,10 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <param name="Slot">1-based replica number; 0 for a global service.</param>
 internal sealed record PendingTask(TaskId Task, int Slot)
 {
-    /// <summary>Chosen if it fits and this revision has not failed there too often; slots with a preferred node are placed first.</summary>
+    /// <summary>
+    /// Chosen if it fits and this revision has not failed there too often; slots with a preferred node are placed
+    /// first.
+    /// </summary>
     public NodeId? Preferred { get; init; }
 
     /// <summary>The only acceptable node: for a global service's task.</summary>

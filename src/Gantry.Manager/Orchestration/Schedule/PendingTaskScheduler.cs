@@ -24,7 +24,12 @@ internal sealed class PendingTaskScheduler
     private readonly TaskPlacerCache _placerCache;
     private TaskPlacer? _placer;
 
-    private PendingTaskScheduler(Transaction tx, DateTimeOffset now, Action<ServiceId, DateTimeOffset> schedule, TaskPlacerCache placerCache)
+    private PendingTaskScheduler(
+        Transaction tx,
+        DateTimeOffset now,
+        Action<ServiceId, DateTimeOffset> schedule,
+        TaskPlacerCache placerCache
+    )
     {
         _placerCache = placerCache;
         _tx = tx;
@@ -41,7 +46,13 @@ internal sealed class PendingTaskScheduler
     /// fit into the transaction.
     /// </param>
     /// <param name="placerCache">A cached placer: makes it faster without changing the result.</param>
-    public static void Apply(Transaction tx, IEnumerable<Service> services, DateTimeOffset now, Action<ServiceId, DateTimeOffset> schedule, TaskPlacerCache? placerCache = null)
+    public static void Apply(
+        Transaction tx,
+        IEnumerable<Service> services,
+        DateTimeOffset now,
+        Action<ServiceId, DateTimeOffset> schedule,
+        TaskPlacerCache? placerCache = null
+    )
     {
         placerCache ??= new TaskPlacerCache();
         var step = new PendingTaskScheduler(tx, now, schedule, placerCache);
@@ -63,25 +74,56 @@ internal sealed class PendingTaskScheduler
     /// <returns>Null when its service or revision no longer exists.</returns>
     public static PlacementDecision? Explain(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        if (state.Find(task.ServiceId) is not { } service || state.FindRevision(service.Id, task.Revision) is not { } revision)
+        if (
+            state.Find(task.ServiceId) is not { } service
+            || state.FindRevision(service.Id, task.Revision) is not { } revision
+        )
             return null;
-        var request = CreateRequest(state, service, revision.Container, [.. state.GetTasks(service.Id)], [task], new AffinityIndex(state, now), now);
-        return new TaskPlacer(SchedulerNodeBuilder.Build(state)).Place(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot)).Decisions[0];
+        var request = CreateRequest(
+            state,
+            service,
+            revision.Container,
+            [.. state.GetTasks(service.Id)],
+            [task],
+            new AffinityIndex(state, now),
+            now
+        );
+        return new TaskPlacer(SchedulerNodeBuilder.Build(state))
+            .Place(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot))
+            .Decisions[0];
     }
 
     /// <summary>Rates every node for a task that is already assigned, as if it were placed again.</summary>
     /// <returns>Null when its service or revision no longer exists.</returns>
     public static NodeRanking? RankNodes(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        if (state.Find(task.ServiceId) is not { } service || state.FindRevision(service.Id, task.Revision) is not { } revision)
+        if (
+            state.Find(task.ServiceId) is not { } service
+            || state.FindRevision(service.Id, task.Revision) is not { } revision
+        )
             return null;
-        var slot = new PendingTask(task.Id, task.Slot) { Replaces = [PlacedTask.From(task, service.Spec, revision.Container)] };
-        var request = CreateRequest(state, service, revision.Container, [.. state.GetTasks(service.Id)], [], new AffinityIndex(state, now), now);
-        return new TaskPlacer(SchedulerNodeBuilder.Build(state)).RankNodes(VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot), slot);
+        var slot = new PendingTask(task.Id, task.Slot)
+        {
+            Replaces = [PlacedTask.From(task, service.Spec, revision.Container)],
+        };
+        var request = CreateRequest(
+            state,
+            service,
+            revision.Container,
+            [.. state.GetTasks(service.Id)],
+            [],
+            new AffinityIndex(state, now),
+            now
+        );
+        return new TaskPlacer(SchedulerNodeBuilder.Build(state)).RankNodes(
+            VolumePlacementRules.Apply(request, state, service, revision.Container, task.Slot),
+            slot
+        );
     }
 
     /// <summary>Nodes on which a global service runs.</summary>
-    public static IReadOnlyList<NodeId> GetGlobalNodes(Snapshot state, Service service) => FindEligibleNodes(state, service).Nodes;
+    public static IReadOnlyList<NodeId> GetGlobalNodes(Snapshot state, Service service) =>
+        FindEligibleNodes(state, service).Nodes;
 
     /// <summary>What a global service without any node waits for.</summary>
     /// <returns>
@@ -97,22 +139,39 @@ internal sealed class PendingTaskScheduler
             return null;
         if (!state.Nodes.Any())
             return "waiting for a node: the cluster has no nodes";
-        var unavailable = eligible.Refusals.GroupBy(r => r.NodeId)
-            .Where(ofNode => ofNode.All(r => r.Filter is NodeFilterKind.State or NodeFilterKind.Availability or NodeFilterKind.DiskFull))
+        var unavailable = eligible
+            .Refusals.GroupBy(r => r.NodeId)
+            .Where(ofNode =>
+                ofNode.All(r =>
+                    r.Filter is NodeFilterKind.State or NodeFilterKind.Availability or NodeFilterKind.DiskFull
+                )
+            )
             .Select(ofNode => ofNode.First())
             .ToList();
         var rest = unavailable.Count > MaxRejectionsShown ? $"; and {unavailable.Count - MaxRejectionsShown} more" : "";
-        return unavailable.Count == 0 ? null : $"waiting for a node: {FormatRejections(unavailable.Take(MaxRejectionsShown))}{rest}";
+        return unavailable.Count == 0
+            ? null
+            : $"waiting for a node: {FormatRejections(unavailable.Take(MaxRejectionsShown))}{rest}";
     }
 
     private static EligibleNodes FindEligibleNodes(Snapshot state, Service service)
     {
         var placement = service.Spec.Placement with { MaxReplicasPerNode = 0 };
-        var request = new PlacementRequest(service.FullName, placement, GetStrategy(state, service), ComputeResources.None, [])
+        var request = new PlacementRequest(
+            service.FullName,
+            placement,
+            GetStrategy(state, service),
+            ComputeResources.None,
+            []
+        )
         {
             Present =
             [
-                .. state.GetTasks(service.Id).Where(t => t.IsLive).Select(t => t.NodeId).OfType<NodeId>()
+                .. state
+                    .GetTasks(service.Id)
+                    .Where(t => t.IsLive)
+                    .Select(t => t.NodeId)
+                    .OfType<NodeId>()
                     .CountBy(id => id)
                     .Select(tasks => new TaskCountOnNode(tasks.Key, tasks.Value)),
             ],
@@ -133,10 +192,15 @@ internal sealed class PendingTaskScheduler
         List<ServiceTask> tasks,
         List<ServiceTask> waiting,
         AffinityIndex affinities,
-        DateTimeOffset now)
+        DateTimeOffset now
+    )
     {
         // A task of the version before an update is placed by the rules of that version.
-        if (waiting is [var first, ..] && first.Revision != service.Revision && state.FindRevision(service.Id, first.Revision) is { } previous)
+        if (
+            waiting is [var first, ..]
+            && first.Revision != service.Revision
+            && state.FindRevision(service.Id, first.Revision) is { } previous
+        )
             service = service.WithRevision(previous);
         var holding = tasks.Where(t => t.HoldsResources).ToLookup(t => (t.Run, t.Slot));
         var withImage = ImageLocality.FindNodesWithImage(state, service);
@@ -148,7 +212,12 @@ internal sealed class PendingTaskScheduler
             container,
             GetStrategy(state, service),
             TaskCountOnNode.ListForService(service, tasks, now),
-            waiting.ConvertAll(t => holding.Contains((t.Run, t.Slot)) ? ToPendingTask(state, service, t, holding[(t.Run, t.Slot)]) : new PendingTask(t.Id, t.Slot) { Only = t.NodeId, Preferred = preferred })) with
+            waiting.ConvertAll(t =>
+                holding.Contains((t.Run, t.Slot))
+                    ? ToPendingTask(state, service, t, holding[(t.Run, t.Slot)])
+                    : new PendingTask(t.Id, t.Slot) { Only = t.NodeId, Preferred = preferred }
+            )
+        ) with
         {
             Neighbours = affinities.ResolveAffinities(service),
             NodesWithImage = withImage,
@@ -156,14 +225,21 @@ internal sealed class PendingTaskScheduler
     }
 
     /// <param name="holding">The tasks that hold resources for the same slot.</param>
-    private static PendingTask ToPendingTask(Snapshot state, Service service, ServiceTask task, IEnumerable<ServiceTask> holding)
+    private static PendingTask ToPendingTask(
+        Snapshot state,
+        Service service,
+        ServiceTask task,
+        IEnumerable<ServiceTask> holding
+    )
     {
         var predecessors = holding.Where(t => t.Id != task.Id && (task.Slot > 0 || t.NodeId == task.NodeId)).ToList();
         return new PendingTask(task.Id, task.Slot)
         {
             Preferred = predecessors.Count > 0 ? predecessors[^1].Move?.To ?? predecessors[^1].NodeId : null,
             Only = task.NodeId,
-            Replaces = predecessors.ConvertAll(t => PlacedTask.From(t, service.Spec, state.FindRevision(t.ServiceId, t.Revision)?.Container)),
+            Replaces = predecessors.ConvertAll(t =>
+                PlacedTask.From(t, service.Spec, state.FindRevision(t.ServiceId, t.Revision)?.Container)
+            ),
         };
     }
 
@@ -187,7 +263,7 @@ internal sealed class PendingTaskScheduler
             // If a task finds no node and its message is unchanged, nothing is written, so the transaction may have
             // room for more.
             var isOneByOne = VolumePlacementRules.HasPerSlotRules(service, revision.Container);
-            for (var placed = 0; placed < alike.Count && !_tx.IsFull;)
+            for (var placed = 0; placed < alike.Count && !_tx.IsFull; )
             {
                 var fitting = alike.GetRange(placed, isOneByOne ? 1 : Math.Min(_tx.Room, alike.Count - placed));
                 service = PlaceTasks(service, revision.Container, tasks, fitting);
@@ -204,7 +280,9 @@ internal sealed class PendingTaskScheduler
 
     private bool IsWaitingForVolume(Service service, ServiceTask task)
     {
-        var hasVolumes = _state.FindRevision(service.Id, task.Revision) is { } revision && service.GetVolumes(revision.Container).Any();
+        var hasVolumes =
+            _state.FindRevision(service.Id, task.Revision) is { } revision
+            && service.GetVolumes(revision.Container).Any();
         if (!hasVolumes || VolumeProblem.Find(_state, task) is not { Reason: var reason })
             return false;
         if (reason != task.Observed.Message && !_tx.IsFull)
@@ -223,7 +301,12 @@ internal sealed class PendingTaskScheduler
     /// <param name="tasks">All tasks of the service.</param>
     /// <param name="waiting">The tasks to place: no more than fit into the transaction.</param>
     /// <returns>The service as stored afterwards.</returns>
-    private Service PlaceTasks(Service service, ContainerSpec container, List<ServiceTask> tasks, List<ServiceTask> waiting)
+    private Service PlaceTasks(
+        Service service,
+        ContainerSpec container,
+        List<ServiceTask> tasks,
+        List<ServiceTask> waiting
+    )
     {
         _placer ??= _placerCache.BeginCycle(_state);
         var request = CreateRequest(_state, service, container, tasks, waiting, _affinities, _now);
@@ -244,17 +327,22 @@ internal sealed class PendingTaskScheduler
             case PlacementDecision.Scheduled placed:
                 _tx.Put(task with { NodeId = placed.Node, Observed = _assigned });
                 break;
-            case PlacementDecision.Unschedulable unplaced when FormatRejections(unplaced) is var message && message != task.Observed.Message:
+            case PlacementDecision.Unschedulable unplaced
+                when FormatRejections(unplaced) is var message && message != task.Observed.Message:
                 _tx.Put(task with { Observed = new ObservedTaskStatus(TaskState.Pending, _now, message) });
                 break;
         }
     }
 
     // A few nodes are listed with their numbers; for many only the summary is shown, and explain lists the rest.
-    private static string FormatRejections(PlacementDecision.Unschedulable unplaced) => unplaced.Refusals.Count is > 0 and <= MaxRejectionsShown
-        ? FormatRejections(unplaced.Refusals)
-        : unplaced.Summary;
+    private static string FormatRejections(PlacementDecision.Unschedulable unplaced) =>
+        unplaced.Refusals.Count is > 0 and <= MaxRejectionsShown
+            ? FormatRejections(unplaced.Refusals)
+            : unplaced.Summary;
 
     private static string FormatRejections(IEnumerable<PlacementRejection> rejections) =>
-        string.Join("; ", rejections.GroupBy(r => r.Reason, r => r.Node).Select(group => $"{string.Join(", ", group)}: {group.Key}"));
+        string.Join(
+            "; ",
+            rejections.GroupBy(r => r.Reason, r => r.Node).Select(group => $"{string.Join(", ", group)}: {group.Key}")
+        );
 }

@@ -26,8 +26,12 @@ internal sealed record PlacedTask(TaskId Id, string Service, NodeId Node, Comput
         new(
             task.Id,
             $"{task.Stack}_{task.Service}",
-            task.NodeId ?? throw new InvalidOperationException($"Task {task.Id} is not assigned to a node, so it reserves no resources."),
-            task.Reservation)
+            task.NodeId
+                ?? throw new InvalidOperationException(
+                    $"Task {task.Id} is not assigned to a node, so it reserves no resources."
+                ),
+            task.Reservation
+        )
         {
             IsLive = task.IsLive,
             HostPorts = container?.HostPorts ?? [],

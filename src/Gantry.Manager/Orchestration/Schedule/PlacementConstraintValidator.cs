@@ -3,7 +3,9 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Orchestration.Schedule;
 
-/// <summary>Validates a service's placement before it is accepted: the scheduler could only reject every node.</summary>
+/// <summary>
+/// Validates a service's placement before it is accepted: the scheduler could only reject every node.
+/// </summary>
 internal static class PlacementConstraintValidator
 {
     /// <returns>One sentence per error; empty when everything is valid.</returns>
@@ -29,7 +31,9 @@ internal static class PlacementConstraintValidator
         }
 
         if (placement.MaxReplicasPerNode < 0)
-            problems.Add($"max_replicas_per_node {placement.MaxReplicasPerNode}: must be 1 or more; remove it for no limit.");
+            problems.Add(
+                $"max_replicas_per_node {placement.MaxReplicasPerNode}: must be 1 or more; remove it for no limit."
+            );
         return problems;
     }
 }

@@ -11,8 +11,11 @@ internal abstract record PlacementDecision
 
     public PendingTask Slot { get; init; }
 
-    /// <param name="Scores">The winner, then the runners-up, best first. Empty unless the request asks for them.</param>
-    internal sealed record Scheduled(PendingTask Slot, NodeId Node, IReadOnlyList<NodeScore> Scores) : PlacementDecision(Slot);
+    /// <param name="Scores">
+    /// The winner, then the runners-up, best first. Empty unless the request asks for them.
+    /// </param>
+    internal sealed record Scheduled(PendingTask Slot, NodeId Node, IReadOnlyList<NodeScore> Scores)
+        : PlacementDecision(Slot);
 
     /// <param name="Summary">One sentence for the task's message.</param>
     /// <param name="Refusals">Every filter that rejects a node, node by node, the closest to fitting first.</param>
@@ -21,12 +24,15 @@ internal abstract record PlacementDecision
         PendingTask Slot,
         string Summary,
         IReadOnlyList<PlacementRejection> Refusals,
-        SuggestedPlacementFix? SuggestedChange) : PlacementDecision(Slot);
+        SuggestedPlacementFix? SuggestedChange
+    ) : PlacementDecision(Slot);
 }
 
 /// <summary>The scheduler's decisions for one placement request.</summary>
 /// <param name="Decisions">One per slot, in the request's order.</param>
-/// <param name="RoundRobinCursor">Where the service's next request continues; unchanged unless the strategy is round robin.</param>
+/// <param name="RoundRobinCursor">
+/// Where the service's next request continues; unchanged unless the strategy is round robin.
+/// </param>
 internal sealed record PlacementResult(IReadOnlyList<PlacementDecision> Decisions, string? RoundRobinCursor);
 
 /// <summary>The smallest change that would let the task fit on some node.</summary>
@@ -36,4 +42,8 @@ internal sealed record SuggestedPlacementFix(NodeId NodeId, string Node, string 
 /// <summary>How all nodes rate for one slot, whichever of them it is assigned to.</summary>
 /// <param name="Scores">Of nodes that fit, best first.</param>
 /// <param name="Refusals">Every filter that rejects one of the other nodes, sorted by name.</param>
-internal sealed record NodeRanking(IReadOnlyList<NodeScore> Scores, IReadOnlyList<PlacementRejection> Refusals, SchedulingStrategy Strategy);
+internal sealed record NodeRanking(
+    IReadOnlyList<NodeScore> Scores,
+    IReadOnlyList<PlacementRejection> Refusals,
+    SchedulingStrategy Strategy
+);

@@ -2,7 +2,9 @@ using Gantry.Manager.Orchestration.Schedule.Filters;
 
 namespace Gantry.Manager.Orchestration.Schedule;
 
-/// <summary>Explains why no node fits a slot: counts over all nodes, and details for those closest to fitting.</summary>
+/// <summary>
+/// Explains why no node fits a slot: counts over all nodes, and details for those closest to fitting.
+/// </summary>
 internal sealed class PlacementFailureReport(SchedulingCycle cycle, PreparedPlacementRequest query, PendingTask slot)
 {
     // The effort of a fix: editing a number, freeing a port, labelling or opening a node, moving data, another image,
@@ -16,7 +18,8 @@ internal sealed class PlacementFailureReport(SchedulingCycle cycle, PreparedPlac
         var nodes = GetCandidateNodes();
         var counts = new int[Filters.Length];
         var nearest = new PriorityQueue<int, (double Cost, int Rank)>(
-            Comparer<(double, int)>.Create((left, right) => right.CompareTo(left)));
+            Comparer<(double, int)>.Create((left, right) => right.CompareTo(left))
+        );
         foreach (var node in nodes)
         {
             var candidate = query.GetCandidate(node, slot);
@@ -40,8 +43,18 @@ internal sealed class PlacementFailureReport(SchedulingCycle cycle, PreparedPlac
     public IEnumerable<PlacementRejection> GetRejections(int node)
     {
         var candidate = query.GetCandidate(node, slot);
-        foreach (var (filter, reason, change) in query.Class.Wants.GetRejections(candidate.Load.Node).Concat(GetDynamicRejections(candidate)))
-            yield return new PlacementRejection(candidate.Load.Node.Id, candidate.Load.Node.Name, filter, reason, change);
+        foreach (
+            var (filter, reason, change) in query
+                .Class.Wants.GetRejections(candidate.Load.Node)
+                .Concat(GetDynamicRejections(candidate))
+        )
+            yield return new PlacementRejection(
+                candidate.Load.Node.Id,
+                candidate.Load.Node.Name,
+                filter,
+                reason,
+                change
+            );
     }
 
     private int[] GetCandidateNodes()
@@ -51,7 +64,9 @@ internal sealed class PlacementFailureReport(SchedulingCycle cycle, PreparedPlac
         return cycle.IndexOf(only) is >= 0 and var node ? [node] : [];
     }
 
-    private IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetDynamicRejections(CandidateNode candidate)
+    private IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetDynamicRejections(
+        CandidateNode candidate
+    )
     {
         var failedFilters = query.GetFailedFilters(candidate);
         if (HasFailed(failedFilters, NodeFilterKind.Cpu))
@@ -63,19 +78,30 @@ internal sealed class PlacementFailureReport(SchedulingCycle cycle, PreparedPlac
         if (HasFailed(failedFilters, NodeFilterKind.DiskFull))
             yield return WithFilter(NodeFilterKind.DiskFull, DiskFullFilter.GetRejection(candidate));
         if (HasFailed(failedFilters, NodeFilterKind.Replicas))
-            yield return (NodeFilterKind.Replicas, ReplicaLimitFilter.DescribeRejection(candidate), ReplicaLimitFilter.SuggestFix(candidate));
+            yield return (
+                NodeFilterKind.Replicas,
+                ReplicaLimitFilter.DescribeRejection(candidate),
+                ReplicaLimitFilter.SuggestFix(candidate)
+            );
         foreach (var rejection in HostPortFilter.GetRejections(candidate))
             yield return WithFilter(NodeFilterKind.Port, rejection);
         foreach (var rejection in VolumeFilter.GetRejections(candidate, cycle))
             yield return WithFilter(NodeFilterKind.Volume, rejection);
-        foreach (var rejection in DiscreteResourceFilter.GetRejections(candidate).Concat(AffinityFilter.GetRejections(candidate)))
+        foreach (
+            var rejection in DiscreteResourceFilter
+                .GetRejections(candidate)
+                .Concat(AffinityFilter.GetRejections(candidate))
+        )
             yield return rejection;
     }
 
-    private static (NodeFilterKind Filter, string Reason, string Change) WithFilter(NodeFilterKind filter, (string Reason, string Change) rejection) =>
-        (filter, rejection.Reason, rejection.Change);
+    private static (NodeFilterKind Filter, string Reason, string Change) WithFilter(
+        NodeFilterKind filter,
+        (string Reason, string Change) rejection
+    ) => (filter, rejection.Reason, rejection.Change);
 
-    private static bool HasFailed(int failedFilters, NodeFilterKind filter) => (failedFilters & (1 << (int)filter)) != 0;
+    private static bool HasFailed(int failedFilters, NodeFilterKind filter) =>
+        (failedFilters & (1 << (int)filter)) != 0;
 
     private static void Count(int failedFilters, int[] counts)
     {
@@ -99,7 +125,11 @@ internal sealed class PlacementFailureReport(SchedulingCycle cycle, PreparedPlac
         var own = rejections.Where(rejection => rejection.NodeId == of.Id).ToList();
 
         // Raising max_replicas_per_node would put two replicas on one volume.
-        var changes = own.Where(rejection => rejection.Filter != NodeFilterKind.Replicas || !query.Request.HasVolumePerNode).Select(rejection => rejection.Change).DefaultIfEmpty("add a node");
+        var changes = own.Where(rejection =>
+                rejection.Filter != NodeFilterKind.Replicas || !query.Request.HasVolumePerNode
+            )
+            .Select(rejection => rejection.Change)
+            .DefaultIfEmpty("add a node");
         return new SuggestedPlacementFix(of.Id, of.Name, $"{of.Name}: {string.Join(" and ", changes)}");
     }
 
@@ -108,29 +138,32 @@ internal sealed class PlacementFailureReport(SchedulingCycle cycle, PreparedPlac
         if (change is null)
             return slot.Only is { } only ? $"node {only} is not in the cluster" : "the cluster has no nodes";
 
-        var rejecting = Filters.Where(filter => counts[(int)filter] > 0).Select(filter => $"{DescribeFilter(filter)} {counts[(int)filter]}");
+        var rejecting = Filters
+            .Where(filter => counts[(int)filter] > 0)
+            .Select(filter => $"{DescribeFilter(filter)} {counts[(int)filter]}");
         return $"0 of {nodes} {(nodes == 1 ? "node" : "nodes")} suitable ({string.Join(", ", rejecting)}); closest match: {change.Text}";
     }
 
-    private static string DescribeFilter(NodeFilterKind filter) => filter switch
-    {
-        NodeFilterKind.State => "unreachable",
-        NodeFilterKind.Availability => "paused or drained",
-        NodeFilterKind.Platform => "platform",
-        NodeFilterKind.Constraint => "constraint",
-        NodeFilterKind.Cpu => "cpu",
-        NodeFilterKind.Memory => "memory",
-        NodeFilterKind.Disk => "disk",
-        NodeFilterKind.DiskFull => "disk full",
-        NodeFilterKind.Gpu => "gpu",
-        NodeFilterKind.Generic => "generic resource",
-        NodeFilterKind.Affinity => "affinity",
-        NodeFilterKind.AntiAffinity => "anti-affinity",
-        NodeFilterKind.Replicas => "max_replicas_per_node",
-        NodeFilterKind.Port => "port",
-        NodeFilterKind.Volume => "volume",
-        _ => throw new ArgumentOutOfRangeException(nameof(filter), filter, "No such filter."),
-    };
+    private static string DescribeFilter(NodeFilterKind filter) =>
+        filter switch
+        {
+            NodeFilterKind.State => "unreachable",
+            NodeFilterKind.Availability => "paused or drained",
+            NodeFilterKind.Platform => "platform",
+            NodeFilterKind.Constraint => "constraint",
+            NodeFilterKind.Cpu => "cpu",
+            NodeFilterKind.Memory => "memory",
+            NodeFilterKind.Disk => "disk",
+            NodeFilterKind.DiskFull => "disk full",
+            NodeFilterKind.Gpu => "gpu",
+            NodeFilterKind.Generic => "generic resource",
+            NodeFilterKind.Affinity => "affinity",
+            NodeFilterKind.AntiAffinity => "anti-affinity",
+            NodeFilterKind.Replicas => "max_replicas_per_node",
+            NodeFilterKind.Port => "port",
+            NodeFilterKind.Volume => "volume",
+            _ => throw new ArgumentOutOfRangeException(nameof(filter), filter, "No such filter."),
+        };
 
     private static int[] BuildCostsByFilter()
     {

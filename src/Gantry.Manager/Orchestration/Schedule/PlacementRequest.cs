@@ -12,7 +12,8 @@ internal sealed record PlacementRequest(
     Placement Placement,
     SchedulingStrategy Strategy,
     ComputeResources Reservation,
-    IReadOnlyList<PendingTask> Slots)
+    IReadOnlyList<PendingTask> Slots
+)
 {
     /// <summary>The nodes where tasks of the service run or recently failed, before this cycle.</summary>
     public IReadOnlyList<TaskCountOnNode> Present { get; init; } = [];
@@ -31,25 +32,38 @@ internal sealed record PlacementRequest(
     /// <summary>Nodes that have the image, to break ties.</summary>
     public IReadOnlyList<NodeId> NodesWithImage { get; init; } = [];
 
-    /// <summary>Local volumes with a single home. Where there is none yet, the first task that is placed decides.</summary>
+    /// <summary>
+    /// Local volumes with a single home. Where there is none yet, the first task that is placed decides.
+    /// </summary>
     public IReadOnlyList<string> Volumes { get; init; } = [];
 
-    /// <summary>Further nodes that volumes rule out, see <see cref="VolumePlacementRules"/>, with the reason and what would help.</summary>
-    public IReadOnlyDictionary<NodeId, (string Reason, string Change)> VolumeRefusals { get; init; } = ReadOnlyDictionary<NodeId, (string, string)>.Empty;
+    /// <summary>
+    /// Further nodes that volumes rule out, see <see cref="VolumePlacementRules"/>, with the reason and what would
+    /// help.
+    /// </summary>
+    public IReadOnlyDictionary<NodeId, (string Reason, string Change)> VolumeRefusals { get; init; } =
+        ReadOnlyDictionary<NodeId, (string, string)>.Empty;
 
     /// <summary>The tasks mount a volume that has separate data on each node.</summary>
     public bool HasVolumePerNode { get; init; }
 
-    /// <summary>The tasks can only run where their data is, so waiting for a flapping node to settle would only prolong the outage.</summary>
+    /// <summary>
+    /// The tasks can only run where their data is, so waiting for a flapping node to settle would only prolong the
+    /// outage.
+    /// </summary>
     public bool IsTiedToData { get; init; }
 
     /// <summary>Round robin continues with the node after this name; null starts with the first.</summary>
     public string? RoundRobinCursor { get; init; }
 
-    /// <summary>How many runners-up to list besides the winner. Null lists no scores at all, which is fastest.</summary>
+    /// <summary>
+    /// How many runners-up to list besides the winner. Null lists no scores at all, which is fastest.
+    /// </summary>
     public int? RunnersUp { get; init; }
 
-    /// <summary>Maximum number of nodes whose reasons are listed, the closest to fitting first. The summary counts all.</summary>
+    /// <summary>
+    /// Maximum number of nodes whose reasons are listed, the closest to fitting first. The summary counts all.
+    /// </summary>
     public int ExplainedNodes { get; init; } = 50;
 
     public static PlacementRequest Create(
@@ -57,7 +71,8 @@ internal sealed record PlacementRequest(
         ContainerSpec container,
         SchedulingStrategy clusterStrategy,
         IReadOnlyList<TaskCountOnNode> present,
-        IReadOnlyList<PendingTask> slots)
+        IReadOnlyList<PendingTask> slots
+    )
     {
         var spec = service.Spec;
         return new PlacementRequest(
@@ -65,7 +80,8 @@ internal sealed record PlacementRequest(
             spec.Placement,
             spec.Placement.Strategy ?? clusterStrategy,
             container.Reservation,
-            slots)
+            slots
+        )
         {
             Present = present,
             HostPorts = container.HostPorts,

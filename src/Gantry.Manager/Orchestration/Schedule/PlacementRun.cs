@@ -25,9 +25,10 @@ internal sealed class PlacementRun
     }
 
     /// <summary>The ring position from which ties are broken for the first slot placed.</summary>
-    public static ulong GetStartPosition(SchedulingCycle cycle, PreparedPlacementRequest query, PendingTask slot) => query.Strategy == SchedulingStrategy.RoundRobin
-        ? (ulong)CountNamesUpTo(cycle, query.Request.RoundRobinCursor)
-        : TieBreaker.GetStartPosition(query.Service, slot.Slot);
+    public static ulong GetStartPosition(SchedulingCycle cycle, PreparedPlacementRequest query, PendingTask slot) =>
+        query.Strategy == SchedulingStrategy.RoundRobin
+            ? (ulong)CountNamesUpTo(cycle, query.Request.RoundRobinCursor)
+            : TieBreaker.GetStartPosition(query.Service, slot.Slot);
 
     public PlacementResult Place()
     {
@@ -40,7 +41,12 @@ internal sealed class PlacementRun
         }
         else
         {
-            foreach (var i in Enumerable.Range(0, decisions.Length).OrderBy(i => IsFixed(slots[i]) ? 0 : 1).ThenBy(i => slots[i].Slot))
+            foreach (
+                var i in Enumerable
+                    .Range(0, decisions.Length)
+                    .OrderBy(i => IsFixed(slots[i]) ? 0 : 1)
+                    .ThenBy(i => slots[i].Slot)
+            )
                 decisions[i] = Decide(slots[i]);
         }
 
@@ -93,7 +99,9 @@ internal sealed class PlacementRun
 
         var candidate = _query.GetCandidate(node, slot);
         var isTroubled = candidate.Failures >= NodeSortKey.FailureThreshold;
-        return _query.Class.Has(node) && _query.Accepts(candidate) && (slot.Only is not null || !isTroubled) ? node : -1;
+        return _query.Class.Has(node) && _query.Accepts(candidate) && (slot.Only is not null || !isTroubled)
+            ? node
+            : -1;
     }
 
     private int Search(PendingTask slot, ulong start)
@@ -135,5 +143,7 @@ internal sealed class PlacementRun
     }
 
     private static int CountNamesUpTo(SchedulingCycle cycle, string? cursor) =>
-        cursor is null ? 0 : cycle.ByName.Count(node => string.CompareOrdinal(cycle.Nodes[node].Node.Name, cursor) <= 0);
+        cursor is null
+            ? 0
+            : cycle.ByName.Count(node => string.CompareOrdinal(cycle.Nodes[node].Node.Name, cursor) <= 0);
 }

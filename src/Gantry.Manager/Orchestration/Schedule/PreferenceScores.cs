@@ -11,7 +11,11 @@ internal sealed class PreferenceScores
 {
     private readonly int[] _scores;
 
-    public PreferenceScores(SchedulingCycle cycle, IReadOnlyList<NodePreference> preferences, AffinityTaskCounts? affinityCounts)
+    public PreferenceScores(
+        SchedulingCycle cycle,
+        IReadOnlyList<NodePreference> preferences,
+        AffinityTaskCounts? affinityCounts
+    )
     {
         _scores = new int[cycle.Nodes.Length];
         foreach (var preference in preferences)
@@ -30,9 +34,16 @@ internal sealed class PreferenceScores
     public int this[int node] => _scores[node];
 
     /// <returns>Null when there are no preferences.</returns>
-    public static PreferenceScores? Compute(SchedulingCycle cycle, PlacementRequest request, AffinityTaskCounts? affinityCounts)
+    public static PreferenceScores? Compute(
+        SchedulingCycle cycle,
+        PlacementRequest request,
+        AffinityTaskCounts? affinityCounts
+    )
     {
-        if (request.Placement.Preferences.Count == 0 && request.Neighbours.All(affinity => affinity.Rule != AffinityKind.Weighs))
+        if (
+            request.Placement.Preferences.Count == 0
+            && request.Neighbours.All(affinity => affinity.Rule != AffinityKind.Weighs)
+        )
             return null;
         return new PreferenceScores(cycle, request.Placement.Preferences, affinityCounts);
     }

@@ -19,23 +19,30 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle cycle, PlacementR
     public ResourceAmount Need { get; } = ResourceAmount.FromReservation(request.Reservation, request.DiskBytes);
 
     /// <summary>The ports with a fixed number; for the others the engine finds a free one.</summary>
-    public IReadOnlyList<PublishedPort> HostPorts { get; } = request.HostPorts.All(port => port.Published > 0)
-        ? request.HostPorts
-        : [.. request.HostPorts.Where(port => port.Published > 0)];
+    public IReadOnlyList<PublishedPort> HostPorts { get; } =
+        request.HostPorts.All(port => port.Published > 0)
+            ? request.HostPorts
+            : [.. request.HostPorts.Where(port => port.Published > 0)];
 
     public IReadOnlyList<string> Volumes => request.Volumes;
 
-    public ComputedNodeClass Class { get; } = cycle.Classes.GetOrCreate(request.Placement, admitsFlapping: request.IsTiedToData);
+    public ComputedNodeClass Class { get; } =
+        cycle.Classes.GetOrCreate(request.Placement, admitsFlapping: request.IsTiedToData);
 
     public SpreadTree SpreadMap { get; } = cycle.SpreadMaps.GetOrCreate(request.Placement.SpreadOver);
 
-    public ServiceTaskCounts Tally { get; } = cycle.GetTaskCounts(request.Service, request.Present, request.Present.Count + request.Slots.Count);
+    public ServiceTaskCounts Tally { get; } =
+        cycle.GetTaskCounts(request.Service, request.Present, request.Present.Count + request.Slots.Count);
 
     /// <summary>Null when no other service affects the placement.</summary>
-    public AffinityTaskCounts? Neighbourhood { get; } = request.Neighbours.Count == 0 ? null : new AffinityTaskCounts(cycle, request.Neighbours);
+    public AffinityTaskCounts? Neighbourhood { get; } =
+        request.Neighbours.Count == 0 ? null : new AffinityTaskCounts(cycle, request.Neighbours);
 
     /// <summary>Null when there are no preferences.</summary>
-    public PreferenceScores? Preferences => field ??= request is { Placement.Preferences.Count: 0, Neighbours.Count: 0 } ? null : PreferenceScores.Compute(cycle, request, Neighbourhood);
+    public PreferenceScores? Preferences =>
+        field ??= request is { Placement.Preferences.Count: 0, Neighbours.Count: 0 }
+            ? null
+            : PreferenceScores.Compute(cycle, request, Neighbourhood);
 
     /// <summary>Ring positions, ascending, of the nodes known to have the image; empty when there are none.</summary>
     public int[] NodesWithImage { get; } = GetHomeIndexes(cycle, request.NodesWithImage);
@@ -52,14 +59,19 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle cycle, PlacementR
         return new CandidateNode(this, slot, load, node, freed, tasks - freed.LiveTasks, failures);
     }
 
-    /// <summary>Whether the node passes the filters that depend on other placements; <see cref="Class"/> covers the rest.</summary>
+    /// <summary>
+    /// Whether the node passes the filters that depend on other placements; <see cref="Class"/> covers the rest.
+    /// </summary>
     public bool Accepts(in CandidateNode candidate) =>
         candidate.Load.CanFit(Need, candidate.Vacated.Amount)
         && ReplicaLimitFilter.Accepts(candidate)
         && HostPortFilter.Accepts(candidate)
         && VolumeFilter.Accepts(candidate, cycle.Volumes)
         && DiskFullFilter.Accepts(candidate)
-        && (_isPlain || (DiscreteResourceFilter.Accepts(candidate) && Neighbourhood?.Allows(candidate.Index) is not false));
+        && (
+            _isPlain
+            || (DiscreteResourceFilter.Accepts(candidate) && Neighbourhood?.Allows(candidate.Index) is not false)
+        );
 
     public bool IsImageMissing(int node) => NodesWithImage.Length > 0 && !HasImage(node);
 
@@ -74,7 +86,11 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle cycle, PlacementR
         failedFilters |= HostPortFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.Port;
         failedFilters |= VolumeFilter.Accepts(candidate, cycle.Volumes) ? 0 : 1 << (int)NodeFilterKind.Volume;
         failedFilters |= DiskFullFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.DiskFull;
-        return _isPlain ? failedFilters : failedFilters | DiscreteResourceFilter.GetFailedFilters(candidate) | AffinityFilter.GetFailedFilters(candidate);
+        return _isPlain
+            ? failedFilters
+            : failedFilters
+                | DiscreteResourceFilter.GetFailedFilters(candidate)
+                | AffinityFilter.GetFailedFilters(candidate);
     }
 
     private static int[] GetHomeIndexes(SchedulingCycle cycle, IReadOnlyList<NodeId> homes) =>

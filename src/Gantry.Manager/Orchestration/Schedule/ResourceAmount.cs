@@ -20,7 +20,8 @@ internal readonly record struct ResourceAmount(long CpuNanos, long MemoryBytes, 
         new(
             Math.Min(left.CpuNanos, right.CpuNanos),
             Math.Min(left.MemoryBytes, right.MemoryBytes),
-            Math.Min(left.DiskBytes, right.DiskBytes));
+            Math.Min(left.DiskBytes, right.DiskBytes)
+        );
 
     public ResourceAmount ClampToZero() => new(Math.Max(0, CpuNanos), Math.Max(0, MemoryBytes), Math.Max(0, DiskBytes));
 }

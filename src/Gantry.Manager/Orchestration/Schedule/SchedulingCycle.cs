@@ -9,7 +9,9 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// </summary>
 internal sealed class SchedulingCycle
 {
-    /// <summary>Maximum length of <see cref="Changes"/> per node: that takes no more memory than the rest of a node does.</summary>
+    /// <summary>
+    /// Maximum length of <see cref="Changes"/> per node: that takes no more memory than the rest of a node does.
+    /// </summary>
     private const int MaxChanges = 64;
 
     private readonly Dictionary<NodeId, int> _indexes;
@@ -21,7 +23,11 @@ internal sealed class SchedulingCycle
     public SchedulingCycle(IReadOnlyList<SchedulerNode> views)
     {
         Nodes = [.. views.Select(view => new NodeAllocationState(view, TieBreaker.GetRingPosition(view.Node.Name)))];
-        Array.Sort(Nodes, static (a, b) => a.RingPlace.CompareTo(b.RingPlace) is not 0 and var order ? order : string.CompareOrdinal(a.Node.Name, b.Node.Name));
+        Array.Sort(Nodes, static (a, b) =>
+            a.RingPlace.CompareTo(b.RingPlace) is not 0 and var order
+                ? order
+                : string.CompareOrdinal(a.Node.Name, b.Node.Name)
+        );
         _byName = new Lazy<NodeNameOrder>(() => NodeNameOrder.Create(Nodes));
         Scratch = new NodeSearchBuffers(Nodes.Length);
         Classes = new ComputedNodeClassCache(this);
@@ -51,7 +57,9 @@ internal sealed class SchedulingCycle
 
     public VolumeLocations Volumes { get; } = new();
 
-    /// <summary>Every node whose load changed, in order: anything that keeps nodes sorted by load catches up from here.</summary>
+    /// <summary>
+    /// Every node whose load changed, in order: anything that keeps nodes sorted by load catches up from here.
+    /// </summary>
     public List<int> Changes { get; } = [];
 
     /// <summary>See <see cref="TaskPlacer.TryReset"/>.</summary>
@@ -77,7 +85,9 @@ internal sealed class SchedulingCycle
     /// <summary>The index in <see cref="ByName"/> of the node at this ring position.</summary>
     public int GetNameRank(int node) => _byName.Value.RankOf[node];
 
-    /// <param name="before">Where the service's tasks were before this cycle: ignored once a task of it was placed.</param>
+    /// <param name="before">
+    /// Where the service's tasks were before this cycle: ignored once a task of it was placed.
+    /// </param>
     public ServiceTaskCounts GetTaskCounts(string service, IReadOnlyList<TaskCountOnNode> before, int capacity)
     {
         if (_counts.TryGetValue(service, out var counts))
@@ -93,7 +103,9 @@ internal sealed class SchedulingCycle
         return counts;
     }
 
-    /// <summary>Makes <see cref="GetCountsOnNode"/> return the counts of this service. Pair with <see cref="Close"/>.</summary>
+    /// <summary>
+    /// Makes <see cref="GetCountsOnNode"/> return the counts of this service. Pair with <see cref="Close"/>.
+    /// </summary>
     public void Open(ServiceTaskCounts counts)
     {
         for (var i = 0; i < counts.Count; i++)
@@ -113,7 +125,8 @@ internal sealed class SchedulingCycle
     }
 
     /// <summary>The spread key of the node for a service without tasks there.</summary>
-    public ulong GetLoadKey(int node) => SpreadSortKey.Compute(0, 0, Nodes[node].GetReservedShare(default), Nodes[node].Tasks, lacksImage: false);
+    public ulong GetLoadKey(int node) =>
+        SpreadSortKey.Compute(0, 0, Nodes[node].GetReservedShare(default), Nodes[node].Tasks, lacksImage: false);
 
     public void Assign(PreparedPlacementRequest query, PendingTask slot, int node)
     {

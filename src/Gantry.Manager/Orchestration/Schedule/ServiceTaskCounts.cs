@@ -18,5 +18,6 @@ internal sealed class ServiceTaskCounts(int capacity)
         return _entries.Count - 1;
     }
 
-    public void AddTasks(int entry, int tasks) => _entries[entry] = _entries[entry] with { Tasks = _entries[entry].Tasks + tasks };
+    public void AddTasks(int entry, int tasks) =>
+        _entries[entry] = _entries[entry] with { Tasks = _entries[entry].Tasks + tasks };
 }

@@ -36,7 +36,13 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
         var query = new PreparedPlacementRequest(_cycle, request);
         var report = new PlacementFailureReport(_cycle, query, slot);
         _cycle.Open(query.Tally);
-        List<NodeScore> scores = [.. new NodeRanker(_cycle, query, slot, PlacementRun.GetStartPosition(_cycle, query, slot)).Rank(_ => true, _cycle.Nodes.Length)];
+        List<NodeScore> scores =
+        [
+            .. new NodeRanker(_cycle, query, slot, PlacementRun.GetStartPosition(_cycle, query, slot)).Rank(
+                _ => true,
+                _cycle.Nodes.Length
+            ),
+        ];
         List<PlacementRejection> rejections = [.. _cycle.ByName.SelectMany(report.GetRejections)];
         _cycle.Close(query.Tally);
         return new NodeRanking(scores, rejections, request.Strategy);
@@ -64,7 +70,9 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
             if (failedFilters == 0)
                 eligible.Add(node.Id);
             else
-                rejections.AddRange(report.GetRejections(index).Where(rejection => (failedFilters & (1 << (int)rejection.Filter)) != 0));
+                rejections.AddRange(
+                    report.GetRejections(index).Where(rejection => (failedFilters & (1 << (int)rejection.Filter)) != 0)
+                );
         }
 
         _cycle.Close(query.Tally);
@@ -74,7 +82,9 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
     private static int GetEvictingFilters(Node node)
     {
         var evicting = (1 << (int)NodeFilterKind.Platform) | (1 << (int)NodeFilterKind.Constraint);
-        return node.Availability == NodeAvailability.Drain ? evicting | (1 << (int)NodeFilterKind.Availability) : evicting;
+        return node.Availability == NodeAvailability.Drain
+            ? evicting | (1 << (int)NodeFilterKind.Availability)
+            : evicting;
     }
 }
 

@@ -16,7 +16,9 @@ internal sealed class TournamentTree
 
     public ulong this[int position] => _minKeys[_leaves + position];
 
-    /// <summary>Clears the tree. Follow with <see cref="SetLeaf"/> for the positions that have a key, then <see cref="Build"/>.</summary>
+    /// <summary>
+    /// Clears the tree. Follow with <see cref="SetLeaf"/> for the positions that have a key, then <see cref="Build"/>.
+    /// </summary>
     public void Reset(int count)
     {
         _leaves = 1;

@@ -1,6 +1,8 @@
 namespace Gantry.Manager.Orchestration.Schedule;
 
-/// <summary>Which nodes hold the data of each local volume. The first user of a volume decides where it is stored.</summary>
+/// <summary>
+/// Which nodes hold the data of each local volume. The first user of a volume decides where it is stored.
+/// </summary>
 internal sealed class VolumeLocations
 {
     private readonly Dictionary<string, List<int>> _homes = new(StringComparer.Ordinal);

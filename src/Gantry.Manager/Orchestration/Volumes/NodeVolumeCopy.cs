@@ -14,6 +14,8 @@ internal sealed record NodeVolumeCopy(Node Node, VolumeCopy? Marker)
 
     public IReadOnlyList<string> Slots => Marker?.Slots ?? [];
 
-    /// <summary>Whether it became a home later than the store knows, because the store was restored from a backup.</summary>
+    /// <summary>
+    /// Whether it became a home later than the store knows, because the store was restored from a backup.
+    /// </summary>
     public bool IsNewerThan(Volume volume) => IsUsable && Generation > volume.Generation;
 }

@@ -21,46 +21,79 @@ internal static class StorageSharing
             return $"each replica has its own volume at {path}";
         if (GetWritableVolumes(spec).FirstOrDefault() is not { } volume)
             return null;
-        return spec.Mode.IsGlobal || (spec.Replicas > 1 && spec.Placement.MaxReplicasPerNode == 1) ? $"each replica has the writable volume {volume} of its node"
+        return spec.Mode.IsGlobal || (spec.Replicas > 1 && spec.Placement.MaxReplicasPerNode == 1)
+                ? $"each replica has the writable volume {volume} of its node"
             : spec.Replicas <= 1 ? $"its only task mounts the writable volume {volume}"
             : null;
     }
 
     /// <summary>Whether workers must keep a task from starting beside a container that it replaces.</summary>
-    public static bool NeedsHandover(Service service) => !service.FileSpec.Mode.IsJob && (FindExclusiveReason(service) is not null
-        || (service.Spec.Replicas <= 1 && service.UpdatePolicy.Order != UpdateOrder.StartFirst && service.Spec.Container.Mounts.Any(m => m is { Type: MountType.Bind, ReadOnly: false })));
+    public static bool NeedsHandover(Service service) =>
+        !service.FileSpec.Mode.IsJob
+        && (
+            FindExclusiveReason(service) is not null
+            || (
+                service.Spec.Replicas <= 1
+                && service.UpdatePolicy.Order != UpdateOrder.StartFirst
+                && service.Spec.Container.Mounts.Any(m => m is { Type: MountType.Bind, ReadOnly: false })
+            )
+        );
 
     /// <summary>Returns the full names of the named volumes that the service can write to.</summary>
     public static IEnumerable<string> GetWritableVolumes(ServiceSpec service) =>
-        service.Container.Mounts.Where(m => m is { Type: MountType.Volume, ReadOnly: false }).Select(m => m.Source).OfType<string>().Distinct();
+        service
+            .Container.Mounts.Where(m => m is { Type: MountType.Volume, ReadOnly: false })
+            .Select(m => m.Source)
+            .OfType<string>()
+            .Distinct();
 
-    /// <summary>Returns the warnings of <see cref="FindWriterWarnings"/> and <see cref="FindOrderWarnings"/> for all services of a stack.</summary>
+    /// <summary>
+    /// Returns the warnings of <see cref="FindWriterWarnings"/> and <see cref="FindOrderWarnings"/> for all services of
+    /// a stack.
+    /// </summary>
     public static IEnumerable<string> FindWarnings(StackSpec stack) =>
         from spec in stack.Services
         where spec.Container.Mounts.Count > 0
         let service = new Service(default, stack.Name, spec, ServiceOverrides.None, Revision: 0, default, default)
-        from warning in FindWriterWarnings(service, name => stack.Volumes.FirstOrDefault(v => v.Name == name)).Concat(FindOrderWarnings(service))
+        from warning in FindWriterWarnings(service, name => stack.Volumes.FirstOrDefault(v => v.Name == name))
+            .Concat(FindOrderWarnings(service))
         select warning;
 
     /// <summary>Returns a warning for each local volume that several replicas write to.</summary>
     /// <param name="findSpec">Returns the volume of a name; null if it is unknown.</param>
     public static IEnumerable<string> FindWriterWarnings(Service service, Func<string, VolumeSpec?> findSpec) =>
         from volume in GetWritableVolumes(service.Spec)
-        where service.Spec is { Mode.IsGlobal: false, Replicas: > 1, Placement.MaxReplicasPerNode: not 1, Container.SidecarOf: null }
+        where
+            service.Spec
+                is {
+                    Mode.IsGlobal: false,
+                    Replicas: > 1,
+                    Placement.MaxReplicasPerNode: not 1,
+                    Container.SidecarOf: null
+                }
         where !VolumeNameTemplate.IsTemplate(volume) && findSpec(volume)?.IsLocal != false
         select $"Several replicas of {service.FullName} write to the same folder: they share volume {volume}. This corrupts the data of a database. "
             + $"For one volume for each replica, give it a name such as \"{volume}-{VolumeNameTemplate.Slot}\" in the compose file. If they only read it, mount it with :ro.";
 
-    /// <summary>Returns a warning if the file asks for old and new tasks side by side, and their storage forbids that.</summary>
+    /// <summary>
+    /// Returns a warning if the file asks for old and new tasks side by side, and their storage forbids that.
+    /// </summary>
     private static IEnumerable<string> FindOrderWarnings(Service service)
     {
-        var requested = service.Release.Strategy == ReleaseStrategy.BlueGreen ? "the blue-green strategy"
-            : service.Spec.Update?.Order == UpdateOrder.StartFirst || service.Spec.Rollback?.Order == UpdateOrder.StartFirst ? "`order: start-first`"
+        var requested =
+            service.Release.Strategy == ReleaseStrategy.BlueGreen ? "the blue-green strategy"
+            : service.Spec.Update?.Order == UpdateOrder.StartFirst
+            || service.Spec.Rollback?.Order == UpdateOrder.StartFirst
+                ? "`order: start-first`"
             : null;
         return requested is not null && FindExclusiveReason(service) is { } reason
-            ? [$"The old tasks of {service.FullName} stop before the new ones start, in spite of {requested}: {reason}."]
+            ?
+            [
+                $"The old tasks of {service.FullName} stop before the new ones start, in spite of {requested}: {reason}.",
+            ]
             : [];
     }
 
-    private static bool IsPerSlot(Mount mount) => mount.Source is { } source && SwarmPlaceholderExpander.ContainsField(source, SwarmPlaceholderExpander.TaskSlot);
+    private static bool IsPerSlot(Mount mount) =>
+        mount.Source is { } source && SwarmPlaceholderExpander.ContainsField(source, SwarmPlaceholderExpander.TaskSlot);
 }

@@ -4,7 +4,9 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Orchestration.Volumes;
 
-/// <summary>The steps of a move in the store. Each changes all its volumes at once, and does nothing once the move has ended.</summary>
+/// <summary>
+/// The steps of a move in the store. Each changes all its volumes at once, and does nothing once the move has ended.
+/// </summary>
 internal static class VolumeMoveTransitions
 {
     /// <returns>False if the move has ended.</returns>
@@ -29,28 +31,48 @@ internal static class VolumeMoveTransitions
         }
 
         var (from, to) = (tx.State.GetNodeName(move.From), tx.State.GetNodeName(move.To));
-        var message = string.Join(' ', notes.Prepend($"Moved {FormatNames(volumes)} from {from} to {to}. The data on {from} is kept as a stale copy."));
+        var message = string.Join(
+            ' ',
+            notes.Prepend(
+                $"Moved {FormatNames(volumes)} from {from} to {to}. The data on {from} is kept as a stale copy."
+            )
+        );
         var ended = move with { Phase = VolumeMovePhase.Succeeded, EndedAt = now, Message = message };
         foreach (var volume in volumes)
-            tx.Put(volume.MarkStale(move.From).AddHome(move.To, VolumeHomeState.Chosen, volume.FindHome(move.From)?.Slots ?? []) with { Move = ended });
-        tx.AddEvent(new ClusterEvent(now, EventType.VolumeMoved, message) { Stack = volumes[0].Stack, NodeId = move.To });
+            tx.Put(
+                volume
+                    .MarkStale(move.From)
+                    .AddHome(move.To, VolumeHomeState.Chosen, volume.FindHome(move.From)?.Slots ?? []) with
+                {
+                    Move = ended,
+                }
+            );
+        tx.AddEvent(
+            new ClusterEvent(now, EventType.VolumeMoved, message) { Stack = volumes[0].Stack, NodeId = move.To }
+        );
     }
 
-    /// <summary>Ends the move and leaves the home unchanged: tasks that were stopped for it start again there.</summary>
+    /// <summary>
+    /// Ends the move and leaves the home unchanged: tasks that were stopped for it start again there.
+    /// </summary>
     /// <param name="reason">One or more sentences.</param>
     public static void Fail(Transaction tx, string moveId, string reason, DateTimeOffset now)
     {
         if (FindActive(tx, moveId) is not [{ Move: { } move }, ..] volumes)
             return;
-        var message = $"The move of {FormatNames(volumes)} to {tx.State.GetNodeName(move.To)} did not finish. {reason.TrimEnd('.')}. "
+        var message =
+            $"The move of {FormatNames(volumes)} to {tx.State.GetNodeName(move.To)} did not finish. {reason.TrimEnd('.')}. "
             + $"The complete data is still on {tx.State.GetNodeName(move.From)}, and services use it there.";
         Update(tx, moveId, active => active with { Phase = VolumeMovePhase.Failed, EndedAt = now, Message = message });
-        tx.AddEvent(new ClusterEvent(now, EventType.VolumeMoveFailed, message) { Stack = volumes[0].Stack, NodeId = move.From });
+        tx.AddEvent(
+            new ClusterEvent(now, EventType.VolumeMoveFailed, message) { Stack = volumes[0].Stack, NodeId = move.From }
+        );
     }
 
     /// <summary>Returns, for example, <c>volumes shop_data, shop_wal</c>.</summary>
     public static string FormatNames(IReadOnlyList<Volume> volumes) =>
         $"{(volumes.Count == 1 ? "volume" : "volumes")} {string.Join(", ", volumes.Select(v => v.Name))}";
 
-    private static List<Volume> FindActive(Transaction tx, string moveId) => tx.State.FindMoving(moveId).FindAll(v => v.Move is { IsActive: true });
+    private static List<Volume> FindActive(Transaction tx, string moveId) =>
+        tx.State.FindMoving(moveId).FindAll(v => v.Move is { IsActive: true });
 }

@@ -20,16 +20,29 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
 
     /// <returns>The first problem that needs a user; null if there is none.</returns>
     public static VolumeProblem? Find(Snapshot state, Volume volume) =>
-        !state.IsLocal(volume) || volume.IsRemoved ? null
-        : FindDoubt(state, volume)
-            ?? volume.Homes.Select(home => FindLoss(state, volume, home)).FirstOrDefault(problem => problem is not null)
-            ?? (volume.Homes.Count > 1 ? state.FindUses(volume.Name).Select(use => FindChoice(state, use)).FirstOrDefault(problem => problem is not null) : null);
+        !state.IsLocal(volume) || volume.IsRemoved
+            ? null
+            : FindDoubt(state, volume)
+                ?? volume
+                    .Homes.Select(home => FindLoss(state, volume, home))
+                    .FirstOrDefault(problem => problem is not null)
+                ?? (
+                    volume.Homes.Count > 1
+                        ? state
+                            .FindUses(volume.Name)
+                            .Select(use => FindChoice(state, use))
+                            .FirstOrDefault(problem => problem is not null)
+                        : null
+                );
 
     /// <returns>Null unless the data of this home is known to be gone.</returns>
     public static VolumeProblem? FindLoss(Snapshot state, Volume volume, VolumeHome home)
     {
         if (state.Find(home.Node) is not { } node)
-            return new VolumeProblem($"The data of volume {volume.Name} was on a node that has been removed from the cluster.", FormatRecovery(state, volume, "NODE --use"));
+            return new VolumeProblem(
+                $"The data of volume {volume.Name} was on a node that has been removed from the cluster.",
+                FormatRecovery(state, volume, "NODE --use")
+            );
         var marker = node.FindMarker(volume.Name);
         var reason = marker?.Generation >= home.Generation ? DescribeLoss(marker, node.Name) : null;
         return reason is null ? null : new VolumeProblem(reason, FormatRecovery(state, volume, node.Name));
@@ -39,12 +52,16 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
     {
         var (volume, home) = (use.Volume, use.FindHome(node));
         if (volume.Move is { StopsTasks: true } move && move.From == home?.Node)
-            return new VolumeProblem($"Volume {volume.Name} is moving from {state.GetNodeName(move.From)} to {state.GetNodeName(move.To)}.", null);
+            return new VolumeProblem(
+                $"Volume {volume.Name} is moving from {state.GetNodeName(move.From)} to {state.GetNodeName(move.To)}.",
+                null
+            );
         if (node is { } id && volume.StaleNodes.Contains(id) && state.GetNodeName(id) is var name)
         {
             return new VolumeProblem(
                 $"The copy of volume {volume.Name} on {name} is stale.",
-                $"Use its data: gantry volume use {volume.Name} --node {name}. Or remove it: gantry volume rm {volume.Name} --node {name}");
+                $"Use its data: gantry volume use {volume.Name} --node {name}. Or remove it: gantry volume rm {volume.Name} --node {name}"
+            );
         }
 
         return FindDoubt(state, volume) ?? (home is null ? FindChoice(state, use) : FindLoss(state, volume, home));
@@ -54,15 +71,27 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
     {
         var others = state.FindCopies(volume.Name).FindAll(copy => volume.FindHome(copy.Node.Id) is null);
         if (volume.Homes.Count == 0)
-            return VolumeHomeDecision.FindUndecided(volume, others, isPerNode: false) is { Count: > 0 } copies ? CreateChoice(volume.Name, copies) : null;
-        return others.Find(copy => copy.IsNewerThan(volume)) is not { Node.Name: var newer } ? null : new VolumeProblem(
-            $"Node {newer} has a newer copy of volume {volume.Name} than the manager knows of. The manager's data may have been restored from a backup.",
-            $"Choose the copy to use, for example: gantry volume use {volume.Name} --node {newer}");
+            return VolumeHomeDecision.FindUndecided(volume, others, isPerNode: false) is { Count: > 0 } copies
+                ? CreateChoice(volume.Name, copies)
+                : null;
+        return others.Find(copy => copy.IsNewerThan(volume)) is not { Node.Name: var newer }
+            ? null
+            : new VolumeProblem(
+                $"Node {newer} has a newer copy of volume {volume.Name} than the manager knows of. The manager's data may have been restored from a backup.",
+                $"Choose the copy to use, for example: gantry volume use {volume.Name} --node {newer}"
+            );
     }
 
     // Another service has made it a volume for each node, and this one needs a single copy. A job takes any.
     private static VolumeProblem? FindChoice(Snapshot state, VolumeUse use) =>
-        use is { IsPerNode: false, BoundHome: null, Volume.Homes.Count: > 1, Service.FileSpec.Mode.IsJob: false, Service.FileSpec.Container.SidecarOf: null }
+        use
+            is {
+                IsPerNode: false,
+                BoundHome: null,
+                Volume.Homes.Count: > 1,
+                Service.FileSpec.Mode.IsJob: false,
+                Service.FileSpec.Container.SidecarOf: null
+            }
             ? CreateChoice(use.Volume.Name, state.FindCopies(use.Volume.Name))
             : null;
 
@@ -72,21 +101,36 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
         var reason = copies.Exists(copy => copy.IsUsable)
             ? $"Volume {volume} exists on {string.Join(", ", nodes)}, and it is unknown which copy has the current data."
             : $"Volume {volume} has only stale or incomplete copies, on {string.Join(", ", nodes)}.";
-        return new VolumeProblem(reason, $"Choose one: gantry volume use {volume} --node NODE. Or start with an empty volume: gantry volume reset {volume}") { Candidates = nodes };
+        return new VolumeProblem(
+            reason,
+            $"Choose one: gantry volume use {volume} --node NODE. Or start with an empty volume: gantry volume reset {volume}"
+        )
+        {
+            Candidates = nodes,
+        };
     }
 
     private static string? DescribeLoss(VolumeCopy marker, string node) =>
         marker.State == VolumeCopyState.Missing ? $"Volume {marker.Name} is missing on node {node}, where its data was."
-        : marker.State == VolumeCopyState.Replaced ? $"Volume {marker.Name} on node {node} is not the copy that had the data: it was created again, or is from another time."
-        : marker.State == VolumeCopyState.Incomplete ? $"A restore of volume {marker.Name} on node {node} has not finished."
+        : marker.State == VolumeCopyState.Replaced
+            ? $"Volume {marker.Name} on node {node} is not the copy that had the data: it was created again, or is from another time."
+        : marker.State == VolumeCopyState.Incomplete
+            ? $"A restore of volume {marker.Name} on node {node} has not finished."
         : null;
 
     private static string FormatRecovery(Snapshot state, Volume volume, string restoreOn)
     {
-        var copies = state.FindCopies(volume.Name)
-            .Where(c => c.Marker?.State != VolumeCopyState.Incomplete && (volume.FindHome(c.Node.Id) is null || !c.IsUsable))
-            .Select(c => c.Node.Name).ToList();
-        var use = copies.Count == 0 ? "" : $" Or use the copy on {string.Join(" or ", copies)}: gantry volume use {volume.Name} --node {copies[0]}.";
+        var copies = state
+            .FindCopies(volume.Name)
+            .Where(c =>
+                c.Marker?.State != VolumeCopyState.Incomplete && (volume.FindHome(c.Node.Id) is null || !c.IsUsable)
+            )
+            .Select(c => c.Node.Name)
+            .ToList();
+        var use =
+            copies.Count == 0
+                ? ""
+                : $" Or use the copy on {string.Join(" or ", copies)}: gantry volume use {volume.Name} --node {copies[0]}.";
         return $"Restore a backup: gantry volume restore {volume.Name} FILE --node {restoreOn}.{use} Or start with an empty volume: gantry volume reset {volume.Name}";
     }
 }

@@ -13,38 +13,46 @@ internal static class VolumeQueries
     extension(Node node)
     {
         /// <summary>Returns the names of all volumes that it has reported, whoever created them.</summary>
-        public IEnumerable<string> GetVolumeNames() => node.ForeignVolumes.Union((node.MadeVolumes ?? []).Select(v => v.Name));
+        public IEnumerable<string> GetVolumeNames() =>
+            node.ForeignVolumes.Union((node.MadeVolumes ?? []).Select(v => v.Name));
 
         public VolumeCopy? FindMarker(string volume) => node.VolumeCopies.FirstOrDefault(copy => copy.Name == volume);
 
         /// <summary>Returns the node as it will report itself after these volumes were removed.</summary>
-        public Node RemoveVolumes(IReadOnlyCollection<string> volumes) => !node.GetVolumeNames().Any(volumes.Contains) ? node : node with
-        {
-            ForeignVolumes = [.. node.ForeignVolumes.Except(volumes)],
-            MadeVolumes = node.MadeVolumes?.ExceptBy(volumes, v => v.Name).ToList(),
-            VolumeCopies = [.. node.VolumeCopies.ExceptBy(volumes, v => v.Name)],
-        };
+        public Node RemoveVolumes(IReadOnlyCollection<string> volumes) =>
+            !node.GetVolumeNames().Any(volumes.Contains)
+                ? node
+                : node with
+                {
+                    ForeignVolumes = [.. node.ForeignVolumes.Except(volumes)],
+                    MadeVolumes = node.MadeVolumes?.ExceptBy(volumes, v => v.Name).ToList(),
+                    VolumeCopies = [.. node.VolumeCopies.ExceptBy(volumes, v => v.Name)],
+                };
     }
 
     extension(Snapshot state)
     {
         /// <summary>Returns the local copies of a volume, by node name.</summary>
         public List<NodeVolumeCopy> FindCopies(string volume) =>
-        [
-            .. from node in state.Nodes
-               where node.ForeignVolumes.Contains(volume) || node.MadeVolumes?.Any(v => v.Name == volume) is true
-               let marker = node.FindMarker(volume)
-               where marker?.State != VolumeCopyState.Shared
-               orderby node.Name
-               select new NodeVolumeCopy(node, marker),
-        ];
+            [
+                .. from node in state.Nodes
+                where node.ForeignVolumes.Contains(volume) || node.MadeVolumes?.Any(v => v.Name == volume) is true
+                let marker = node.FindMarker(volume)
+                where marker?.State != VolumeCopyState.Shared
+                orderby node.Name
+                select new NodeVolumeCopy(node, marker),
+            ];
 
         /// <summary>
         /// Whether its data is tied to a node. For an external volume, the nodes report this because the file cannot
         /// specify it.
         /// </summary>
         public bool IsLocal(Volume volume) =>
-            volume.Spec.IsLocal && (volume.Homes.Count > 0 || !state.Nodes.Any(n => n.FindMarker(volume.Name)?.State == VolumeCopyState.Shared));
+            volume.Spec.IsLocal
+            && (
+                volume.Homes.Count > 0
+                || !state.Nodes.Any(n => n.FindMarker(volume.Name)?.State == VolumeCopyState.Shared)
+            );
 
         /// <summary>Returns the local volumes of one slot.</summary>
         /// <param name="node">Only needed for a global service.</param>
@@ -71,12 +79,22 @@ internal static class VolumeQueries
 
         /// <summary>Returns the slots of all services that mount a local volume.</summary>
         public List<VolumeUse> FindUses(string volume) =>
-            [.. state.Services.Where(s => s.GetVolumes(s.Spec.Container).Any(name => VolumeNameTemplate.Matches(name, volume))).SelectMany(s => state.GetUses(s)).Where(use => use.Volume.Name == volume)];
+            [
+                .. state
+                    .Services.Where(s =>
+                        s.GetVolumes(s.Spec.Container).Any(name => VolumeNameTemplate.Matches(name, volume))
+                    )
+                    .SelectMany(s => state.GetUses(s))
+                    .Where(use => use.Volume.Name == volume),
+            ];
 
-        /// <summary>Returns the slots of a service. The first one counts also with 0 replicas, since its data is still needed.</summary>
-        public IEnumerable<(int Number, NodeId? Node)> GetSlots(Service service) => service.FileSpec.Mode.IsGlobal
-            ? state.GetTasks(service.Id).Where(t => t.IsLive).Select(t => (0, t.NodeId)).Distinct().DefaultIfEmpty()
-            : Enumerable.Range(1, Math.Max(1, service.Spec.Replicas)).Select(slot => (slot, (NodeId?)null));
+        /// <summary>
+        /// Returns the slots of a service. The first one counts also with 0 replicas, since its data is still needed.
+        /// </summary>
+        public IEnumerable<(int Number, NodeId? Node)> GetSlots(Service service) =>
+            service.FileSpec.Mode.IsGlobal
+                ? state.GetTasks(service.Id).Where(t => t.IsLive).Select(t => (0, t.NodeId)).Distinct().DefaultIfEmpty()
+                : Enumerable.Range(1, Math.Max(1, service.Spec.Replicas)).Select(slot => (slot, (NodeId?)null));
 
         /// <summary>Whether the node has reported that a restore of its copy has begun and not finished.</summary>
         public bool IsBeingRestored(string volume, NodeId node) =>
@@ -87,7 +105,11 @@ internal static class VolumeQueries
 
         /// <summary>Returns the tasks on a node that mount one of these volumes, and may be running.</summary>
         public IEnumerable<ServiceTask> FindHolders(NodeId node, IReadOnlyCollection<Volume> volumes) =>
-            state.GetTasksOnNode(node).Where(t => t.HoldsResources && state.GetUses(t).Any(use => volumes.Any(v => v.Name == use.Volume.Name)));
+            state
+                .GetTasksOnNode(node)
+                .Where(t =>
+                    t.HoldsResources && state.GetUses(t).Any(use => volumes.Any(v => v.Name == use.Volume.Name))
+                );
 
         /// <summary>Returns the node's name, or its ID if it was removed.</summary>
         public string GetNodeName(NodeId node) => state.Find(node)?.Name ?? node.Value.Shown;

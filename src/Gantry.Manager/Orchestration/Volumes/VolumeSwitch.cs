@@ -8,7 +8,12 @@ namespace Gantry.Manager.Orchestration.Volumes;
 /// <param name="Volumes">The existing volumes that <paramref name="Source"/> stands for.</param>
 /// <param name="Replacement">The mount at this path after the deploy; null if there is none.</param>
 internal sealed record VolumeSwitch(
-    string Service, string Path, string Source, IReadOnlyList<string> Volumes, Mount? Replacement)
+    string Service,
+    string Path,
+    string Source,
+    IReadOnlyList<string> Volumes,
+    Mount? Replacement
+)
 {
     /// <summary>
     /// The service would start empty, and the compose file has never named the volume that has its data. The user may
@@ -24,7 +29,9 @@ internal sealed record VolumeSwitch(
     {
         if (NewPath is not null)
             return $"{Service} gets the data of volume {Source} at {NewPath} instead of {Path}. Check that the program looks for it there.";
-        var replacement = Replacement is { Source: { } source } ? $"it mounts {source} there instead" : "the file mounts no named volume there";
+        var replacement = Replacement is { Source: { } source }
+            ? $"it mounts {source} there instead"
+            : "the file mounts no named volume there";
         return $"{Service} no longer gets the data of volume {Source} at {Path}: {replacement}. "
             + "The data is not copied, and the volume is kept.";
     }

@@ -4,7 +4,9 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.State.Memory;
 
-/// <summary>Keeps the state in memory, for tests, scenarios and simulations. May be opened again after its store was closed.</summary>
+/// <summary>
+/// Keeps the state in memory, for tests, scenarios and simulations. May be opened again after its store was closed.
+/// </summary>
 /// <param name="limits">The limits of another backend, to test under them.</param>
 internal sealed class MemoryBackend(CommitSizeLimits? limits = null) : IStateBackend
 {
@@ -33,7 +35,9 @@ internal sealed class MemoryBackend(CommitSizeLimits? limits = null) : IStateBac
             if (_state.Revision != batch.Previous)
             {
                 throw new StoreUnavailableException(
-                    StoreFailureReason.Lost, $"The store is at revision {_state.Revision}, not at {batch.Previous}: another process wrote to it.");
+                    StoreFailureReason.Lost,
+                    $"The store is at revision {_state.Revision}, not at {batch.Previous}: another process wrote to it."
+                );
             }
 
             _state = batch.After;
@@ -49,14 +53,24 @@ internal sealed class MemoryBackend(CommitSizeLimits? limits = null) : IStateBac
             return Task.FromResult<IReadOnlyList<EventBatch>>([.. _events.Where(b => b.Revision > query.After.Number)]);
     }
 
-    public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(long after, long until, int limit, CancellationToken ct)
+    public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(
+        long after,
+        long until,
+        int limit,
+        CancellationToken ct
+    )
     {
         lock (_lock)
         {
             var rows =
                 from batch in _events
                 where batch.Revision > after && batch.Revision <= until
-                select new EventBatchRow(batch.Revision, batch.Events.Max(e => e.At), batch.Events.Count, JsonWithoutDefaults.WriteBytes(batch));
+                select new EventBatchRow(
+                    batch.Revision,
+                    batch.Events.Max(e => e.At),
+                    batch.Events.Count,
+                    JsonWithoutDefaults.WriteBytes(batch)
+                );
             return Task.FromResult<IReadOnlyList<EventBatchRow>>([.. rows.Take(limit)]);
         }
     }

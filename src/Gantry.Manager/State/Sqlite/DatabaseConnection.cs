@@ -31,7 +31,8 @@ internal sealed class DatabaseConnection : IDisposable
         var database = Open(path);
         try
         {
-            // Otherwise closing writes the log into the file. Exclusive mode keeps the log's index in memory instead of a file.
+            // Otherwise closing writes the log into the file. Exclusive mode keeps the log's index in memory instead of
+            // a file.
             raw.sqlite3_db_config(database._handle, NoCheckpointOnClose, 1, out _);
             database.Execute("PRAGMA locking_mode=EXCLUSIVE");
             return database;
@@ -52,9 +53,7 @@ internal sealed class DatabaseConnection : IDisposable
     public void Execute(string sql)
     {
         using var statement = Prepare(sql);
-        while (statement.Step())
-        {
-        }
+        while (statement.Step()) { }
     }
 
     public long ReadNumber(string sql)
@@ -73,15 +72,20 @@ internal sealed class DatabaseConnection : IDisposable
     }
 
     /// <summary>Writes as much of the log into the file as possible while others read and write.</summary>
-    public void CheckpointPassively() => Check(raw.sqlite3_wal_checkpoint_v2(_handle, "main", raw.SQLITE_CHECKPOINT_PASSIVE, out _, out _));
+    public void CheckpointPassively() =>
+        Check(raw.sqlite3_wal_checkpoint_v2(_handle, "main", raw.SQLITE_CHECKPOINT_PASSIVE, out _, out _));
 
     /// <summary>Writes the whole log into the file and truncates it. For the writer.</summary>
-    public void CheckpointFully() => Check(raw.sqlite3_wal_checkpoint_v2(_handle, "main", raw.SQLITE_CHECKPOINT_TRUNCATE, out _, out _));
+    public void CheckpointFully() =>
+        Check(raw.sqlite3_wal_checkpoint_v2(_handle, "main", raw.SQLITE_CHECKPOINT_TRUNCATE, out _, out _));
 
     public void Check(int code)
     {
         if (code is not (raw.SQLITE_OK or raw.SQLITE_ROW or raw.SQLITE_DONE))
-            throw new SqliteException(raw.sqlite3_extended_errcode(_handle), raw.sqlite3_errmsg(_handle).utf8_to_string());
+            throw new SqliteException(
+                raw.sqlite3_extended_errcode(_handle),
+                raw.sqlite3_errmsg(_handle).utf8_to_string()
+            );
     }
 
     public void Dispose() => _handle.Dispose();

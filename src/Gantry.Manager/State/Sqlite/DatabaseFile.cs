@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Gantry.Manager.State.Sqlite;
 
-/// <summary>The database file: created atomically, inspected without modifying it before use, and locked by one process.</summary>
+/// <summary>
+/// The database file: created atomically, inspected without modifying it before use, and locked by one process.
+/// </summary>
 internal sealed class DatabaseFile : IDisposable
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -49,7 +51,9 @@ internal sealed class DatabaseFile : IDisposable
         catch (IOException ex)
         {
             throw new StoreOpenException(
-                $"The database '{path}' is in use by another process. Stop that process, or use a different --data-dir.", ex);
+                $"The database '{path}' is in use by another process. Stop that process, or use a different --data-dir.",
+                ex
+            );
         }
     }
 
@@ -59,23 +63,38 @@ internal sealed class DatabaseFile : IDisposable
         if (File.Exists(Path))
             return;
         if (File.Exists(LogPath))
-            throw new StoreOpenException($"The database '{Path}' is missing, but its write-ahead log '{LogPath}' exists. Restore the database from a backup, or move the log away to start with an empty database.");
+            throw new StoreOpenException(
+                $"The database '{Path}' is missing, but its write-ahead log '{LogPath}' exists. Restore the database from a backup, or move the log away to start with an empty database."
+            );
 
         var unfinished = Path + ".new";
-        foreach (var leftover in (string[])[unfinished, unfinished + "-wal", unfinished + "-shm", unfinished + "-journal"])
+        foreach (
+            var leftover in (string[])[unfinished, unfinished + "-wal", unfinished + "-shm", unfinished + "-journal"]
+        )
             File.Delete(leftover);
-        new FileStream(unfinished, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly }).Dispose();
+        new FileStream(
+            unfinished,
+            new FileStreamOptions
+            {
+                Mode = FileMode.CreateNew,
+                Access = FileAccess.Write,
+                UnixCreateMode = OwnerOnly,
+            }
+        ).Dispose();
         using (var database = DatabaseConnection.Open(unfinished))
             Schema.Create(database);
         File.Move(unfinished, Path);
     }
 
     /// <summary>Opens a connection that reads the file and its log without modifying either.</summary>
-    /// <exception cref="StoreOpenException">The file is not a Gantry store, is of a newer version, or is damaged.</exception>
+    /// <exception cref="StoreOpenException">
+    /// The file is not a Gantry store, is of a newer version, or is damaged.
+    /// </exception>
     public DatabaseConnection OpenToLook()
     {
         CheckHeader();
-        var database = LogBytes == 0 ? DatabaseConnection.OpenImmutable(Path) : DatabaseConnection.OpenReadOnlyWithLog(Path);
+        var database =
+            LogBytes == 0 ? DatabaseConnection.OpenImmutable(Path) : DatabaseConnection.OpenReadOnlyWithLog(Path);
         try
         {
             CheckSchema(database);
@@ -91,7 +110,10 @@ internal sealed class DatabaseFile : IDisposable
     }
 
     public StoreOpenException CreateCorruptionError(string description, Exception? inner = null) =>
-        new($"The database '{Path}' is damaged: {description}. Nothing was changed. Restore a backup, or move the file away to start with an empty database. Running containers are not affected.", inner);
+        new(
+            $"The database '{Path}' is damaged: {description}. Nothing was changed. Restore a backup, or move the file away to start with an empty database. Running containers are not affected.",
+            inner
+        );
 
     /// <summary>Releases a store that was refused, and leaves no files beside it.</summary>
     public void Abandon()
@@ -112,7 +134,9 @@ internal sealed class DatabaseFile : IDisposable
             length = file.ReadAtLeast(header, header.Length, throwOnEndOfStream: false);
 
         if (!header[..length].StartsWith(Magic))
-            throw new StoreOpenException($"'{Path}' is not an SQLite database. Restore a backup, or move the file away to start with an empty database.");
+            throw new StoreOpenException(
+                $"'{Path}' is not an SQLite database. Restore a backup, or move the file away to start with an empty database."
+            );
         if (length < header.Length || BinaryPrimitives.ReadUInt16BigEndian(header[18..]) != 0x0202)
             throw CreateCorruptionError("its header was not written by Gantry");
     }
@@ -120,13 +144,16 @@ internal sealed class DatabaseFile : IDisposable
     private void CheckSchema(DatabaseConnection database)
     {
         if (database.ReadNumber("PRAGMA application_id") != Schema.ApplicationId)
-            throw new StoreOpenException($"'{Path}' is the database of another program. Move the file away, or use a different --data-dir.");
+            throw new StoreOpenException(
+                $"'{Path}' is the database of another program. Move the file away, or use a different --data-dir."
+            );
 
         var version = SchemaUpgrader.ReadVersion(database);
         if (version > Schema.Version)
         {
             throw new StoreOpenException(
-                $"'{Path}' was written by a newer version of Gantry (schema {version}; this version supports {Schema.Version}). Install the newer version, or restore a backup made by this version.");
+                $"'{Path}' was written by a newer version of Gantry (schema {version}; this version supports {Schema.Version}). Install the newer version, or restore a backup made by this version."
+            );
         }
 
         var tables = database.ReadTexts("SELECT sql FROM sqlite_schema ORDER BY name");

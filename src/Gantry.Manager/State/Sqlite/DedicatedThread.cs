@@ -1,6 +1,8 @@
 namespace Gantry.Manager.State.Sqlite;
 
-/// <summary>A dedicated thread for calls that block on the disk, so that a slow disk does not exhaust the thread pool.</summary>
+/// <summary>
+/// A dedicated thread for calls that block on the disk, so that a slow disk does not exhaust the thread pool.
+/// </summary>
 internal sealed class DedicatedThread : IAsyncDisposable
 {
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(2);
@@ -33,7 +35,10 @@ internal sealed class DedicatedThread : IAsyncDisposable
         return done.Task;
     }
 
-    /// <summary>For work on this thread: runs the action once, when no more has come for two seconds. Replaces the one given before.</summary>
+    /// <summary>
+    /// For work on this thread: runs the action once, when no more has come for two seconds. Replaces the one given
+    /// before.
+    /// </summary>
     /// <param name="action">Must not throw. Null: nothing is run.</param>
     public void RunWhenIdle(Action? action) => _whenIdle = action;
 

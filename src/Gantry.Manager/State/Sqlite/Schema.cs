@@ -2,7 +2,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.State.Sqlite;
 
-/// <summary>The tables on disk. Any change requires a new schema version and an upgrade step from the old one.</summary>
+/// <summary>
+/// The tables on disk. Any change requires a new schema version and an upgrade step from the old one.
+/// </summary>
 internal static class Schema
 {
     public const int Version = 2;
@@ -11,17 +13,17 @@ internal static class Schema
     public const int ApplicationId = 0x474E5459;
 
     private const string Meta =
-        "CREATE TABLE meta (id INTEGER PRIMARY KEY CHECK (id = 1), epoch INTEGER NOT NULL, revision INTEGER NOT NULL, " +
-        "objects INTEGER NOT NULL, checksum INTEGER NOT NULL)";
+        "CREATE TABLE meta (id INTEGER PRIMARY KEY CHECK (id = 1), epoch INTEGER NOT NULL, revision INTEGER NOT NULL, "
+        + "objects INTEGER NOT NULL, checksum INTEGER NOT NULL)";
 
     // Rows of a kind are sorted by place: tasks of one node are written together, so they are stored together.
     private const string Objects =
-        "CREATE TABLE objects (kind INTEGER NOT NULL, place TEXT NOT NULL, key TEXT NOT NULL, modified INTEGER NOT NULL, " +
-        "checksum INTEGER NOT NULL, value TEXT NOT NULL, PRIMARY KEY (kind, place, key)) WITHOUT ROWID";
+        "CREATE TABLE objects (kind INTEGER NOT NULL, place TEXT NOT NULL, key TEXT NOT NULL, modified INTEGER NOT NULL, "
+        + "checksum INTEGER NOT NULL, value TEXT NOT NULL, PRIMARY KEY (kind, place, key)) WITHOUT ROWID";
 
     private const string Events =
-        "CREATE TABLE events (revision INTEGER PRIMARY KEY, at INTEGER NOT NULL, count INTEGER NOT NULL, checksum INTEGER NOT NULL, " +
-        "value TEXT NOT NULL)";
+        "CREATE TABLE events (revision INTEGER PRIMARY KEY, at INTEGER NOT NULL, count INTEGER NOT NULL, checksum INTEGER NOT NULL, "
+        + "value TEXT NOT NULL)";
 
     /// <summary>In the order in which SQLite lists them.</summary>
     public static readonly IReadOnlyList<string> Tables = [Events, Meta, Objects];
@@ -40,8 +42,10 @@ internal static class Schema
     }
 
     /// <summary>The place of an object's row: tasks of one node are stored together.</summary>
-    public static string GetPartition(object? entity) => entity is ServiceTask { NodeId: { } node } ? node.ToString() : "";
+    public static string GetPartition(object? entity) =>
+        entity is ServiceTask { NodeId: { } node } ? node.ToString() : "";
 
     /// <param name="objects">The number of rows, so that a lost row is detected.</param>
-    public static long ComputeMetaChecksum(ClusterRevision revision, long objects) => RowChecksum.Compute(revision.Epoch, revision.Number, [], BitConverter.GetBytes(objects));
+    public static long ComputeMetaChecksum(ClusterRevision revision, long objects) =>
+        RowChecksum.Compute(revision.Epoch, revision.Number, [], BitConverter.GetBytes(objects));
 }

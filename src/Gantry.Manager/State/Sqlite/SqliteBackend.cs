@@ -19,24 +19,30 @@ internal sealed class SqliteBackend(string path) : IStateBackend
 
     public Task<StoredState> LoadAsync(CancellationToken ct) => _writing.RunAsync(Load);
 
-    public Task CommitAsync(WriteBatch batch) => _writing.RunAsync(() =>
-    {
-        if (GetWriter().Commit(batch))
-            _checkpoint = _background.RunAsync(() => GetReader().Checkpoint());
-        return true;
-    });
+    public Task CommitAsync(WriteBatch batch) =>
+        _writing.RunAsync(() =>
+        {
+            if (GetWriter().Commit(batch))
+                _checkpoint = _background.RunAsync(() => GetReader().Checkpoint());
+            return true;
+        });
 
     public Task<IReadOnlyList<EventBatch>> ReadEventsAsync(EventQuery query, CancellationToken ct) =>
         _background.RunAsync(() => GetReader().ReadEvents(query, ct));
 
-    public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(long after, long until, int limit, CancellationToken ct) =>
-        _background.RunAsync(() => GetReader().ReadEventRows(after, until, limit));
+    public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(
+        long after,
+        long until,
+        int limit,
+        CancellationToken ct
+    ) => _background.RunAsync(() => GetReader().ReadEventRows(after, until, limit));
 
-    public Task RemoveEventsAsync(long until, CancellationToken ct) => _writing.RunAsync(() =>
-    {
-        GetWriter().RemoveEvents(until);
-        return true;
-    });
+    public Task RemoveEventsAsync(long until, CancellationToken ct) =>
+        _writing.RunAsync(() =>
+        {
+            GetWriter().RemoveEvents(until);
+            return true;
+        });
 
     public async ValueTask DisposeAsync()
     {
@@ -54,7 +60,8 @@ internal sealed class SqliteBackend(string path) : IStateBackend
         _file?.Dispose();
     }
 
-    private DatabaseFile File => _file ?? throw new InvalidOperationException("The store has not been loaded yet: call LoadAsync first.");
+    private DatabaseFile File =>
+        _file ?? throw new InvalidOperationException("The store has not been loaded yet: call LoadAsync first.");
 
     private SqliteBackgroundConnection GetReader() => _reader ??= new SqliteBackgroundConnection(File);
 
@@ -81,7 +88,10 @@ internal sealed class SqliteBackend(string path) : IStateBackend
         }
         catch (SqliteException ex) when (ex.IsBusy)
         {
-            throw new StoreOpenException($"The database '{path}' is in use by another process. Stop that process, then start the server again.", ex);
+            throw new StoreOpenException(
+                $"The database '{path}' is in use by another process. Stop that process, then start the server again.",
+                ex
+            );
         }
         catch (SqliteException ex)
         {

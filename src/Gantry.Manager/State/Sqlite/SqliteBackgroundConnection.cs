@@ -3,7 +3,9 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.State.Sqlite;
 
-/// <summary>A second connection for work that must not delay commits: reading events and checkpointing the log into the file.</summary>
+/// <summary>
+/// A second connection for work that must not delay commits: reading events and checkpointing the log into the file.
+/// </summary>
 internal sealed class SqliteBackgroundConnection(DatabaseFile file) : IDisposable
 {
     private DatabaseConnection? _database;
@@ -25,17 +27,28 @@ internal sealed class SqliteBackgroundConnection(DatabaseFile file) : IDisposabl
         }
     }
 
-    public IReadOnlyList<EventBatch> ReadEvents(EventQuery query, CancellationToken ct) => TranslateErrors(() => Read(query, ct));
+    public IReadOnlyList<EventBatch> ReadEvents(EventQuery query, CancellationToken ct) =>
+        TranslateErrors(() => Read(query, ct));
 
-    public IReadOnlyList<EventBatchRow> ReadEventRows(long after, long until, int limit) => TranslateErrors(() =>
-    {
-        using var rows = Connection.Prepare("SELECT revision, at, count, value FROM events WHERE revision > ?1 AND revision <= ?2 ORDER BY revision LIMIT ?3");
-        rows.Bind(1, after).Bind(2, until).Bind(3, limit);
-        var found = new List<EventBatchRow>();
-        while (rows.Step())
-            found.Add(new EventBatchRow(rows.GetInt64(0), DateTimeOffset.FromUnixTimeMilliseconds(rows.GetInt64(1)), (int)rows.GetInt64(2), rows.GetBytes(3).ToArray()));
-        return found;
-    });
+    public IReadOnlyList<EventBatchRow> ReadEventRows(long after, long until, int limit) =>
+        TranslateErrors(() =>
+        {
+            using var rows = Connection.Prepare(
+                "SELECT revision, at, count, value FROM events WHERE revision > ?1 AND revision <= ?2 ORDER BY revision LIMIT ?3"
+            );
+            rows.Bind(1, after).Bind(2, until).Bind(3, limit);
+            var found = new List<EventBatchRow>();
+            while (rows.Step())
+                found.Add(
+                    new EventBatchRow(
+                        rows.GetInt64(0),
+                        DateTimeOffset.FromUnixTimeMilliseconds(rows.GetInt64(1)),
+                        (int)rows.GetInt64(2),
+                        rows.GetBytes(3).ToArray()
+                    )
+                );
+            return found;
+        });
 
     public void Dispose() => _database?.Dispose();
 
@@ -55,15 +68,19 @@ internal sealed class SqliteBackgroundConnection(DatabaseFile file) : IDisposabl
     {
         // "since" is compared with the newest event of a batch; "until" is left to the reader of single events.
         using var rows = Connection.Prepare(
-            $"SELECT {EventBatchRowMapper.Columns} FROM events WHERE revision > ?1 AND at >= ?2 ORDER BY revision {(query.Newest ? "DESC" : "ASC")}");
+            $"SELECT {EventBatchRowMapper.Columns} FROM events WHERE revision > ?1 AND at >= ?2 ORDER BY revision {(query.Newest ? "DESC" : "ASC")}"
+        );
         rows.Bind(1, query.After.Number).Bind(2, query.Since?.ToUnixTimeMilliseconds() ?? long.MinValue);
 
         var batches = new List<EventBatch>();
-        for (var found = 0; found < query.Limit && rows.Step();)
+        for (var found = 0; found < query.Limit && rows.Step(); )
         {
             ct.ThrowIfCancellationRequested();
             if (!EventBatchRowMapper.IsSound(rows))
-                throw new StoreUnavailableException(StoreFailureReason.Io, $"The events at revision {rows.GetInt64(0)} are damaged. Restore the database from a backup.");
+                throw new StoreUnavailableException(
+                    StoreFailureReason.Io,
+                    $"The events at revision {rows.GetInt64(0)} are damaged. Restore the database from a backup."
+                );
 
             var batch = JsonWithoutDefaults.Read<EventBatch>(rows.GetBytes(4));
             var taken = batch.Events.Count(query.Matches);

@@ -17,7 +17,9 @@ internal static class SqliteLibraryLoader
     private static bool Load()
     {
         var provider = typeof(SQLite3Provider_e_sqlite3).Assembly;
-        NativeLibrary.SetDllImportResolver(provider, (_, _, _) => NativeLibrary.Load(LibraryName, Assembly.GetExecutingAssembly(), null));
+        NativeLibrary.SetDllImportResolver(provider, (_, _, _) =>
+            NativeLibrary.Load(LibraryName, Assembly.GetExecutingAssembly(), null)
+        );
         try
         {
             raw.SetProvider(new SQLite3Provider_e_sqlite3());
@@ -25,7 +27,10 @@ internal static class SqliteLibraryLoader
         }
         catch (DllNotFoundException ex)
         {
-            throw new StoreOpenException($"{LibraryName} not found on this machine. Install it: apt-get install libsqlite3-0", ex);
+            throw new StoreOpenException(
+                $"{LibraryName} not found on this machine. Install it: apt-get install libsqlite3-0",
+                ex
+            );
         }
     }
 }

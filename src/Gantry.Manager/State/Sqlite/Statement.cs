@@ -18,7 +18,9 @@ internal sealed class Statement(DatabaseConnection database, sqlite3_stmt handle
     public Statement Bind(int position, ReadOnlySpan<byte> utf8)
     {
         // An empty span has a null address, which SQLite treats as NULL.
-        database.Check(utf8.IsEmpty ? raw.sqlite3_bind_text(handle, position, "") : raw.sqlite3_bind_text(handle, position, utf8));
+        database.Check(
+            utf8.IsEmpty ? raw.sqlite3_bind_text(handle, position, "") : raw.sqlite3_bind_text(handle, position, utf8)
+        );
         return this;
     }
 
@@ -35,9 +37,7 @@ internal sealed class Statement(DatabaseConnection database, sqlite3_stmt handle
     {
         try
         {
-            while (Step())
-            {
-            }
+            while (Step()) { }
         }
         finally
         {

@@ -37,8 +37,13 @@ internal static class StoreLoader
         while (rows.Step())
         {
             var (kind, modified) = (rows.GetInt64(0), rows.GetInt64(2));
-            if (RowChecksum.Compute(kind, modified, rows.GetBytes(1), rows.GetBytes(4)) != rows.GetInt64(3) || modified > last.Number)
-                throw file.CreateCorruptionError($"the checksum of object '{rows.GetString(1)}' (kind {kind}) is wrong");
+            if (
+                RowChecksum.Compute(kind, modified, rows.GetBytes(1), rows.GetBytes(4)) != rows.GetInt64(3)
+                || modified > last.Number
+            )
+                throw file.CreateCorruptionError(
+                    $"the checksum of object '{rows.GetString(1)}' (kind {kind}) is wrong"
+                );
             objects.Add(new StoredObject((StoredObjectKind)kind, modified, rows.GetBytes(4).ToArray()));
         }
 

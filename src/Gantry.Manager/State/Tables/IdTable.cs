@@ -17,7 +17,8 @@ internal sealed class IdTable<T> : ObjectTable
         _rows = rows;
     }
 
-    public override IEnumerable<VersionedValue<object>> Rows => _rows.EnumerateLeaves().Select(r => new VersionedValue<object>(r.Value, r.ModifiedAt));
+    public override IEnumerable<VersionedValue<object>> Rows =>
+        _rows.EnumerateLeaves().Select(r => new VersionedValue<object>(r.Value, r.ModifiedAt));
 
     public IEnumerable<T> Values => _rows.EnumerateLeaves().Select(r => r.Value);
 

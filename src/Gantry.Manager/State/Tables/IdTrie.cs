@@ -4,8 +4,8 @@ namespace Gantry.Manager.State.Tables;
 
 /// <summary>
 /// A persistent set of leaves ordered by id, with 32 branches per level: a look-up among a million takes four or five
-/// steps, and a change copies as many small arrays, fewer within one <see cref="InPlaceEditToken"/>. The ImmutableSortedDictionary
-/// that it replaced takes twenty steps, with a new object at each.
+/// steps, and a change copies as many small arrays, fewer within one <see cref="InPlaceEditToken"/>. The
+/// ImmutableSortedDictionary that it replaced takes twenty steps, with a new object at each.
 /// </summary>
 internal readonly struct IdTrie<TLeaf>
     where TLeaf : TrieLeaf
@@ -20,7 +20,8 @@ internal readonly struct IdTrie<TLeaf>
 
     public TLeaf? Find(RandomId id) => (TLeaf?)_root?.Find(id);
 
-    public IdTrie<TLeaf> With(TLeaf leaf, InPlaceEditToken edit) => new((_root ?? TrieNode.CreateEmpty(edit)).With(leaf, 0, edit));
+    public IdTrie<TLeaf> With(TLeaf leaf, InPlaceEditToken edit) =>
+        new((_root ?? TrieNode.CreateEmpty(edit)).With(leaf, 0, edit));
 
     public IdTrie<TLeaf> Without(RandomId id, InPlaceEditToken edit) => new(_root?.Without(id, 0, edit));
 
@@ -31,7 +32,7 @@ internal readonly struct IdTrie<TLeaf>
     {
         var path = new (TrieNode Node, int Next)[Levels];
         path[0] = (root, 0);
-        for (var level = 0; level >= 0;)
+        for (var level = 0; level >= 0; )
         {
             ref var at = ref path[level];
             if (at.Next == at.Node.Count)

@@ -11,9 +11,12 @@ namespace Gantry.Manager.State.Tables;
 internal sealed class NameTable<T>(ImmutableSortedDictionary<string, VersionedValue<T>> rows) : ObjectTable
     where T : class
 {
-    public static readonly NameTable<T> Empty = new(ImmutableSortedDictionary.Create<string, VersionedValue<T>>(StringComparer.Ordinal));
+    public static readonly NameTable<T> Empty = new(
+        ImmutableSortedDictionary.Create<string, VersionedValue<T>>(StringComparer.Ordinal)
+    );
 
-    public override IEnumerable<VersionedValue<object>> Rows => rows.Select(r => new VersionedValue<object>(r.Value.Value, r.Value.ModifiedAt));
+    public override IEnumerable<VersionedValue<object>> Rows =>
+        rows.Select(r => new VersionedValue<object>(r.Value.Value, r.Value.ModifiedAt));
 
     public IEnumerable<T> Values => rows.Select(r => r.Value.Value);
 
@@ -22,8 +25,10 @@ internal sealed class NameTable<T>(ImmutableSortedDictionary<string, VersionedVa
     public override VersionedValue<object> Read(in StoredObjectKey key) =>
         rows.TryGetValue(key.Name, out var row) ? new VersionedValue<object>(row.Value, row.ModifiedAt) : default;
 
-    public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit) => new NameTable<T>(
-        value is null ? rows.Remove(key.Name) : rows.SetItem(key.Name, new VersionedValue<T>((T)value, modifiedAt)));
+    public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit) =>
+        new NameTable<T>(
+            value is null ? rows.Remove(key.Name) : rows.SetItem(key.Name, new VersionedValue<T>((T)value, modifiedAt))
+        );
 }
 
 /// <summary>

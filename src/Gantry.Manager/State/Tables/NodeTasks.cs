@@ -36,7 +36,8 @@ internal sealed class NodeTasks : TrieLeaf
 
     public (long CpuNanos, long MemoryBytes, int Tasks) Load => (_cpuNanos, _memoryBytes, Holding);
 
-    public static NodeTasks CreateEmpty(RandomId node, InPlaceEditToken edit) => new(node, edit, new SharedArray(edit, SpareCapacity));
+    public static NodeTasks CreateEmpty(RandomId node, InPlaceEditToken edit) =>
+        new(node, edit, new SharedArray(edit, SpareCapacity));
 
     /// <summary>Ordered by id.</summary>
     public IEnumerable<ServiceTask> GetAll() => _array.Tasks.Take(_count).OrderBy(t => t.Id);
@@ -63,7 +64,9 @@ internal sealed class NodeTasks : TrieLeaf
         return changed;
     }
 
-    /// <summary>Replaces a task in one step instead of removing and adding it: most changes do not move a task.</summary>
+    /// <summary>
+    /// Replaces a task in one step instead of removing and adding it: most changes do not move a task.
+    /// </summary>
     public NodeTasks Replace(ServiceTask old, ServiceTask task, InPlaceEditToken edit)
     {
         var changed = ToEditable(edit);
@@ -73,11 +76,20 @@ internal sealed class NodeTasks : TrieLeaf
         return changed;
     }
 
-    private NodeTasks ToEditable(InPlaceEditToken edit) => _owner == edit
-        ? this
-        : new NodeTasks(Id, edit, _array) { _count = _count, _cpuNanos = _cpuNanos, _memoryBytes = _memoryBytes, _pids = _pids, Holding = Holding };
+    private NodeTasks ToEditable(InPlaceEditToken edit) =>
+        _owner == edit
+            ? this
+            : new NodeTasks(Id, edit, _array)
+            {
+                _count = _count,
+                _cpuNanos = _cpuNanos,
+                _memoryBytes = _memoryBytes,
+                _pids = _pids,
+                Holding = Holding,
+            };
 
-    private SharedArray GetEditableArray(InPlaceEditToken edit) => _array = _array.Owner == edit ? _array : _array.Copy(_count, SpareCapacity, edit);
+    private SharedArray GetEditableArray(InPlaceEditToken edit) =>
+        _array = _array.Owner == edit ? _array : _array.Copy(_count, SpareCapacity, edit);
 
     private int FindPosition(ServiceTask task)
     {
@@ -111,7 +123,9 @@ internal sealed class NodeTasks : TrieLeaf
 
         public ServiceTask[] Tasks { get; } = new ServiceTask[capacity];
 
-        /// <returns>False when it is full, or when another version has already appended here, even in a refused transaction.</returns>
+        /// <returns>
+        /// False when it is full, or when another version has already appended here, even in a refused transaction.
+        /// </returns>
         public bool TryAdd(ServiceTask task, int count)
         {
             if (count == Tasks.Length || Interlocked.CompareExchange(ref _used, count + 1, count) != count)

@@ -6,7 +6,8 @@ namespace Gantry.Manager.State.Tables;
 /// <param name="getOwner">Returns the part of a key that identifies the owner.</param>
 internal sealed class NumberedRevisionTable<TOwner, T>(
     Func<StoredObjectKey, TOwner> getOwner,
-    ImmutableSortedDictionary<TOwner, ImmutableSortedDictionary<int, VersionedValue<T>>> owners) : ObjectTable
+    ImmutableSortedDictionary<TOwner, ImmutableSortedDictionary<int, VersionedValue<T>>> owners
+) : ObjectTable
     where TOwner : notnull
     where T : class
 {
@@ -15,7 +16,8 @@ internal sealed class NumberedRevisionTable<TOwner, T>(
 
     public T? Find(TOwner owner, int number) => GetRow(owner, number).Value;
 
-    public IEnumerable<T> GetByOwner(TOwner owner) => owners.TryGetValue(owner, out var rows) ? rows.Select(r => r.Value.Value) : [];
+    public IEnumerable<T> GetByOwner(TOwner owner) =>
+        owners.TryGetValue(owner, out var rows) ? rows.Select(r => r.Value.Value) : [];
 
     public override VersionedValue<object> Read(in StoredObjectKey key)
     {
@@ -27,8 +29,13 @@ internal sealed class NumberedRevisionTable<TOwner, T>(
     {
         var owner = getOwner(key);
         var rows = owners.GetValueOrDefault(owner) ?? ImmutableSortedDictionary<int, VersionedValue<T>>.Empty;
-        rows = value is null ? rows.Remove(key.Number) : rows.SetItem(key.Number, new VersionedValue<T>((T)value, modifiedAt));
-        return new NumberedRevisionTable<TOwner, T>(getOwner, rows.IsEmpty ? owners.Remove(owner) : owners.SetItem(owner, rows));
+        rows = value is null
+            ? rows.Remove(key.Number)
+            : rows.SetItem(key.Number, new VersionedValue<T>((T)value, modifiedAt));
+        return new NumberedRevisionTable<TOwner, T>(
+            getOwner,
+            rows.IsEmpty ? owners.Remove(owner) : owners.SetItem(owner, rows)
+        );
     }
 
     private VersionedValue<T> GetRow(TOwner owner, int number) =>

@@ -1,6 +1,8 @@
 namespace Gantry.Manager.State.Tables;
 
-/// <summary>All objects of one kind. Immutable, except through the edit that created it: see <see cref="InPlaceEditToken"/>.</summary>
+/// <summary>
+/// All objects of one kind. Immutable, except through the edit that created it: see <see cref="InPlaceEditToken"/>.
+/// </summary>
 internal abstract class ObjectTable
 {
     public abstract IEnumerable<VersionedValue<object>> Rows { get; }

@@ -18,7 +18,13 @@ internal abstract class ObjectTypeDescriptor(StoredObjectKind kind, string name)
     public abstract ObjectTable GetTable(StateTables tables);
 
     /// <summary>Returns the tables with this table replaced and all its indexes updated.</summary>
-    public abstract StateTables Replace(StateTables tables, ObjectTable table, object? old, object? value, InPlaceEditToken edit);
+    public abstract StateTables Replace(
+        StateTables tables,
+        ObjectTable table,
+        object? old,
+        object? value,
+        InPlaceEditToken edit
+    );
 
     /// <summary>What this object claims exclusively in its current state.</summary>
     public abstract IReadOnlyList<ExclusiveResourceClaim> GetClaims(object? value);
@@ -37,8 +43,12 @@ internal abstract class ObjectTypeDescriptor(StoredObjectKind kind, string name)
 /// <param name="table">Returns the table of these objects.</param>
 /// <param name="replace">Replaces the table with a changed one, and updates its indexes.</param>
 internal sealed class ObjectTypeDescriptor<T>(
-    StoredObjectKind kind, string name, Func<T, StoredObjectKey> key, Func<StateTables, ObjectTable> table, Func<StateTables, RowChange<T>, StateTables> replace)
-    : ObjectTypeDescriptor(kind, name)
+    StoredObjectKind kind,
+    string name,
+    Func<T, StoredObjectKey> key,
+    Func<StateTables, ObjectTable> table,
+    Func<StateTables, RowChange<T>, StateTables> replace
+) : ObjectTypeDescriptor(kind, name)
     where T : class
 {
     /// <summary>Returns the unique claims of an object. Null: only its key is unique.</summary>
@@ -50,12 +60,19 @@ internal sealed class ObjectTypeDescriptor<T>(
 
     public override ObjectTable GetTable(StateTables tables) => table(tables);
 
-    public override StateTables Replace(StateTables tables, ObjectTable table, object? old, object? value, InPlaceEditToken edit) =>
-        replace(tables, new RowChange<T>(table, (T?)old, (T?)value, edit));
+    public override StateTables Replace(
+        StateTables tables,
+        ObjectTable table,
+        object? old,
+        object? value,
+        InPlaceEditToken edit
+    ) => replace(tables, new RowChange<T>(table, (T?)old, (T?)value, edit));
 
-    public override IReadOnlyList<ExclusiveResourceClaim> GetClaims(object? value) => value is null || Unique is null ? [] : Unique((T)value);
+    public override IReadOnlyList<ExclusiveResourceClaim> GetClaims(object? value) =>
+        value is null || Unique is null ? [] : Unique((T)value);
 
-    public override ObjectChange CreateChange(object? old, object? value) => new ObjectChange.Of<T>(GetKey(value ?? old!), (T?)old, (T?)value);
+    public override ObjectChange CreateChange(object? old, object? value) =>
+        new ObjectChange.Of<T>(GetKey(value ?? old!), (T?)old, (T?)value);
 
     public override byte[] Write(object value) => JsonWithoutDefaults.WriteBytes((T)value);
 

@@ -21,93 +21,221 @@ internal static class ObjectTypeRegistry
 {
     private static readonly ObjectTypeDescriptor[] All =
     [
-        new ObjectTypeDescriptor<ClusterSettings>(StoredObjectKind.Settings, "cluster settings", _ => StoredObjectKey.Settings, t => t.Settings, (t, change) =>
-            t with { Settings = change.GetTable<NameTable<ClusterSettings>>() }),
-        new ObjectTypeDescriptor<Stack>(StoredObjectKind.Stack, "stack", s => StoredObjectKey.FromStack(s.Name), t => t.Stacks, (t, change) =>
-            t with { Stacks = change.GetTable<NameTable<Stack>>() })
+        new ObjectTypeDescriptor<ClusterSettings>(
+            StoredObjectKind.Settings,
+            "cluster settings",
+            _ => StoredObjectKey.Settings,
+            t => t.Settings,
+            (t, change) => t with { Settings = change.GetTable<NameTable<ClusterSettings>>() }
+        ),
+        new ObjectTypeDescriptor<Stack>(
+            StoredObjectKind.Stack,
+            "stack",
+            s => StoredObjectKey.FromStack(s.Name),
+            t => t.Stacks,
+            (t, change) => t with { Stacks = change.GetTable<NameTable<Stack>>() }
+        )
         {
             Unique = s => s.IsRemoved ? [] : s.Claims,
         },
-        new ObjectTypeDescriptor<StackRevision>(StoredObjectKind.StackRevision, "stack revision", r => StoredObjectKey.FromStackRevision(r.Stack, r.Number), t => t.StackRevisions, (t, change) =>
-            t with { StackRevisions = change.GetTable<NumberedRevisionTable<string, StackRevision>>() }),
-        new ObjectTypeDescriptor<Service>(StoredObjectKind.Service, "service", s => StoredObjectKey.FromId(s.Id), t => t.Services, (t, change) => t with
-        {
-            Services = change.GetTable<IdTable<Service>>(),
-            ServicesByStack = t.ServicesByStack.With(change.Old, change.New, s => s.Stack, s => s.Name),
-        })
+        new ObjectTypeDescriptor<StackRevision>(
+            StoredObjectKind.StackRevision,
+            "stack revision",
+            r => StoredObjectKey.FromStackRevision(r.Stack, r.Number),
+            t => t.StackRevisions,
+            (t, change) => t with { StackRevisions = change.GetTable<NumberedRevisionTable<string, StackRevision>>() }
+        ),
+        new ObjectTypeDescriptor<Service>(
+            StoredObjectKind.Service,
+            "service",
+            s => StoredObjectKey.FromId(s.Id),
+            t => t.Services,
+            (t, change) =>
+                t with
+                {
+                    Services = change.GetTable<IdTable<Service>>(),
+                    ServicesByStack = t.ServicesByStack.With(change.Old, change.New, s => s.Stack, s => s.Name),
+                }
+        )
         {
             Unique = s => [new ExclusiveResourceClaim($"service name {s.FullName}")],
         },
-        new ObjectTypeDescriptor<ServiceRevision>(StoredObjectKind.ServiceRevision, "service revision", r => StoredObjectKey.FromRevision(r.ServiceId, r.Number), t => t.ServiceRevisions, (t, change) =>
-            t with { ServiceRevisions = change.GetTable<NumberedRevisionTable<RandomId, ServiceRevision>>() }),
-        new ObjectTypeDescriptor<ServiceTask>(StoredObjectKind.Task, "task", task => StoredObjectKey.FromId(task.Id), t => t.Tasks, (t, change) =>
-        {
-            // Nearly every change is of a task: objects created by this edit are not copied.
-            var (tasks, index) = (change.GetTable<TaskTable>(), t.TaskIndex.With(change.Old, change.New, change.Edit));
-            return ReferenceEquals(tasks, t.Tasks) && ReferenceEquals(index, t.TaskIndex) ? t : t with { Tasks = tasks, TaskIndex = index };
-        }),
-        new ObjectTypeDescriptor<Node>(StoredObjectKind.Node, "node", n => StoredObjectKey.FromId(n.Id), t => t.Nodes, (t, change) => t with
-        {
-            Nodes = change.GetTable<IdTable<Node>>(),
-            NodesByName = t.NodesByName.With(change.Old, change.New, _ => "", n => n.Name),
-        })
+        new ObjectTypeDescriptor<ServiceRevision>(
+            StoredObjectKind.ServiceRevision,
+            "service revision",
+            r => StoredObjectKey.FromRevision(r.ServiceId, r.Number),
+            t => t.ServiceRevisions,
+            (t, change) =>
+                t with
+                {
+                    ServiceRevisions = change.GetTable<NumberedRevisionTable<RandomId, ServiceRevision>>(),
+                }
+        ),
+        new ObjectTypeDescriptor<ServiceTask>(
+            StoredObjectKind.Task,
+            "task",
+            task => StoredObjectKey.FromId(task.Id),
+            t => t.Tasks,
+            (t, change) =>
+            {
+                // Nearly every change is of a task: objects created by this edit are not copied.
+                var (tasks, index) = (
+                    change.GetTable<TaskTable>(),
+                    t.TaskIndex.With(change.Old, change.New, change.Edit)
+                );
+                return ReferenceEquals(tasks, t.Tasks) && ReferenceEquals(index, t.TaskIndex)
+                    ? t
+                    : t with
+                    {
+                        Tasks = tasks,
+                        TaskIndex = index,
+                    };
+            }
+        ),
+        new ObjectTypeDescriptor<Node>(
+            StoredObjectKind.Node,
+            "node",
+            n => StoredObjectKey.FromId(n.Id),
+            t => t.Nodes,
+            (t, change) =>
+                t with
+                {
+                    Nodes = change.GetTable<IdTable<Node>>(),
+                    NodesByName = t.NodesByName.With(change.Old, change.New, _ => "", n => n.Name),
+                }
+        )
         {
             Unique = n => [new ExclusiveResourceClaim($"node name {n.Name}")],
         },
-        new ObjectTypeDescriptor<Network>(StoredObjectKind.Network, "network", n => StoredObjectKey.FromNetwork(n.Name), t => t.Networks, (t, change) => t with
-        {
-            Networks = change.GetTable<NameTable<Network>>(),
-            NetworksByStack = t.NetworksByStack.With(change.Old, change.New, n => n.Stack, n => n.Name),
-        }),
-        new ObjectTypeDescriptor<Volume>(StoredObjectKind.Volume, "volume", v => StoredObjectKey.FromVolume(v.Name), t => t.Volumes, (t, change) => t with
-        {
-            Volumes = change.GetTable<NameTable<Volume>>(),
-            VolumesByStack = t.VolumesByStack.With(change.Old, change.New, v => v.Stack, v => v.Name),
-        }),
-        new ObjectTypeDescriptor<Deployment>(StoredObjectKind.Deployment, "deployment", d => StoredObjectKey.FromId(d.Id), t => t.Deployments, (t, change) => t with
-        {
-            Deployments = change.GetTable<IdTable<Deployment>>(),
-            DeploymentsByStack = t.DeploymentsByStack.With(change.Old, change.New, d => d.Stack, d => (d.CreatedAt, d.Id)),
-        }),
+        new ObjectTypeDescriptor<Network>(
+            StoredObjectKind.Network,
+            "network",
+            n => StoredObjectKey.FromNetwork(n.Name),
+            t => t.Networks,
+            (t, change) =>
+                t with
+                {
+                    Networks = change.GetTable<NameTable<Network>>(),
+                    NetworksByStack = t.NetworksByStack.With(change.Old, change.New, n => n.Stack, n => n.Name),
+                }
+        ),
+        new ObjectTypeDescriptor<Volume>(
+            StoredObjectKind.Volume,
+            "volume",
+            v => StoredObjectKey.FromVolume(v.Name),
+            t => t.Volumes,
+            (t, change) =>
+                t with
+                {
+                    Volumes = change.GetTable<NameTable<Volume>>(),
+                    VolumesByStack = t.VolumesByStack.With(change.Old, change.New, v => v.Stack, v => v.Name),
+                }
+        ),
+        new ObjectTypeDescriptor<Deployment>(
+            StoredObjectKind.Deployment,
+            "deployment",
+            d => StoredObjectKey.FromId(d.Id),
+            t => t.Deployments,
+            (t, change) =>
+                t with
+                {
+                    Deployments = change.GetTable<IdTable<Deployment>>(),
+                    DeploymentsByStack = t.DeploymentsByStack.With(
+                        change.Old,
+                        change.New,
+                        d => d.Stack,
+                        d => (d.CreatedAt, d.Id)
+                    ),
+                }
+        ),
         DescribeNamed<StoredRegistryLogin>(StoredObjectKind.Registry, "registry", login => login.Host),
-        new ObjectTypeDescriptor<JoinToken>(StoredObjectKind.JoinToken, "join token", j => StoredObjectKey.FromId(j.Id), t => t.JoinTokens, (t, change) =>
-            t with { JoinTokens = change.GetTable<IdTable<JoinToken>>() }),
-        new ObjectTypeDescriptor<ImageInventory>(StoredObjectKind.ImageInventory, "list of images", i => StoredObjectKey.FromImages(i.NodeId), t => t.Images, (t, change) =>
-            t with { Images = change.GetTable<IdTable<ImageInventory>>() }),
-        new ObjectTypeDescriptor<StoredSecretVersion>(StoredObjectKind.Secret, "secret or config", s => StoredObjectKey.FromSecret(s.Kind, s.Name, s.Version), t => t.Secrets, (t, change) =>
-            t with { Secrets = change.GetTable<NumberedRevisionTable<string, StoredSecretVersion>>() }),
-        new ObjectTypeDescriptor<JobRun>(StoredObjectKind.JobRun, "job run", r => StoredObjectKey.FromRun(r.ServiceId, r.Number), t => t.JobRuns, (t, change) =>
-            t with { JobRuns = change.GetTable<NumberedRevisionTable<RandomId, JobRun>>() }),
-        DescribeNamed<StoredIngressCertificate>(StoredObjectKind.Certificate, "certificate", certificate => certificate.Name),
+        new ObjectTypeDescriptor<JoinToken>(
+            StoredObjectKind.JoinToken,
+            "join token",
+            j => StoredObjectKey.FromId(j.Id),
+            t => t.JoinTokens,
+            (t, change) => t with { JoinTokens = change.GetTable<IdTable<JoinToken>>() }
+        ),
+        new ObjectTypeDescriptor<ImageInventory>(
+            StoredObjectKind.ImageInventory,
+            "list of images",
+            i => StoredObjectKey.FromImages(i.NodeId),
+            t => t.Images,
+            (t, change) => t with { Images = change.GetTable<IdTable<ImageInventory>>() }
+        ),
+        new ObjectTypeDescriptor<StoredSecretVersion>(
+            StoredObjectKind.Secret,
+            "secret or config",
+            s => StoredObjectKey.FromSecret(s.Kind, s.Name, s.Version),
+            t => t.Secrets,
+            (t, change) => t with { Secrets = change.GetTable<NumberedRevisionTable<string, StoredSecretVersion>>() }
+        ),
+        new ObjectTypeDescriptor<JobRun>(
+            StoredObjectKind.JobRun,
+            "job run",
+            r => StoredObjectKey.FromRun(r.ServiceId, r.Number),
+            t => t.JobRuns,
+            (t, change) => t with { JobRuns = change.GetTable<NumberedRevisionTable<RandomId, JobRun>>() }
+        ),
+        DescribeNamed<StoredIngressCertificate>(StoredObjectKind.Certificate, "certificate", certificate =>
+            certificate.Name
+        ),
         DescribeNamed<User>(StoredObjectKind.User, "user", user => user.Name),
         DescribeNamed<UserGroup>(StoredObjectKind.UserGroup, "group", group => group.Name),
-        new ObjectTypeDescriptor<Credential>(StoredObjectKind.Credential, "credential", c => StoredObjectKey.FromId(c.Id), t => t.Credentials, (t, change) =>
-            t with { Credentials = change.GetTable<IdTable<Credential>>() }),
-        new ObjectTypeDescriptor<EventSeal>(StoredObjectKind.EventSeal, "seal of events", s => StoredObjectKey.FromEventSeal(s.After), t => t.EventSeals, (t, change) =>
-            t with { EventSeals = change.GetTable<NameTable<EventSeal>>() }),
+        new ObjectTypeDescriptor<Credential>(
+            StoredObjectKind.Credential,
+            "credential",
+            c => StoredObjectKey.FromId(c.Id),
+            t => t.Credentials,
+            (t, change) => t with { Credentials = change.GetTable<IdTable<Credential>>() }
+        ),
+        new ObjectTypeDescriptor<EventSeal>(
+            StoredObjectKind.EventSeal,
+            "seal of events",
+            s => StoredObjectKey.FromEventSeal(s.After),
+            t => t.EventSeals,
+            (t, change) => t with { EventSeals = change.GetTable<NameTable<EventSeal>>() }
+        ),
     ];
 
-    private static readonly ObjectTypeDescriptor?[] ByKind = [.. Enumerable.Range(0, All.Max(n => (int)n.Kind) + 1).Select(kind => All.FirstOrDefault(n => (int)n.Kind == kind))];
+    private static readonly ObjectTypeDescriptor?[] ByKind =
+    [
+        .. Enumerable
+            .Range(0, All.Max(n => (int)n.Kind) + 1)
+            .Select(kind => All.FirstOrDefault(n => (int)n.Kind == kind)),
+    ];
 
     private static readonly Dictionary<Type, ObjectTypeDescriptor> ByType = All.ToDictionary(n => n.Type);
 
     /// <summary>Returns the kinds whose objects are of this type, or implement it.</summary>
-    public static IEnumerable<ObjectTypeDescriptor> FindAll<T>() => All.Where(kind => kind.Type.IsAssignableTo(typeof(T)));
+    public static IEnumerable<ObjectTypeDescriptor> FindAll<T>() =>
+        All.Where(kind => kind.Type.IsAssignableTo(typeof(T)));
 
     /// <exception cref="StoreOpenException">A newer version wrote it.</exception>
-    public static ObjectTypeDescriptor GetDescriptor(StoredObjectKind kind) => (uint)kind < (uint)ByKind.Length && ByKind[(int)kind] is { } entity
-        ? entity
-        : throw new StoreOpenException($"The database contains objects of kind {(int)kind}, which this version of Gantry does not support. Install a newer version.");
+    public static ObjectTypeDescriptor GetDescriptor(StoredObjectKind kind) =>
+        (uint)kind < (uint)ByKind.Length && ByKind[(int)kind] is { } entity
+            ? entity
+            : throw new StoreOpenException(
+                $"The database contains objects of kind {(int)kind}, which this version of Gantry does not support. Install a newer version."
+            );
 
     /// <param name="value">A record from the store.</param>
     public static ObjectTypeDescriptor GetDescriptor(object value) => ByType[value.GetType()];
 
-    /// <summary>Describes a kind that is identified by its name and has no index. It needs no other code in the store.</summary>
-    private static ObjectTypeDescriptor<T> DescribeNamed<T>(StoredObjectKind kind, string displayName, Func<T, string> getName)
-        where T : class => new(
+    /// <summary>
+    /// Describes a kind that is identified by its name and has no index. It needs no other code in the store.
+    /// </summary>
+    private static ObjectTypeDescriptor<T> DescribeNamed<T>(
+        StoredObjectKind kind,
+        string displayName,
+        Func<T, string> getName
+    )
+        where T : class =>
+        new(
             kind,
             displayName,
             value => StoredObjectKey.FromName(kind, getName(value)),
             tables => tables.GetNameTable<T>(),
-            (tables, change) => tables with { NameTables = tables.NameTables.SetItem(typeof(T), change.Table) });
+            (tables, change) => tables with { NameTables = tables.NameTables.SetItem(typeof(T), change.Table) }
+        );
 }

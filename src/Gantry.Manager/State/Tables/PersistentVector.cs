@@ -51,7 +51,8 @@ internal readonly struct PersistentVector<T>
     /// <summary>Ordered by number.</summary>
     public IEnumerable<T> GetAll() => _root is null ? [] : Enumerate(_root, _levelsBelow);
 
-    private static bool IsBeyond(int number, int levelsBelow) => (long)number >> (BitsPerLevel * (levelsBelow + 1)) != 0;
+    private static bool IsBeyond(int number, int levelsBelow) =>
+        (long)number >> (BitsPerLevel * (levelsBelow + 1)) != 0;
 
     private static int GetChildIndex(int number, int level) => (number >> (BitsPerLevel * level)) & (WaysPerLevel - 1);
 
@@ -59,7 +60,8 @@ internal readonly struct PersistentVector<T>
     {
         var own = branch.ToEditable(edit);
         var childIndex = GetChildIndex(number, level);
-        own[childIndex] = level == 0 ? value : With((Branch?)own[childIndex] ?? new Branch(edit), level - 1, number, value, edit);
+        own[childIndex] =
+            level == 0 ? value : With((Branch?)own[childIndex] ?? new Branch(edit), level - 1, number, value, edit);
         return own;
     }
 
@@ -85,7 +87,8 @@ internal readonly struct PersistentVector<T>
 
         public ref object? this[int childIndex] => ref _children[childIndex];
 
-        public Branch ToEditable(InPlaceEditToken edit) => owner == edit ? this : new Branch(edit) { _children = _children };
+        public Branch ToEditable(InPlaceEditToken edit) =>
+            owner == edit ? this : new Branch(edit) { _children = _children };
     }
 
     // Stored inline in its branch: an array would be a second object for each.

@@ -6,13 +6,18 @@ namespace Gantry.Manager.State.Tables;
 /// <summary>Maps unique claims to the objects that hold them. Persistent: a change creates a new index.</summary>
 internal sealed class ResourceClaimIndex
 {
-    public static readonly ResourceClaimIndex Empty = new(ImmutableDictionary.Create<string, ImmutableArray<ResourceClaimHolder>>(StringComparer.Ordinal));
+    public static readonly ResourceClaimIndex Empty = new(
+        ImmutableDictionary.Create<string, ImmutableArray<ResourceClaimHolder>>(StringComparer.Ordinal)
+    );
 
     private readonly ImmutableDictionary<string, ImmutableArray<ResourceClaimHolder>> _holders;
 
-    private ResourceClaimIndex(ImmutableDictionary<string, ImmutableArray<ResourceClaimHolder>> holders) => _holders = holders;
+    private ResourceClaimIndex(ImmutableDictionary<string, ImmutableArray<ResourceClaimHolder>> holders) =>
+        _holders = holders;
 
-    /// <returns>Another object than <paramref name="claimant"/> that holds one of the claims; null when all are free.</returns>
+    /// <returns>
+    /// Another object than <paramref name="claimant"/> that holds one of the claims; null when all are free.
+    /// </returns>
     public ResourceClaimHolder? FindOther(StoredObjectKey claimant, IReadOnlyList<ExclusiveResourceClaim> claims)
     {
         foreach (var claim in claims)
@@ -27,7 +32,11 @@ internal sealed class ResourceClaimIndex
         return null;
     }
 
-    public ResourceClaimIndex With(StoredObjectKey key, IReadOnlyList<ExclusiveResourceClaim> old, IReadOnlyList<ExclusiveResourceClaim> claims)
+    public ResourceClaimIndex With(
+        StoredObjectKey key,
+        IReadOnlyList<ExclusiveResourceClaim> old,
+        IReadOnlyList<ExclusiveResourceClaim> claims
+    )
     {
         if (old.SequenceEqual(claims))
             return this;

@@ -68,7 +68,8 @@ internal sealed class ServiceTasks : TrieLeaf
         return byAge != 0 ? byAge : x.Id.CompareTo(y.Id);
     }
 
-    private ServiceTasks ToEditable(InPlaceEditToken edit) => _owner == edit ? this : new ServiceTasks(Name, edit, [.. _chunks], Waiting);
+    private ServiceTasks ToEditable(InPlaceEditToken edit) =>
+        _owner == edit ? this : new ServiceTasks(Name, edit, [.. _chunks], Waiting);
 
     private void Put(ServiceTask task, InPlaceEditToken edit)
     {
@@ -88,7 +89,10 @@ internal sealed class ServiceTasks : TrieLeaf
 
         if (chunk.Count == MaxChunkSize)
         {
-            _chunks.Insert(index + 1, chunk.SplitAt(~position == MaxChunkSize ? MaxChunkSize - 1 : MaxChunkSize / 2, edit));
+            _chunks.Insert(
+                index + 1,
+                chunk.SplitAt(~position == MaxChunkSize ? MaxChunkSize - 1 : MaxChunkSize / 2, edit)
+            );
             Put(task, edit);
             return;
         }

@@ -23,15 +23,23 @@ internal sealed record StateTables
 
     public NameTable<Stack> Stacks { get; init; } = NameTable<Stack>.Empty;
 
-    public NumberedRevisionTable<string, StackRevision> StackRevisions { get; init; } = new(
-        key => key.Name, ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<int, VersionedValue<StackRevision>>>(StringComparer.Ordinal));
+    public NumberedRevisionTable<string, StackRevision> StackRevisions { get; init; } =
+        new(
+            key => key.Name,
+            ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<int, VersionedValue<StackRevision>>>(
+                StringComparer.Ordinal
+            )
+        );
 
     public IdTable<Service> Services { get; init; } = IdTable<Service>.Empty;
 
     public NameIndex<string, Service> ServicesByStack { get; init; } = NameIndex<string, Service>.Empty;
 
-    public NumberedRevisionTable<RandomId, ServiceRevision> ServiceRevisions { get; init; } = new(
-        key => key.Id, ImmutableSortedDictionary<RandomId, ImmutableSortedDictionary<int, VersionedValue<ServiceRevision>>>.Empty);
+    public NumberedRevisionTable<RandomId, ServiceRevision> ServiceRevisions { get; init; } =
+        new(
+            key => key.Id,
+            ImmutableSortedDictionary<RandomId, ImmutableSortedDictionary<int, VersionedValue<ServiceRevision>>>.Empty
+        );
 
     public TaskTable Tasks { get; init; } = TaskTable.Empty;
 
@@ -58,11 +66,20 @@ internal sealed record StateTables
 
     public IdTable<ImageInventory> Images { get; init; } = IdTable<ImageInventory>.Empty;
 
-    public NumberedRevisionTable<string, StoredSecretVersion> Secrets { get; init; } = new(
-        key => key.Name, ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<int, VersionedValue<StoredSecretVersion>>>(StringComparer.Ordinal));
+    public NumberedRevisionTable<string, StoredSecretVersion> Secrets { get; init; } =
+        new(
+            key => key.Name,
+            ImmutableSortedDictionary.Create<
+                string,
+                ImmutableSortedDictionary<int, VersionedValue<StoredSecretVersion>>
+            >(StringComparer.Ordinal)
+        );
 
-    public NumberedRevisionTable<RandomId, JobRun> JobRuns { get; init; } = new(
-        key => key.Id, ImmutableSortedDictionary<RandomId, ImmutableSortedDictionary<int, VersionedValue<JobRun>>>.Empty);
+    public NumberedRevisionTable<RandomId, JobRun> JobRuns { get; init; } =
+        new(
+            key => key.Id,
+            ImmutableSortedDictionary<RandomId, ImmutableSortedDictionary<int, VersionedValue<JobRun>>>.Empty
+        );
 
     public IdTable<Credential> Credentials { get; init; } = IdTable<Credential>.Empty;
 

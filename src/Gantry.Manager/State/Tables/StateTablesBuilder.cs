@@ -26,7 +26,13 @@ internal sealed class StateTablesBuilder(StateTables tables)
         if (old is null && value is null)
             return;
         var entity = ObjectTypeRegistry.GetDescriptor(key.Kind);
-        _tables = entity.Replace(_tables, entity.GetTable(_tables).With(key, value, modifiedAt, _edit), old, value, _edit);
+        _tables = entity.Replace(
+            _tables,
+            entity.GetTable(_tables).With(key, value, modifiedAt, _edit),
+            old,
+            value,
+            _edit
+        );
         var claims = _tables.Claims.With(key, entity.GetClaims(old), entity.GetClaims(value));
         if (!ReferenceEquals(claims, _tables.Claims))
             _tables = _tables with { Claims = claims };

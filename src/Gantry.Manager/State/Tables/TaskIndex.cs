@@ -18,7 +18,12 @@ internal sealed class TaskIndex
     // Only during an edit: in an immutable set, each change copies the path to the root.
     private ImmutableSortedSet<ServiceSortKey>.Builder? _waitingNow;
 
-    private TaskIndex(InPlaceEditToken owner, IdTrie<ServiceTasks> services, IdTrie<NodeTasks> nodes, ImmutableSortedSet<ServiceSortKey> waiting)
+    private TaskIndex(
+        InPlaceEditToken owner,
+        IdTrie<ServiceTasks> services,
+        IdTrie<NodeTasks> nodes,
+        ImmutableSortedSet<ServiceSortKey> waiting
+    )
     {
         _owner = owner;
         _services = services;
@@ -41,7 +46,10 @@ internal sealed class TaskIndex
 
     public ComputeResources GetReservedResources(NodeId id) => _nodes.Find(id.Value)?.Held ?? ComputeResources.None;
 
-    /// <summary><see cref="GetReservedResources"/> and <see cref="CountReservingTasks"/> in one call, for callers that read thousands of nodes at once.</summary>
+    /// <summary>
+    /// <see cref="GetReservedResources"/> and <see cref="CountReservingTasks"/> in one call, for callers that read
+    /// thousands of nodes at once.
+    /// </summary>
     public (long CpuNanos, long MemoryBytes, int Tasks) LoadOn(NodeId id) => _nodes.Find(id.Value)?.Load ?? default;
 
     public int CountReservingTasks(NodeId id) => _nodes.Find(id.Value)?.Holding ?? 0;
@@ -76,7 +84,11 @@ internal sealed class TaskIndex
 
     private void ChangeService(ServiceTask? old, ServiceTask? task, InPlaceEditToken edit)
     {
-        var staysInPlace = task is not null && old?.ServiceId == task.ServiceId && old.Slot == task.Slot && old.CreatedAt == task.CreatedAt;
+        var staysInPlace =
+            task is not null
+            && old?.ServiceId == task.ServiceId
+            && old.Slot == task.Slot
+            && old.CreatedAt == task.CreatedAt;
         if (old is not null && !staysInPlace)
             UpdateServiceIndex(old, isThere: false, edit);
         if (task is not null)
@@ -112,7 +124,8 @@ internal sealed class TaskIndex
             Set(tasks, edit);
     }
 
-    private NodeTasks GetNodeTasks(RandomId node, InPlaceEditToken edit) => _nodes.Find(node) ?? NodeTasks.CreateEmpty(node, edit);
+    private NodeTasks GetNodeTasks(RandomId node, InPlaceEditToken edit) =>
+        _nodes.Find(node) ?? NodeTasks.CreateEmpty(node, edit);
 
     private void Set(ServiceTasks tasks, InPlaceEditToken edit) =>
         _services = tasks.IsEmpty ? _services.Without(tasks.Id, edit) : _services.With(tasks, edit);

@@ -19,7 +19,12 @@ internal sealed class TaskTable : ObjectTable
     private PersistentVector<StoredRecord<ServiceTask>> _rows;
     private int _count;
 
-    private TaskTable(InPlaceEditToken owner, TaskRowNumbers numbers, PersistentVector<StoredRecord<ServiceTask>> rows, int count)
+    private TaskTable(
+        InPlaceEditToken owner,
+        TaskRowNumbers numbers,
+        PersistentVector<StoredRecord<ServiceTask>> rows,
+        int count
+    )
     {
         _owner = owner;
         _numbers = numbers;
@@ -28,17 +33,21 @@ internal sealed class TaskTable : ObjectTable
     }
 
     /// <summary>Ordered by id, as for all kinds of objects.</summary>
-    public override IEnumerable<VersionedValue<object>> Rows => GetOrderedRows().Select(r => new VersionedValue<object>(r.Value, r.ModifiedAt));
+    public override IEnumerable<VersionedValue<object>> Rows =>
+        GetOrderedRows().Select(r => new VersionedValue<object>(r.Value, r.ModifiedAt));
 
     /// <inheritdoc cref="Rows"/>
     public IEnumerable<ServiceTask> Values => GetOrderedRows().Select(r => r.Value);
 
     public ServiceTask? Find(RandomId id) => FindRow(id)?.Value;
 
-    public override VersionedValue<object> Read(in StoredObjectKey key) => FindRow(key.Id) is { } row ? new VersionedValue<object>(row.Value, row.ModifiedAt) : default;
+    public override VersionedValue<object> Read(in StoredObjectKey key) =>
+        FindRow(key.Id) is { } row ? new VersionedValue<object>(row.Value, row.ModifiedAt) : default;
 
     public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit) =>
-        value is null ? Without(key.Id, edit) : With(new StoredRecord<ServiceTask>(key.Id, (ServiceTask)value, modifiedAt), edit);
+        value is null
+            ? Without(key.Id, edit)
+            : With(new StoredRecord<ServiceTask>(key.Id, (ServiceTask)value, modifiedAt), edit);
 
     public TaskTable With(StoredRecord<ServiceTask> row, InPlaceEditToken edit)
     {
@@ -59,13 +68,16 @@ internal sealed class TaskTable : ObjectTable
         return table;
     }
 
-    private StoredRecord<ServiceTask>? FindRow(RandomId id) => _numbers.Find(id) is >= 0 and var number ? _rows[number] : null;
+    private StoredRecord<ServiceTask>? FindRow(RandomId id) =>
+        _numbers.Find(id) is >= 0 and var number ? _rows[number] : null;
 
     private IEnumerable<StoredRecord<ServiceTask>> GetOrderedRows() => _rows.GetAll().OrderBy(row => row.Id);
 
     // Every store starts with the same empty table, but must not share its numbers with other stores.
-    private TaskTable ToEditable(InPlaceEditToken edit) => _owner == edit ? this
-        : new TaskTable(edit, ReferenceEquals(this, Empty) ? new TaskRowNumbers() : _numbers, _rows, _count);
+    private TaskTable ToEditable(InPlaceEditToken edit) =>
+        _owner == edit
+            ? this
+            : new TaskTable(edit, ReferenceEquals(this, Empty) ? new TaskRowNumbers() : _numbers, _rows, _count);
 
     private void Put(StoredRecord<ServiceTask> row, InPlaceEditToken edit)
     {

@@ -12,7 +12,8 @@ internal static class TrieCollisionNode
     // Searched linearly: with more leaves a look-up would be slower than with another level.
     private const int MaxLeaves = 8;
 
-    public static object[] Create(TrieLeaf one, TrieLeaf other) => one.Id.CompareTo(other.Id) < 0 ? [one, other] : [other, one];
+    public static object[] Create(TrieLeaf one, TrieLeaf other) =>
+        one.Id.CompareTo(other.Id) < 0 ? [one, other] : [other, one];
 
     public static TrieLeaf? Find(object[] bucket, RandomId id)
     {
@@ -35,7 +36,9 @@ internal static class TrieCollisionNode
         var position = FindPosition(bucket, id);
         if (position < 0)
             return bucket;
-        return bucket.Length == 2 ? bucket[1 - position] : (object[])[.. bucket.AsSpan(0, position), .. bucket.AsSpan(position + 1)];
+        return bucket.Length == 2
+            ? bucket[1 - position]
+            : (object[])[.. bucket.AsSpan(0, position), .. bucket.AsSpan(position + 1)];
     }
 
     // Buckets only ever contain leaves, and this is called for every leaf that a search passes.

@@ -48,13 +48,18 @@ internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branc
         var bit = GetBit(leaf.Id, level);
         var position = GetPosition(bit);
         if ((_used & bit) == 0)
-            return WithBranches(edit, _used | bit, [.. _branches.AsSpan(0, position), leaf, .. _branches.AsSpan(position)]);
+            return WithBranches(
+                edit,
+                _used | bit,
+                [.. _branches.AsSpan(0, position), leaf, .. _branches.AsSpan(position)]
+            );
 
         var branch = _branches[position];
         var changed = branch switch
         {
             TrieNode node => node.With(leaf, level + 1, edit),
-            object[] bucket => TrieCollisionNode.With(bucket, leaf) ?? (object)FromBucket(bucket, level + 1, edit).With(leaf, level + 1, edit),
+            object[] bucket => TrieCollisionNode.With(bucket, leaf)
+                ?? (object)FromBucket(bucket, level + 1, edit).With(leaf, level + 1, edit),
             TrieLeaf other when other.Id != leaf.Id => TrieCollisionNode.Create(other, leaf),
             _ => (object)leaf,
         };
@@ -72,7 +77,10 @@ internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branc
         var rest = _branches[position] switch
         {
             // A single remaining leaf moves up: a store that shrank is as flat as one that never grew.
-            TrieNode node when node.Without(id, level + 1, edit) is { } left => left.Count == 1 && left[0] is not TrieNode ? left[0] : left,
+            TrieNode node when node.Without(id, level + 1, edit) is { } left => left.Count == 1
+            && left[0] is not TrieNode
+                ? left[0]
+                : left,
             object[] bucket => TrieCollisionNode.Without(bucket, id),
             TrieLeaf other when other.Id != id => other,
             _ => null,
@@ -89,22 +97,28 @@ internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branc
     }
 
     // Ids are random: their top bits are evenly distributed, and this order of branches is the order of ids.
-    private static uint GetBit(RandomId id, int level) => level < LevelsInHigh
-        ? 1u << (int)((id.High >> (64 - (BitsPerLevel * (level + 1)))) & 31)
-        : 1u << (int)(((((UInt128)id.High << 16) | id.Low) >> (80 - (BitsPerLevel * (level + 1)))) & 31);
+    private static uint GetBit(RandomId id, int level) =>
+        level < LevelsInHigh
+            ? 1u << (int)((id.High >> (64 - (BitsPerLevel * (level + 1)))) & 31)
+            : 1u << (int)(((((UInt128)id.High << 16) | id.Low) >> (80 - (BitsPerLevel * (level + 1)))) & 31);
 
     private int GetPosition(uint bit) => BitOperations.PopCount(_used & (bit - 1));
 
-    private TrieNode? WithoutBranch(uint bit, int position, InPlaceEditToken edit) => Count == 1
-        ? null
-        : WithBranches(edit, _used & ~bit, [.. _branches.AsSpan(0, position), .. _branches.AsSpan(position + 1)]);
+    private TrieNode? WithoutBranch(uint bit, int position, InPlaceEditToken edit) =>
+        Count == 1
+            ? null
+            : WithBranches(edit, _used & ~bit, [.. _branches.AsSpan(0, position), .. _branches.AsSpan(position + 1)]);
 
     private TrieNode ReplaceBranch(int position, object branch, InPlaceEditToken edit)
     {
         if (ReferenceEquals(_branches[position], branch))
             return this;
         if (owner != edit)
-            return new TrieNode(edit, _used, [.. _branches.AsSpan(0, position), branch, .. _branches.AsSpan(position + 1)]);
+            return new TrieNode(
+                edit,
+                _used,
+                [.. _branches.AsSpan(0, position), branch, .. _branches.AsSpan(position + 1)]
+            );
 
         _branches[position] = branch;
         return this;

@@ -18,24 +18,41 @@ internal static class OpenApiDocumentBuilder
     /// <summary>Registers the services that build the document.</summary>
     public static IServiceCollection AddOpenApiDocument(this IServiceCollection services)
     {
-        services.ConfigureHttpJsonOptions(options => options.SerializerOptions.TypeInfoResolverChain.Insert(0, ApiJsonContext.Default));
+        services.ConfigureHttpJsonOptions(options =>
+            options.SerializerOptions.TypeInfoResolverChain.Insert(0, ApiJsonContext.Default)
+        );
         services.AddOpenApi(Name, options =>
         {
             options.AddSchemaTransformer(new SchemaDescriptionTransformer());
-            options.AddDocumentTransformer((document, _, _) =>
-            {
-                document.Info = new OpenApiInfo { Title = "Gantry control API", Version = Name, Description = "Errors are application/problem+json with a stable code; docs/problem-codes.md explains each code." };
+            options.AddDocumentTransformer(
+                (document, _, _) =>
+                {
+                    document.Info = new OpenApiInfo
+                    {
+                        Title = "Gantry control API",
+                        Version = Name,
+                        Description =
+                            "Errors are application/problem+json with a stable code; docs/problem-codes.md explains each code.",
+                    };
 
-                // The document is served on a different port than the API: the URL in it would be wrong.
-                document.Servers?.Clear();
-                return Task.CompletedTask;
-            });
-            options.AddOperationTransformer((operation, context, _) =>
-            {
-                if (context.Description.ActionDescriptor.EndpointMetadata.OfType<RouteMetadata>().FirstOrDefault() is { } metadata)
-                    Describe(operation, metadata, context.Description.RelativePath ?? "");
-                return Task.CompletedTask;
-            });
+                    // The document is served on a different port than the API: the URL in it would be wrong.
+                    document.Servers?.Clear();
+                    return Task.CompletedTask;
+                }
+            );
+            options.AddOperationTransformer(
+                (operation, context, _) =>
+                {
+                    if (
+                        context
+                            .Description.ActionDescriptor.EndpointMetadata.OfType<RouteMetadata>()
+                            .FirstOrDefault() is
+                        { } metadata
+                    )
+                        Describe(operation, metadata, context.Description.RelativePath ?? "");
+                    return Task.CompletedTask;
+                }
+            );
         });
         return services;
     }
@@ -43,7 +60,9 @@ internal static class OpenApiDocumentBuilder
     public static async Task<byte[]> WriteAsync(IServiceProvider services, CancellationToken ct)
     {
         using var scope = services.CreateScope();
-        var document = await scope.ServiceProvider.GetRequiredKeyedService<IOpenApiDocumentProvider>(Name).GetOpenApiDocumentAsync(ct);
+        var document = await scope
+            .ServiceProvider.GetRequiredKeyedService<IOpenApiDocumentProvider>(Name)
+            .GetOpenApiDocumentAsync(ct);
         using var text = new MemoryStream();
         await document.SerializeAsJsonAsync(text, OpenApiSpecVersion.OpenApi3_1, ct);
         return text.ToArray();
@@ -57,7 +76,11 @@ internal static class OpenApiDocumentBuilder
         operation.Tags = new HashSet<OpenApiTagReference> { new(segments.Length > 1 ? segments[1] : path) };
         operation.Parameters =
         [
-            .. segments.Where(s => s.StartsWith('{')).Select(s => CreateParameter(s.Trim('{', '}'), ParameterLocation.Path, "ID, unique ID prefix, or name.")),
+            .. segments
+                .Where(s => s.StartsWith('{'))
+                .Select(s =>
+                    CreateParameter(s.Trim('{', '}'), ParameterLocation.Path, "ID, unique ID prefix, or name.")
+                ),
             .. metadata.Query.Select(q => CreateParameter(q.Name, ParameterLocation.Query, q.Meaning)),
             .. metadata.Headers.Select(h => CreateParameter(h.Name, ParameterLocation.Header, h.Meaning)),
         ];
@@ -65,24 +88,27 @@ internal static class OpenApiDocumentBuilder
             content["text/event-stream"] = CreateWatchMediaType();
     }
 
-    private static OpenApiMediaType CreateWatchMediaType() => new()
-    {
-        Schema = new OpenApiSchema
+    private static OpenApiMediaType CreateWatchMediaType() =>
+        new()
         {
-            Type = JsonSchemaType.String,
-            Description = "With watch=true: an event 'list' with the current list (if there is one), then an event 'change' for each change, with "
-                + "type (put or removed), id, revision and item. To resume after an event, send its id as Last-Event-ID.",
-        },
-    };
+            Schema = new OpenApiSchema
+            {
+                Type = JsonSchemaType.String,
+                Description =
+                    "With watch=true: an event 'list' with the current list (if there is one), then an event 'change' for each change, with "
+                    + "type (put or removed), id, revision and item. To resume after an event, send its id as Last-Event-ID.",
+            },
+        };
 
-    private static OpenApiParameter CreateParameter(string name, ParameterLocation location, string description) => new()
-    {
-        Name = name,
-        In = location,
-        Description = description,
-        Required = location == ParameterLocation.Path,
-        Schema = new OpenApiSchema { Type = JsonSchemaType.String },
-    };
+    private static OpenApiParameter CreateParameter(string name, ParameterLocation location, string description) =>
+        new()
+        {
+            Name = name,
+            In = location,
+            Description = description,
+            Required = location == ParameterLocation.Path,
+            Schema = new OpenApiSchema { Type = JsonSchemaType.String },
+        };
 
     extension(RouteMetadata metadata)
     {
@@ -97,7 +123,11 @@ internal static class OpenApiDocumentBuilder
 
             if (metadata.Request is { } request)
                 yield return new AcceptsMetadata(["application/json"], request);
-            yield return new ProducesResponseTypeMetadata(200, metadata.Response ?? typeof(void), [metadata.ContentType]);
+            yield return new ProducesResponseTypeMetadata(
+                200,
+                metadata.Response ?? typeof(void),
+                [metadata.ContentType]
+            );
             if (metadata.Response == typeof(StackChangeResponse))
                 yield return new ProducesResponseTypeMetadata(202, typeof(StackChangeResponse), ["application/json"]);
             foreach (var status in ProblemsOfAnyRoute.Concat(metadata.Problems).Order())

@@ -8,8 +8,8 @@ namespace Gantry.Manager.Transport.OpenApi;
 
 /// <summary>Describes the types of the API by their documentation comments.</summary>
 /// <remarks>
-/// The package has a source generator for this. It compiled the comments of both assemblies into the binary, those of internal types
-/// too, as code with a text of two bytes a letter each: see findings/openapi-embeds-internal-docs.sh.
+/// The package has a source generator for this. It compiled the comments of both assemblies into the binary, those of
+/// internal types too, as code with a text of two bytes a letter each: see findings/openapi-embeds-internal-docs.sh.
 /// </remarks>
 internal sealed partial class SchemaDescriptionTransformer : IOpenApiSchemaTransformer
 {
@@ -17,14 +17,25 @@ internal sealed partial class SchemaDescriptionTransformer : IOpenApiSchemaTrans
 
     private readonly Lazy<Dictionary<string, string>> _summaries = new(Read);
 
-    public Task TransformAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellationToken)
+    public Task TransformAsync(
+        OpenApiSchema schema,
+        OpenApiSchemaTransformerContext context,
+        CancellationToken cancellationToken
+    )
     {
         schema.Description ??= FindDescription("T:", context.JsonTypeInfo.Type);
-        if (context.JsonPropertyInfo is not { } property || FindDescription("P:", property.DeclaringType, $".{property.Name}") is not { } summary)
+        if (
+            context.JsonPropertyInfo is not { } property
+            || FindDescription("P:", property.DeclaringType, $".{property.Name}") is not { } summary
+        )
             return Task.CompletedTask;
 
         // A schema with an id is shared by all that refer to it, and only the reference speaks of this property.
-        if (schema.Metadata is { } metadata && metadata.TryGetValue("x-schema-id", out var id) && id is string { Length: > 0 })
+        if (
+            schema.Metadata is { } metadata
+            && metadata.TryGetValue("x-schema-id", out var id)
+            && id is string { Length: > 0 }
+        )
             metadata["x-ref-description"] = summary;
         else
             schema.Description = summary;
@@ -38,9 +49,18 @@ internal sealed partial class SchemaDescriptionTransformer : IOpenApiSchemaTrans
     // Names in JSON begin with a small letter.
     private static Dictionary<string, string> Read()
     {
-        using var packed = new GZipStream(typeof(SchemaDescriptionTransformer).Assembly.GetManifestResourceStream(Resource)!, CompressionMode.Decompress);
+        using var packed = new GZipStream(
+            typeof(SchemaDescriptionTransformer).Assembly.GetManifestResourceStream(Resource)!,
+            CompressionMode.Decompress
+        );
         using var file = new StreamReader(packed);
-        return SummaryRegex().Matches(file.ReadToEnd()).ToDictionary(m => m.Groups["member"].Value, m => ToPlainText(m.Groups["text"].Value), StringComparer.OrdinalIgnoreCase);
+        return SummaryRegex()
+            .Matches(file.ReadToEnd())
+            .ToDictionary(
+                m => m.Groups["member"].Value,
+                m => ToPlainText(m.Groups["text"].Value),
+                StringComparer.OrdinalIgnoreCase
+            );
     }
 
     private static string ToPlainText(string xml)
@@ -50,7 +70,10 @@ internal sealed partial class SchemaDescriptionTransformer : IOpenApiSchemaTrans
         return WebUtility.HtmlDecode(SpaceRegex().Replace(TagRegex().Replace(text, ""), " ")).Trim();
     }
 
-    [GeneratedRegex("""<member name="(?<member>[TP]:[^"]+)">\s*<summary>(?<text>.*?)</summary>""", RegexOptions.Singleline)]
+    [GeneratedRegex(
+        """<member name="(?<member>[TP]:[^"]+)">\s*<summary>(?<text>.*?)</summary>""",
+        RegexOptions.Singleline
+    )]
     private static partial Regex SummaryRegex();
 
     /// <summary>The last part of the name that it refers to, without parameters.</summary>

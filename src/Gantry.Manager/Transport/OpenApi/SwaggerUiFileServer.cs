@@ -3,7 +3,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Transport.OpenApi;
 
-/// <summary>Serves Swagger UI from the binary, so that it works without internet access. Its licence is stored beside it.</summary>
+/// <summary>
+/// Serves Swagger UI from the binary, so that it works without internet access. Its licence is stored beside it.
+/// </summary>
 internal static class SwaggerUiFileServer
 {
     private const string Prefix = "swagger/";
@@ -28,13 +30,15 @@ internal static class SwaggerUiFileServer
         {
             http.Response.ContentType = type;
             http.Response.ContentLength = content.CanSeek ? content.Length : null;
-            http.Response.Headers["Content-Security-Policy"] = "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:";
+            http.Response.Headers["Content-Security-Policy"] =
+                "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:";
             if (!HttpMethods.IsHead(http.Request.Method))
                 await content.CopyToAsync(http.Response.Body, http.RequestAborted);
         }
     }
 
-    // The large files are compressed in the binary, and sent like that to all clients that can read it. Browsers say so over HTTPS only.
+    // The large files are compressed in the binary, and sent like that to all clients that can read it. Browsers say so
+    // over HTTPS only.
     private static Stream? Open(HttpContext http, string file)
     {
         var resources = typeof(SwaggerUiFileServer).Assembly;

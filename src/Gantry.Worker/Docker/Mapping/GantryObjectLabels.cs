@@ -3,10 +3,13 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Docker.Mapping;
 
-/// <summary>The labels by which Gantry finds its own objects after a restart, and labels that existing dashboards read.</summary>
+/// <summary>
+/// The labels by which Gantry finds its own objects after a restart, and labels that existing dashboards read.
+/// </summary>
 /// <remarks>
-/// Of compose's own labels we set only the project. Compose 2.x manages every container with a <c>config-hash</c>, and 1.x
-/// every one whose <c>service</c> is in its file. So <c>docker-compose down</c> in our folder would remove our containers.
+/// Of compose's own labels we set only the project. Compose 2.x manages every container with a <c>config-hash</c>, and
+/// 1.x every one whose <c>service</c> is in its file. So <c>docker-compose down</c> in our folder would remove our
+/// containers.
 /// </remarks>
 internal static class GantryObjectLabels
 {
@@ -16,7 +19,9 @@ internal static class GantryObjectLabels
     public const string Service = "dev.gantry.service";
     public const string Slot = "dev.gantry.slot";
 
-    /// <summary>The id of the task that an init container belongs to. It has this label instead of <see cref="Task"/>.</summary>
+    /// <summary>
+    /// The id of the task that an init container belongs to. It has this label instead of <see cref="Task"/>.
+    /// </summary>
     public const string InitForTask = "dev.gantry.init-for-task";
 
     private const string StackNamespace = "com.docker.stack.namespace";
@@ -41,9 +46,18 @@ internal static class GantryObjectLabels
     }
 
     public static Dictionary<string, string> CreateForInitContainer(string clusterId, AssignedTask task) =>
-        new() { [Cluster] = clusterId, [Stack] = task.Stack, [InitForTask] = $"{task.Id}" };
+        new()
+        {
+            [Cluster] = clusterId,
+            [Stack] = task.Stack,
+            [InitForTask] = $"{task.Id}",
+        };
 
-    public static Dictionary<string, string> Build(string clusterId, string? stack, IReadOnlyDictionary<string, string> fromFile)
+    public static Dictionary<string, string> Build(
+        string clusterId,
+        string? stack,
+        IReadOnlyDictionary<string, string> fromFile
+    )
     {
         var labels = new Dictionary<string, string>(fromFile) { [Cluster] = clusterId };
         if (stack is not null)
@@ -61,17 +75,23 @@ internal static class GantryObjectLabels
     /// </summary>
     /// <param name="desired">The labels in the compose file. If it sets one of ours, ours overrides it, which is not
     /// reported as a difference.</param>
-    public static Dictionary<string, string> FromFile(IReadOnlyDictionary<string, string> created, IReadOnlyDictionary<string, string> desired)
+    public static Dictionary<string, string> FromFile(
+        IReadOnlyDictionary<string, string> created,
+        IReadOnlyDictionary<string, string> desired
+    )
     {
         var labels = created.Where(l => !IsOwn(l.Key)).ToDictionary();
         foreach (var (name, value) in desired.Where(l => IsOwn(l.Key)))
             labels[name] = value;
         return labels;
 
-        static bool IsOwn(string name) => name.StartsWith("dev.gantry.", StringComparison.Ordinal) || name == StackNamespace;
+        static bool IsOwn(string name) =>
+            name.StartsWith("dev.gantry.", StringComparison.Ordinal) || name == StackNamespace;
     }
 
     /// <summary>Null for a container without a valid task id.</summary>
     public static TaskId? FindTaskId(IReadOnlyDictionary<string, string> labels, string label = Task) =>
-        labels.TryGetValue(label, out var text) && Gantry.Model.Ids.RandomId.TryParse(text, out var id) ? new TaskId(id) : null;
+        labels.TryGetValue(label, out var text) && Gantry.Model.Ids.RandomId.TryParse(text, out var id)
+            ? new TaskId(id)
+            : null;
 }

@@ -3,7 +3,9 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker.Mapping;
 
-/// <summary>Turns the health check of a container, from its file or its image, into a probe that the worker can run. Pure.</summary>
+/// <summary>
+/// Turns the health check of a container, from its file or its image, into a probe that the worker can run. Pure.
+/// </summary>
 internal static class HealthCheckProbeMapper
 {
     /// <summary>The engine's own, for a check that names none.</summary>
@@ -22,7 +24,10 @@ internal static class HealthCheckProbeMapper
     {
         if (config.Healthcheck is not { Test: [("CMD" or "CMD-SHELL") and var kind, _, ..] test } check)
             return null;
-        var shell = kind == "CMD" ? [] : config.Shell is { Count: > 0 } own ? own : DefaultShell;
+        var shell =
+            kind == "CMD" ? []
+            : config.Shell is { Count: > 0 } own ? own
+            : DefaultShell;
         return new HealthProbe(HealthProbeType.Command, Command: [.. shell, .. test.Skip(1)])
         {
             Interval = ToDuration(check.Interval),
@@ -33,5 +38,7 @@ internal static class HealthCheckProbeMapper
     }
 
     private static TimeSpan ToDuration(long? nanoseconds) =>
-        nanoseconds is > 0 and var specified ? TimeSpan.FromTicks(specified / TimeSpan.NanosecondsPerTick) : DefaultDuration;
+        nanoseconds is > 0 and var specified
+            ? TimeSpan.FromTicks(specified / TimeSpan.NanosecondsPerTick)
+            : DefaultDuration;
 }

@@ -7,35 +7,52 @@ namespace Gantry.Worker.Docker.Mapping;
 internal static class HostConfigBuilder
 {
     /// <param name="network">The first of the container's cluster networks; null if it has none.</param>
-    public static HostConfig Build(ContainerSpec spec, IReadOnlyList<string> resolvers, string? network) => WithTuning(spec, WithSecurity(spec, WithDns(spec.Dns, resolvers, new HostConfig
-    {
-        NetworkMode = network ?? spec.Namespaces?.Network,
-        Binds = ToListOrNull(spec.Mounts.Where(ContainerMountBuilder.IsBindText).Select(ContainerMountBuilder.BindText)),
-        Mounts = ToListOrNull(spec.Mounts.Where(m => !ContainerMountBuilder.IsBindText(m) && m.Type != MountType.Tmpfs).Select(ContainerMountBuilder.ToEngineMount)),
-        Tmpfs = ContainerMountBuilder.BuildTmpfsMounts(spec),
-        VolumesFrom = spec.VolumesFrom is { } from ? [from] : null,
-        PortBindings = spec.HostPorts.Count == 0 ? null : BuildPortBindings(spec.HostPorts),
-        ExtraHosts = ToListOrNull(spec.ExtraHosts),
-        // Gantry restarts tasks itself; the engine must not do so as well.
-        RestartPolicy = new Wire.RestartPolicy("no"),
-        LogConfig = spec.Logging is { } logging ? new LogConfig(logging.Driver, logging.Options) : null,
-        Init = spec.Init,
-        Sysctls = spec.Sysctls.Count == 0 ? null : spec.Sysctls,
-        ShmSize = OmitZero(spec.ShmSizeBytes),
-        Memory = OmitZero(spec.Limits.MemoryBytes),
-        MemoryReservation = OmitZero(spec.Reservation.MemoryBytes),
-        NanoCpus = OmitZero(spec.Limits.CpuNanos),
-        PidsLimit = OmitZero(spec.Limits.Pids),
-        Ulimits = ToListOrNull(spec.Ulimits.Select(u => new Wire.Ulimit(u.Name, u.Soft, u.Hard))),
-    })));
+    public static HostConfig Build(ContainerSpec spec, IReadOnlyList<string> resolvers, string? network) =>
+        WithTuning(
+            spec,
+            WithSecurity(
+                spec,
+                WithDns(
+                    spec.Dns,
+                    resolvers,
+                    new HostConfig
+                    {
+                        NetworkMode = network ?? spec.Namespaces?.Network,
+                        Binds = ToListOrNull(
+                            spec.Mounts.Where(ContainerMountBuilder.IsBindText).Select(ContainerMountBuilder.BindText)
+                        ),
+                        Mounts = ToListOrNull(
+                            spec.Mounts.Where(m => !ContainerMountBuilder.IsBindText(m) && m.Type != MountType.Tmpfs)
+                                .Select(ContainerMountBuilder.ToEngineMount)
+                        ),
+                        Tmpfs = ContainerMountBuilder.BuildTmpfsMounts(spec),
+                        VolumesFrom = spec.VolumesFrom is { } from ? [from] : null,
+                        PortBindings = spec.HostPorts.Count == 0 ? null : BuildPortBindings(spec.HostPorts),
+                        ExtraHosts = ToListOrNull(spec.ExtraHosts),
+                        // Gantry restarts tasks itself; the engine must not do so as well.
+                        RestartPolicy = new Wire.RestartPolicy("no"),
+                        LogConfig = spec.Logging is { } logging ? new LogConfig(logging.Driver, logging.Options) : null,
+                        Init = spec.Init,
+                        Sysctls = spec.Sysctls.Count == 0 ? null : spec.Sysctls,
+                        ShmSize = OmitZero(spec.ShmSizeBytes),
+                        Memory = OmitZero(spec.Limits.MemoryBytes),
+                        MemoryReservation = OmitZero(spec.Reservation.MemoryBytes),
+                        NanoCpus = OmitZero(spec.Limits.CpuNanos),
+                        PidsLimit = OmitZero(spec.Limits.Pids),
+                        Ulimits = ToListOrNull(spec.Ulimits.Select(u => new Wire.Ulimit(u.Name, u.Soft, u.Hard))),
+                    }
+                )
+            )
+        );
 
     // Our DNS server forwards to the container's own servers itself.
-    private static HostConfig WithDns(ContainerDnsSettings? dns, IReadOnlyList<string> resolvers, HostConfig host) => host with
-    {
-        Dns = ToListOrNull(resolvers.Count > 0 ? resolvers : dns?.Servers ?? []),
-        DnsSearch = ToListOrNull(dns?.Search ?? []),
-        DnsOptions = ToListOrNull(dns?.Options ?? []),
-    };
+    private static HostConfig WithDns(ContainerDnsSettings? dns, IReadOnlyList<string> resolvers, HostConfig host) =>
+        host with
+        {
+            Dns = ToListOrNull(resolvers.Count > 0 ? resolvers : dns?.Servers ?? []),
+            DnsSearch = ToListOrNull(dns?.Search ?? []),
+            DnsOptions = ToListOrNull(dns?.Options ?? []),
+        };
 
     private static HostConfig WithSecurity(ContainerSpec spec, HostConfig host)
     {
@@ -74,56 +91,63 @@ internal static class HostConfigBuilder
         };
     }
 
-    private static HostConfig WithNamespaces(HostConfig host, LinuxNamespaces namespaces) => host with
-    {
-        PidMode = namespaces.Pid,
-        IpcMode = namespaces.Ipc,
-        UtsMode = namespaces.Uts,
-        UsernsMode = namespaces.User,
-        CgroupnsMode = namespaces.Cgroup,
-    };
-
-    private static HostConfig WithDevices(HostConfig host, DeviceAccess devices) => host with
-    {
-        Devices = ToListOrNull(devices.Mapped.Select(d => new DeviceMapping(d.Source, d.Target, d.Permissions))),
-        DeviceCgroupRules = ToListOrNull(devices.CgroupRules),
-        DeviceRequests = ToListOrNull(devices.Requests.Select(r => new Wire.DeviceRequest
+    private static HostConfig WithNamespaces(HostConfig host, LinuxNamespaces namespaces) =>
+        host with
         {
-            Driver = r.Driver,
-            Count = r.Count == 0 ? null : r.Count,
-            DeviceIds = ToListOrNull(r.Ids),
-            Capabilities = r.Capabilities.Count == 0 ? null : [r.Capabilities],
-            Options = r.Options.Count == 0 ? null : r.Options,
-        })),
-    };
+            PidMode = namespaces.Pid,
+            IpcMode = namespaces.Ipc,
+            UtsMode = namespaces.Uts,
+            UsernsMode = namespaces.User,
+            CgroupnsMode = namespaces.Cgroup,
+        };
 
-    private static HostConfig WithCpu(HostConfig host, CpuTuning cpu) => host with
-    {
-        CpuShares = OmitZero(cpu.Shares),
-        CpuPeriod = OmitZero(cpu.PeriodMicros),
-        CpuQuota = OmitZero(cpu.QuotaMicros),
-        CpuRealtimePeriod = OmitZero(cpu.RealtimePeriodMicros),
-        CpuRealtimeRuntime = OmitZero(cpu.RealtimeRuntimeMicros),
-        CpusetCpus = cpu.Set,
-    };
+    private static HostConfig WithDevices(HostConfig host, DeviceAccess devices) =>
+        host with
+        {
+            Devices = ToListOrNull(devices.Mapped.Select(d => new DeviceMapping(d.Source, d.Target, d.Permissions))),
+            DeviceCgroupRules = ToListOrNull(devices.CgroupRules),
+            DeviceRequests = ToListOrNull(
+                devices.Requests.Select(r => new Wire.DeviceRequest
+                {
+                    Driver = r.Driver,
+                    Count = r.Count == 0 ? null : r.Count,
+                    DeviceIds = ToListOrNull(r.Ids),
+                    Capabilities = r.Capabilities.Count == 0 ? null : [r.Capabilities],
+                    Options = r.Options.Count == 0 ? null : r.Options,
+                })
+            ),
+        };
 
-    private static HostConfig WithMemory(HostConfig host, MemoryTuning memory) => host with
-    {
-        MemorySwap = OmitZero(memory.WithSwapBytes),
-        MemorySwappiness = memory.Swappiness,
-        OomKillDisable = memory.OomKillDisable ? true : null,
-        OomScoreAdj = memory.OomScoreAdj == 0 ? null : memory.OomScoreAdj,
-    };
+    private static HostConfig WithCpu(HostConfig host, CpuTuning cpu) =>
+        host with
+        {
+            CpuShares = OmitZero(cpu.Shares),
+            CpuPeriod = OmitZero(cpu.PeriodMicros),
+            CpuQuota = OmitZero(cpu.QuotaMicros),
+            CpuRealtimePeriod = OmitZero(cpu.RealtimePeriodMicros),
+            CpuRealtimeRuntime = OmitZero(cpu.RealtimeRuntimeMicros),
+            CpusetCpus = cpu.Set,
+        };
 
-    private static HostConfig WithBlockIo(HostConfig host, BlockIoTuning io) => host with
-    {
-        BlkioWeight = io.Weight == 0 ? null : io.Weight,
-        BlkioWeightDevice = ToListOrNull(io.WeightDevices.Select(d => new WeightDevice(d.Path, d.Weight))),
-        BlkioDeviceReadBps = ToThrottleDevices(io.ReadBytes),
-        BlkioDeviceReadOperations = ToThrottleDevices(io.ReadOperations),
-        BlkioDeviceWriteBps = ToThrottleDevices(io.WriteBytes),
-        BlkioDeviceWriteOperations = ToThrottleDevices(io.WriteOperations),
-    };
+    private static HostConfig WithMemory(HostConfig host, MemoryTuning memory) =>
+        host with
+        {
+            MemorySwap = OmitZero(memory.WithSwapBytes),
+            MemorySwappiness = memory.Swappiness,
+            OomKillDisable = memory.OomKillDisable ? true : null,
+            OomScoreAdj = memory.OomScoreAdj == 0 ? null : memory.OomScoreAdj,
+        };
+
+    private static HostConfig WithBlockIo(HostConfig host, BlockIoTuning io) =>
+        host with
+        {
+            BlkioWeight = io.Weight == 0 ? null : io.Weight,
+            BlkioWeightDevice = ToListOrNull(io.WeightDevices.Select(d => new WeightDevice(d.Path, d.Weight))),
+            BlkioDeviceReadBps = ToThrottleDevices(io.ReadBytes),
+            BlkioDeviceReadOperations = ToThrottleDevices(io.ReadOperations),
+            BlkioDeviceWriteBps = ToThrottleDevices(io.WriteBytes),
+            BlkioDeviceWriteOperations = ToThrottleDevices(io.WriteOperations),
+        };
 
     private static List<ThrottleDevice>? ToThrottleDevices(IReadOnlyList<BlockIoRateLimit> rates) =>
         ToListOrNull(rates.Select(r => new ThrottleDevice(r.Path, r.PerSecond)));
@@ -133,13 +157,24 @@ internal static class HostConfigBuilder
 
     public static string FormatPortKey(PublishedPort port) => $"{port.Target}/{port.Protocol}";
 
-    private static Dictionary<string, IReadOnlyList<PortBinding>?> BuildPortBindings(IReadOnlyList<PublishedPort> ports) =>
-        ports.GroupBy(FormatPortKey).ToDictionary(
-            group => group.Key,
-            IReadOnlyList<PortBinding>? (group) =>
-                [.. group.Select(p => new PortBinding(p.HostIp ?? "", p.Published == 0 ? $"{p.ChosenFrom}" : $"{p.Published}"))]);
+    private static Dictionary<string, IReadOnlyList<PortBinding>?> BuildPortBindings(
+        IReadOnlyList<PublishedPort> ports
+    ) =>
+        ports
+            .GroupBy(FormatPortKey)
+            .ToDictionary(
+                group => group.Key,
+                IReadOnlyList<PortBinding>? (group) =>
+                    [
+                        .. group.Select(p => new PortBinding(
+                            p.HostIp ?? "",
+                            p.Published == 0 ? $"{p.ChosenFrom}" : $"{p.Published}"
+                        )),
+                    ]
+            );
 
-    private static List<T>? ToListOrNull<T>(IEnumerable<T> items) => items.ToList() is { Count: > 0 } list ? list : null;
+    private static List<T>? ToListOrNull<T>(IEnumerable<T> items) =>
+        items.ToList() is { Count: > 0 } list ? list : null;
 
     private static long? OmitZero(long value) => value == 0 ? null : value;
 }

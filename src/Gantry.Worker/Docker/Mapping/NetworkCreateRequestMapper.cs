@@ -17,14 +17,38 @@ internal static class NetworkCreateRequestMapper
 
     private const string TrustedInterfaces = "com.docker.network.bridge.trusted_host_interfaces";
 
-    /// <param name="subnet">This node's range, CIDR; its first address is the node's unless the compose file sets another.</param>
-    /// <param name="trusted">Interfaces from which the engine lets packets for a container's own address pass. Empty: its default.</param>
-    public static CreateNetworkRequest ToRequest(AssignedNetwork network, string clusterId, string subnet, IReadOnlyList<string> trusted)
+    /// <param name="subnet">
+    /// This node's range, CIDR; its first address is the node's unless the compose file sets another.
+    /// </param>
+    /// <param name="trusted">
+    /// Interfaces from which the engine lets packets for a container's own address pass. Empty: its default.
+    /// </param>
+    public static CreateNetworkRequest ToRequest(
+        AssignedNetwork network,
+        string clusterId,
+        string subnet,
+        IReadOnlyList<string> trusted
+    )
     {
         var spec = network.Spec;
-        List<IpamAddressPool> pools = [BuildPool(subnet, $"{NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(subnet), spec.Addresses?.Gateway)}", spec.Addresses, network.Blocks)];
+        List<IpamAddressPool> pools =
+        [
+            BuildPool(
+                subnet,
+                $"{NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(subnet), spec.Addresses?.Gateway)}",
+                spec.Addresses,
+                network.Blocks
+            ),
+        ];
         if (spec.GetIpv6Subnet(clusterId) is { } ipv6)
-            pools.Add(BuildPool(ipv6, $"{NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(ipv6), spec.Ipv6Addresses?.Gateway)}", spec.Ipv6Addresses, network.Ipv6Blocks));
+            pools.Add(
+                BuildPool(
+                    ipv6,
+                    $"{NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(ipv6), spec.Ipv6Addresses?.Gateway)}",
+                    spec.Ipv6Addresses,
+                    network.Ipv6Blocks
+                )
+            );
         return new CreateNetworkRequest(spec.Name)
         {
             Driver = GetEngineDriver(spec),
@@ -43,13 +67,24 @@ internal static class NetworkCreateRequestMapper
     private static string GetEngineDriver(NetworkSpec spec) => spec.IsBridge ? "bridge" : spec.Driver;
 
     private static IReadOnlyDictionary<string, string>? BuildOptions(NetworkSpec spec, IReadOnlyList<string> trusted) =>
-        spec.IsBridge && trusted.Count > 0 ? new Dictionary<string, string>(spec.Options) { [TrustedInterfaces] = string.Join(':', trusted) }
+        spec.IsBridge && trusted.Count > 0
+            ? new Dictionary<string, string>(spec.Options) { [TrustedInterfaces] = string.Join(':', trusted) }
         : spec.Options.Count > 0 ? spec.Options
         : null;
 
     /// <param name="blocks">The engine gives addresses from the first to containers that are not Gantry's.</param>
-    private static IpamAddressPool BuildPool(string subnet, string gateway, IpamSpec? ipam, IReadOnlyList<string> blocks) =>
-        new(subnet, gateway, blocks is [var first, ..] ? first : ipam?.IpRange, ipam is { Reserved.Count: > 0 } ? ipam.Reserved : null);
+    private static IpamAddressPool BuildPool(
+        string subnet,
+        string gateway,
+        IpamSpec? ipam,
+        IReadOnlyList<string> blocks
+    ) =>
+        new(
+            subnet,
+            gateway,
+            blocks is [var first, ..] ? first : ipam?.IpRange,
+            ipam is { Reserved.Count: > 0 } ? ipam.Reserved : null
+        );
 
     /// <summary>Reconstructs a network's spec from the engine's data, as far as the engine returns it.</summary>
     /// <param name="desired">Tells which options to compare if a network has no list of them, because it was created
@@ -59,14 +94,20 @@ internal static class NetworkCreateRequestMapper
         var counted = existing.Labels.GetValueOrDefault(OptionNames)?.Split(' ') ?? desired.Options.Keys;
         return new NetworkSpec(existing.Name)
         {
-            Driver = existing.Driver is null || existing.Driver == GetEngineDriver(desired) ? desired.Driver : existing.Driver,
+            Driver =
+                existing.Driver is null || existing.Driver == GetEngineDriver(desired)
+                    ? desired.Driver
+                    : existing.Driver,
             Internal = existing.Internal || existing.Labels.ContainsKey(ClosedLabel),
             Attachable = existing.Attachable,
             Subnet = existing.Addressing.GetRanges().FirstOrDefault(),
             Addresses = ToIpamSpec(existing, desired.Addresses, isIpv6: false, hasBlocks: desired.HasOneSubnet),
             EnableIpv6 = existing.EnableIpv6,
-            Ipv6Subnet = existing.EnableIpv6 && desired.Ipv6Subnet is not null ? FindPool(existing, isIpv6: true)?.Subnet : null,
-            Ipv6Addresses = desired.Ipv6Subnet is null ? null : ToIpamSpec(existing, desired.Ipv6Addresses, isIpv6: true, hasBlocks: desired.SpansNodes),
+            Ipv6Subnet =
+                existing.EnableIpv6 && desired.Ipv6Subnet is not null ? FindPool(existing, isIpv6: true)?.Subnet : null,
+            Ipv6Addresses = desired.Ipv6Subnet is null
+                ? null
+                : ToIpamSpec(existing, desired.Ipv6Addresses, isIpv6: true, hasBlocks: desired.SpansNodes),
             Options = existing.Options.Where(o => counted.Contains(o.Key)).ToDictionary(),
             Labels = GantryObjectLabels.FromFile(existing.Labels, desired.Labels),
         };
@@ -78,18 +119,26 @@ internal static class NetworkCreateRequestMapper
     {
         if (FindPool(existing, isIpv6) is not { } pool)
             return null;
-        var isUsual = pool.Subnet is null || pool.Gateway is null || pool.Gateway == $"{NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(pool.Subnet))}";
+        var isUsual =
+            pool.Subnet is null
+            || pool.Gateway is null
+            || pool.Gateway == $"{NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(pool.Subnet))}";
         var ipam = new IpamSpec
         {
             Gateway = desired?.Gateway is null && isUsual ? null : pool.Gateway,
-            IpRange = hasBlocks ? desired?.IpRange : pool.IpRange is { Length: > 0 } range ? range : null,
+            IpRange =
+                hasBlocks ? desired?.IpRange
+                : pool.IpRange is { Length: > 0 } range ? range
+                : null,
             Reserved = pool.AuxiliaryAddresses ?? new Dictionary<string, string>(),
         };
         return IpamSpec.AreSame(ipam, new IpamSpec()) ? null : ipam;
     }
 
     private static IpamAddressPool? FindPool(NetworkDetails existing, bool isIpv6) =>
-        existing.Addressing?.Config?.FirstOrDefault(p => p.Subnet is { } subnet && NetworkSubnetCalculator.IsIpv6(subnet) == isIpv6);
+        existing.Addressing?.Config?.FirstOrDefault(p =>
+            p.Subnet is { } subnet && NetworkSubnetCalculator.IsIpv6(subnet) == isIpv6
+        );
 
     private static Dictionary<string, string> BuildLabels(NetworkSpec spec, string? stack, string clusterId)
     {

@@ -54,52 +54,67 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
             Pid = state.Pid,
             StartedAt = ToOptionalTime(state.StartedAt),
             FinishedAt = ToOptionalTime(state.FinishedAt),
-            Health = ToHealth(state.Health, details.Config.Healthcheck?.Retries is > 0 and var retries ? retries : HealthCheckProbeMapper.DefaultRetries),
+            Health = ToHealth(
+                state.Health,
+                details.Config.Healthcheck?.Retries is > 0 and var retries
+                    ? retries
+                    : HealthCheckProbeMapper.DefaultRetries
+            ),
             HealthCheck = HealthCheckProbeMapper.ToProbe(details.Config),
-            HealthOutput = lastFailure is { Length: > HealthOutputLimit } ? lastFailure[..HealthOutputLimit] : lastFailure,
+            HealthOutput = lastFailure is { Length: > HealthOutputLimit }
+                ? lastFailure[..HealthOutputLimit]
+                : lastFailure,
             Addresses =
             [
                 .. from network in details.NetworkSettings.Networks.OrderBy(n => n.Key, StringComparer.Ordinal)
-                   where !string.IsNullOrEmpty(network.Value.IpAddress)
-                   from address in (string?[])[network.Value.IpAddress, network.Value.Ipv6Address]
-                   where !string.IsNullOrEmpty(address)
-                   orderby NetworkSubnetCalculator.IsIpv6(address)
-                   select new TaskAddress(network.Key, address),
+                where !string.IsNullOrEmpty(network.Value.IpAddress)
+                from address in (string?[])[network.Value.IpAddress, network.Value.Ipv6Address]
+                where !string.IsNullOrEmpty(address)
+                orderby NetworkSubnetCalculator.IsIpv6(address)
+                select new TaskAddress(network.Key, address),
             ],
-            SharesNetwork = details.HostConfig.NetworkMode is { } mode && (mode == "host" || mode.StartsWith("container:", StringComparison.Ordinal)),
+            SharesNetwork =
+                details.HostConfig.NetworkMode is { } mode
+                && (mode == "host" || mode.StartsWith("container:", StringComparison.Ordinal)),
         };
     }
 
-    /// <returns>The task with the state of its container, except its health, which may come from our own probes.</returns>
-    public ObservedTaskStatus Describe(ObservedTaskStatus task) => task with
-    {
-        ContainerId = Id,
-        StartedAt = StartedAt,
-        FinishedAt = Phase == ContainerPhase.Exited ? FinishedAt : null,
-        ExitCode = Phase == ContainerPhase.Exited ? ExitCode : null,
-        OomKilled = OomKilled,
-        IsPaused = IsPaused,
-        Addresses = Addresses,
-    };
+    /// <returns>
+    /// The task with the state of its container, except its health, which may come from our own probes.
+    /// </returns>
+    public ObservedTaskStatus Describe(ObservedTaskStatus task) =>
+        task with
+        {
+            ContainerId = Id,
+            StartedAt = StartedAt,
+            FinishedAt = Phase == ContainerPhase.Exited ? FinishedAt : null,
+            ExitCode = Phase == ContainerPhase.Exited ? ExitCode : null,
+            OomKilled = OomKilled,
+            IsPaused = IsPaused,
+            Addresses = Addresses,
+        };
 
-    public static ContainerPhase ToPhase(string status) => status switch
-    {
-        "created" => ContainerPhase.Created,
-        "running" or "paused" or "restarting" => ContainerPhase.Running,
-        _ => ContainerPhase.Exited,
-    };
+    public static ContainerPhase ToPhase(string status) =>
+        status switch
+        {
+            "created" => ContainerPhase.Created,
+            "running" or "paused" or "restarting" => ContainerPhase.Running,
+            _ => ContainerPhase.Exited,
+        };
 
-    private static ContainerPhase ToPhase(ContainerState state) => state.Running ? ContainerPhase.Running : ToPhase(state.Status);
+    private static ContainerPhase ToPhase(ContainerState state) =>
+        state.Running ? ContainerPhase.Running : ToPhase(state.Status);
 
-    // The engine also calls a container unhealthy when its checks end because it was paused or told to stop (moby#36233).
-    // Only one that failed its check as often as it may is.
-    private static TaskHealth ToHealth(ContainerHealth? health, int retries) => health?.Status switch
-    {
-        "starting" => TaskHealth.Starting,
-        "healthy" => TaskHealth.Healthy,
-        "unhealthy" => health.FailingStreak >= retries ? TaskHealth.Unhealthy : TaskHealth.Starting,
-        _ => TaskHealth.None,
-    };
+    // The engine also calls a container unhealthy when its checks end because it was paused or told to stop
+    // (moby#36233). Only one that failed its check as often as it may is.
+    private static TaskHealth ToHealth(ContainerHealth? health, int retries) =>
+        health?.Status switch
+        {
+            "starting" => TaskHealth.Starting,
+            "healthy" => TaskHealth.Healthy,
+            "unhealthy" => health.FailingStreak >= retries ? TaskHealth.Unhealthy : TaskHealth.Starting,
+            _ => TaskHealth.None,
+        };
 
     // The engine writes the year 1 for "never".
     private static DateTimeOffset? ToOptionalTime(DateTimeOffset timestamp) => timestamp.Year == 1 ? null : timestamp;

@@ -15,7 +15,9 @@ internal sealed class ContainerUsageReader(string procFolder)
 
     private const int MaxTextLength = 8192;
 
-    private readonly CgroupMounts _mounts = CgroupMounts.Parse(File.ReadLines(Path.Combine(procFolder, "self", "mountinfo")));
+    private readonly CgroupMounts _mounts = CgroupMounts.Parse(
+        File.ReadLines(Path.Combine(procFolder, "self", "mountinfo"))
+    );
 
     /// <param name="pid">PID of the container's first process, from inspect.</param>
     /// <param name="containerId">The full id. Detects if another process has taken the PID since.</param>
@@ -24,10 +26,13 @@ internal sealed class ContainerUsageReader(string procFolder)
     {
         try
         {
-            var groups = ReadKernelText(Path.Combine(procFolder, pid.ToString(CultureInfo.InvariantCulture), "cgroup")).Split('\n');
-            if (FindCgroupFolder(groups, "memory", containerId) is not var (memory, isUnified)
+            var groups = ReadKernelText(Path.Combine(procFolder, pid.ToString(CultureInfo.InvariantCulture), "cgroup"))
+                .Split('\n');
+            if (
+                FindCgroupFolder(groups, "memory", containerId) is not var (memory, isUnified)
                 || FindCgroupFolder(groups, "cpuacct", containerId) is not var (cpu, _)
-                || FindCgroupFolder(groups, "pids", containerId) is not var (pids, _))
+                || FindCgroupFolder(groups, "pids", containerId) is not var (pids, _)
+            )
             {
                 return null;
             }
@@ -36,42 +41,61 @@ internal sealed class ContainerUsageReader(string procFolder)
             return isUnified
                 ? new ContainerResourceUsage(
                     ReadField(cpu, "cpu.stat", "usage_usec") * 1000,
-                    ComputeWorkingSet(ReadNumber(memory, "memory.current"), ReadField(memory, "memory.stat", "inactive_file")),
+                    ComputeWorkingSet(
+                        ReadNumber(memory, "memory.current"),
+                        ReadField(memory, "memory.stat", "inactive_file")
+                    ),
                     ReadNumber(memory, "memory.max"),
                     count,
-                    ReadField(memory, "memory.events", "oom_kill"))
+                    ReadField(memory, "memory.events", "oom_kill")
+                )
                 : new ContainerResourceUsage(
                     ReadNumber(cpu, "cpuacct.usage"),
-                    ComputeWorkingSet(ReadNumber(memory, "memory.usage_in_bytes"), ReadField(memory, "memory.stat", "total_inactive_file")),
+                    ComputeWorkingSet(
+                        ReadNumber(memory, "memory.usage_in_bytes"),
+                        ReadField(memory, "memory.stat", "total_inactive_file")
+                    ),
                     ReadNumber(memory, "memory.limit_in_bytes") is < NoLimit and var limit ? limit : null,
                     count,
-                    ReadField(memory, "memory.oom_control", "oom_kill"));
+                    ReadField(memory, "memory.oom_control", "oom_kill")
+                );
         }
         catch (IOException)
         {
-            // The container ended between two reads. The kernel reports that as missing file, missing folder or "no such device".
+            // The container ended between two reads. The kernel reports that as missing file, missing folder or "no
+            // such device".
             return null;
         }
     }
 
     /// <summary>Reads only what is sampled every few seconds.</summary>
     /// <param name="hasNetwork">False leaves out network traffic, because it is not the container's own.</param>
-    /// <returns>Null if the process does not belong to the container (any more), or the kernel does not measure CPU time.</returns>
+    /// <returns>
+    /// Null if the process does not belong to the container (any more), or the kernel does not measure CPU time.
+    /// </returns>
     public ContainerUsageCounters? ReadCounters(int pid, string containerId, bool hasNetwork)
     {
         var process = Path.Combine(procFolder, pid.ToString(CultureInfo.InvariantCulture));
         try
         {
             var groups = ReadKernelText(Path.Combine(process, "cgroup")).Split('\n');
-            if (FindCgroupFolder(groups, "memory", containerId) is not var (memory, isUnified) || FindCgroupFolder(groups, "cpuacct", containerId) is not var (cpu, _))
+            if (
+                FindCgroupFolder(groups, "memory", containerId) is not var (memory, isUnified)
+                || FindCgroupFolder(groups, "cpuacct", containerId) is not var (cpu, _)
+            )
                 return null;
-            var (used, inactive) = isUnified ? ("memory.current", "inactive_file") : ("memory.usage_in_bytes", "total_inactive_file");
-            return (isUnified ? ReadField(cpu, "cpu.stat", "usage_usec") * 1000 : ReadNumber(cpu, "cpuacct.usage")) is not { } nanos
+            var (used, inactive) = isUnified
+                ? ("memory.current", "inactive_file")
+                : ("memory.usage_in_bytes", "total_inactive_file");
+            return
+                (isUnified ? ReadField(cpu, "cpu.stat", "usage_usec") * 1000 : ReadNumber(cpu, "cpuacct.usage"))
+                    is not { } nanos
                 ? null
                 : new ContainerUsageCounters(
                     nanos,
                     ComputeWorkingSet(ReadNumber(memory, used), ReadField(memory, "memory.stat", inactive)) ?? 0,
-                    ReadDiskCounters(groups, containerId) + (hasNetwork ? ReadNetworkCounters(process) : default));
+                    ReadDiskCounters(groups, containerId) + (hasNetwork ? ReadNetworkCounters(process) : default)
+                );
         }
         catch (IOException)
         {
@@ -85,7 +109,8 @@ internal sealed class ContainerUsageReader(string procFolder)
     {
         try
         {
-            return ReadKernelText(Path.Combine(procFolder, pid.ToString(CultureInfo.InvariantCulture), "cgroup")).Contains(containerId, StringComparison.Ordinal);
+            return ReadKernelText(Path.Combine(procFolder, pid.ToString(CultureInfo.InvariantCulture), "cgroup"))
+                .Contains(containerId, StringComparison.Ordinal);
         }
         catch (IOException)
         {
@@ -121,11 +146,19 @@ internal sealed class ContainerUsageReader(string procFolder)
         foreach (var line in groups)
         {
             // Most lines are of other controllers, and this runs for each container every few seconds.
-            if (!line.StartsWith("0:", StringComparison.Ordinal) && !line.Contains(controller, StringComparison.Ordinal))
+            if (
+                !line.StartsWith("0:", StringComparison.Ordinal) && !line.Contains(controller, StringComparison.Ordinal)
+            )
                 continue;
-            if (line.Split(':', 3) is not [_, var controllers, var path] || TrimToContainer(path, containerId) is not { } own)
+            if (
+                line.Split(':', 3) is not [_, var controllers, var path]
+                || TrimToContainer(path, containerId) is not { } own
+            )
                 continue;
-            if (_mounts.Controllers.TryGetValue(controller, out var mount) && controllers.Split(',').Contains(controller))
+            if (
+                _mounts.Controllers.TryGetValue(controller, out var mount)
+                && controllers.Split(',').Contains(controller)
+            )
                 return (mount + own, IsUnified: false);
             if (controllers.Length == 0 && _mounts.Unified is { } root)
                 unified = root + own;
@@ -148,7 +181,8 @@ internal sealed class ContainerUsageReader(string procFolder)
 
     /// <returns>Null if the file is missing or contains <c>max</c>.</returns>
     private static long? ReadNumber(string folder, string file) =>
-        ReadText(folder, file) is { } text && long.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        ReadText(folder, file) is { } text
+        && long.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
 
@@ -192,7 +226,11 @@ internal sealed record CgroupMounts(IReadOnlyDictionary<string, string> Controll
         {
             // 35 31 0:32 / /sys/fs/cgroup/memory rw,relatime - cgroup cgroup rw,memory
             var halves = line.Split(" - ", 2);
-            if (halves.Length < 2 || halves[0].Split(' ') is not { Length: > 4 } left || halves[1].Split(' ') is not { Length: > 2 } right)
+            if (
+                halves.Length < 2
+                || halves[0].Split(' ') is not { Length: > 4 } left
+                || halves[1].Split(' ') is not { Length: > 2 } right
+            )
                 continue;
             if (right[0] == "cgroup2")
                 unified ??= left[4];
@@ -204,13 +242,20 @@ internal sealed record CgroupMounts(IReadOnlyDictionary<string, string> Controll
     }
 }
 
-/// <summary>Resource usage of a container. A member is null if the kernel does not measure it (the controller is off).</summary>
+/// <summary>
+/// Resource usage of a container. A member is null if the kernel does not measure it (the controller is off).
+/// </summary>
 /// <param name="CpuNanos">CPU time since its start, over all CPUs.</param>
 /// <param name="MemoryBytes">Working set: without the file cache that the kernel would drop first.</param>
 /// <param name="MemoryLimitBytes">Also null when there is no limit.</param>
 /// <param name="OomKills">Processes killed for lack of memory since its start.</param>
 internal readonly record struct ContainerResourceUsage(
-    long? CpuNanos, long? MemoryBytes, long? MemoryLimitBytes, long? Pids, long? OomKills);
+    long? CpuNanos,
+    long? MemoryBytes,
+    long? MemoryLimitBytes,
+    long? Pids,
+    long? OomKills
+);
 
 /// <summary>A container's cumulative resource usage since it started.</summary>
 /// <param name="MemoryBytes">Working set, of now.</param>

@@ -10,7 +10,9 @@ internal static class HostDiskUsageReader
         return disk.TotalSize - disk.TotalFreeSpace;
     }
 
-    /// <param name="folder">Any folder on the disk. Null, or a folder that does not exist (an engine elsewhere), gives null.</param>
+    /// <param name="folder">
+    /// Any folder on the disk. Null, or a folder that does not exist (an engine elsewhere), gives null.
+    /// </param>
     /// <returns>0 to 1, of the space available to users other than root.</returns>
     public static double? GetUsedShare(string? folder)
     {

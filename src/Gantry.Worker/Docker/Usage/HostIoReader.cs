@@ -14,7 +14,11 @@ internal sealed class HostIoReader(string procFolder, string sysFolder)
         if (found.Count == 0)
         {
             // A machine that is itself a container has no physical one.
-            var routes = File.ReadLines(Path.Combine(procFolder, "net", "route")).Select(line => line.Split('\t')).Where(r => r is [_, "00000000", ..]).Select(r => r[0]).ToHashSet();
+            var routes = File.ReadLines(Path.Combine(procFolder, "net", "route"))
+                .Select(line => line.Split('\t'))
+                .Where(r => r is [_, "00000000", ..])
+                .Select(r => r[0])
+                .ToHashSet();
             found = ReadInterfaces(routes.Contains);
         }
 

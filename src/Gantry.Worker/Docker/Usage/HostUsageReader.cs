@@ -6,24 +6,32 @@ namespace Gantry.Worker.Docker.Usage;
 /// <param name="procFolder"><c>/proc</c>, or a test folder.</param>
 internal sealed class HostUsageReader(string procFolder)
 {
-    public HostCapacity ReadFacts() => new(
-        // Not Environment.ProcessorCount, which is the number of CPUs that this process may use.
-        File.ReadLines(GetPath("stat")).Count(line => line.StartsWith("cpu", StringComparison.Ordinal) && char.IsDigit(line[3])),
-        ReadMemoryBytes("MemTotal:"));
+    public HostCapacity ReadFacts() =>
+        new(
+            // Not Environment.ProcessorCount, which is the number of CPUs that this process may use.
+            File.ReadLines(GetPath("stat"))
+                .Count(line => line.StartsWith("cpu", StringComparison.Ordinal) && char.IsDigit(line[3])),
+            ReadMemoryBytes("MemTotal:")
+        );
 
     public CpuTimes ReadCpuTimes() => CpuTimes.Parse(File.ReadLines(GetPath("stat")).First());
 
     /// <param name="earlier">Null gives no busy share.</param>
-    public HostResourceUsage Read(CpuTimes now, CpuTimes? earlier) => new(
-        earlier is { } before ? now.GetBusyShareSince(before) : null,
-        double.Parse(File.ReadAllText(GetPath("loadavg")).Split(' ')[0], CultureInfo.InvariantCulture),
-        ReadMemoryBytes("MemAvailable:"));
+    public HostResourceUsage Read(CpuTimes now, CpuTimes? earlier) =>
+        new(
+            earlier is { } before ? now.GetBusyShareSince(before) : null,
+            double.Parse(File.ReadAllText(GetPath("loadavg")).Split(' ')[0], CultureInfo.InvariantCulture),
+            ReadMemoryBytes("MemAvailable:")
+        );
 
     private long ReadMemoryBytes(string field)
     {
         var line = File.ReadLines(GetPath("meminfo")).FirstOrDefault(l => l.StartsWith(field, StringComparison.Ordinal))
-            ?? throw new FormatException($"/proc/meminfo does not contain '{field}'. Gantry needs Linux 3.14 or newer.");
-        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) * 1024;
+            ?? throw new FormatException(
+                $"/proc/meminfo does not contain '{field}'. Gantry needs Linux 3.14 or newer."
+            );
+        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture)
+            * 1024;
     }
 
     private string GetPath(string file) => Path.Combine(procFolder, file);

@@ -22,31 +22,44 @@ internal sealed class HostUsageSampler(HostUsageReader reader, HostIoReader io, 
     public HostResourceUsage? Latest => Volatile.Read(ref _latest);
 
     /// <summary>In the form that heartbeats send.</summary>
-    public NodeResourceUsage NodeUsage => Latest is { } latest
-        ? new NodeResourceUsage(latest.CpuBusyShare ?? 0, _memoryBytes - latest.MemoryAvailableBytes) { LoadOneMinute = latest.LoadOneMinute, Io = latest.Io }
-        : NodeResourceUsage.None;
+    public NodeResourceUsage NodeUsage =>
+        Latest is { } latest
+            ? new NodeResourceUsage(latest.CpuBusyShare ?? 0, _memoryBytes - latest.MemoryAvailableBytes)
+            {
+                LoadOneMinute = latest.LoadOneMinute,
+                Io = latest.Io,
+            }
+            : NodeResourceUsage.None;
 
     /// <summary>Takes one sample. Called only by the loop and by tests.</summary>
     public void Sample()
     {
         var current = new HostReading(reader.ReadCpuTimes(), io.Read(), time.GetTimestamp());
         var earlier = _beforeLast ?? _last;
-        Volatile.Write(ref _latest, reader.Read(current.Cpu, earlier?.Cpu) with { Io = earlier is null ? null : ComputeIoRates(earlier, current) });
+        Volatile.Write(
+            ref _latest,
+            reader.Read(current.Cpu, earlier?.Cpu) with
+            {
+                Io = earlier is null ? null : ComputeIoRates(earlier, current),
+            }
+        );
         (_beforeLast, _last) = (_last, current);
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(Interval, time);
-        do
-            Sample();
+        do Sample();
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
     // A device that appeared since the last sample may already have large counters.
-    private IoRates ComputeIoRates(HostReading earlier, HostReading current) => current.Io
-        .Aggregate(default(IoCounters), (sum, device) => earlier.Io.TryGetValue(device.Key, out var before) ? sum + device.Value.Subtract(before) : sum)
-        .ToRates(time.GetElapsedTime(earlier.At, current.At));
+    private IoRates ComputeIoRates(HostReading earlier, HostReading current) =>
+        current
+            .Io.Aggregate(default(IoCounters), (sum, device) =>
+                earlier.Io.TryGetValue(device.Key, out var before) ? sum + device.Value.Subtract(before) : sum
+            )
+            .ToRates(time.GetElapsedTime(earlier.At, current.At));
 
     private sealed record HostReading(CpuTimes Cpu, IReadOnlyDictionary<string, IoCounters> Io, long At);
 }
@@ -73,7 +86,9 @@ internal readonly record struct CpuTimes(long Busy, long Idle)
             throw new FormatException($"/proc/stat starts with an unexpected line: '{line}'.");
 
         // user nice system idle iowait irq softirq steal; guest times come after and are in user and nice already.
-        var ticks = fields[1..Math.Min(fields.Length, 9)].Select(f => long.Parse(f, CultureInfo.InvariantCulture)).ToArray();
+        var ticks = fields[1..Math.Min(fields.Length, 9)]
+            .Select(f => long.Parse(f, CultureInfo.InvariantCulture))
+            .ToArray();
         var idle = ticks[3] + ticks[4];
         return new CpuTimes(ticks.Sum() - idle, idle);
     }

@@ -25,7 +25,11 @@ internal sealed record ContainerDetails
     public required NetworkSettings NetworkSettings { get; init; }
 
     [AllowNull]
-    public IReadOnlyList<MountPoint> Mounts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<MountPoint> Mounts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public int RestartCount { get; init; }
 
@@ -78,4 +82,7 @@ internal sealed record NetworkSettings
 
 /// <summary>Exit of a container's process.</summary>
 /// <param name="Error">Set when the engine could not wait.</param>
-internal sealed record ContainerExit([property: JsonPropertyName("StatusCode")] int ExitCode, EngineError? Error = null);
+internal sealed record ContainerExit(
+    [property: JsonPropertyName("StatusCode")] int ExitCode,
+    EngineError? Error = null
+);

@@ -48,7 +48,11 @@ internal sealed record ContainerHealth
 
     /// <summary>The last five checks, oldest first.</summary>
     [AllowNull]
-    public IReadOnlyList<HealthcheckResult> Log { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<HealthcheckResult> Log
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>The result of one health check run.</summary>

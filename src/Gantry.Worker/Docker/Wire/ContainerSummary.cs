@@ -10,7 +10,11 @@ internal sealed record ContainerSummary
 
     /// <summary>Each starts with a slash.</summary>
     [AllowNull]
-    public IReadOnlyList<string> Names { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Names
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Its first name, as users write it.</summary>
     [JsonIgnore]
@@ -38,7 +42,11 @@ internal sealed record ContainerSummary
     } = new Dictionary<string, string>();
 
     [AllowNull]
-    public IReadOnlyList<MountPoint> Mounts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<MountPoint> Mounts
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public NetworkSettings? NetworkSettings { get; init; }
 }

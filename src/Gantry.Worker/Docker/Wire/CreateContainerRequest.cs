@@ -10,7 +10,9 @@ internal sealed record CreateContainerRequest : ContainerConfig
     public NetworkingConfig? NetworkingConfig { get; init; }
 }
 
-/// <summary>Networks to join at creation, by name. Before API 1.44 one at most: connect the others before start.</summary>
+/// <summary>
+/// Networks to join at creation, by name. Before API 1.44 one at most: connect the others before start.
+/// </summary>
 internal sealed record NetworkingConfig(IReadOnlyDictionary<string, EndpointSettings> EndpointsConfig);
 
 /// <summary>The engine's response after it creates a container.</summary>
@@ -18,9 +20,15 @@ internal sealed record CreateContainerResponse
 {
     public required string Id { get; init; }
 
-    /// <summary>Settings that the engine accepted but ignores, for example a limit that the kernel does not support.</summary>
+    /// <summary>
+    /// Settings that the engine accepted but ignores, for example a limit that the kernel does not support.
+    /// </summary>
     [AllowNull]
-    public IReadOnlyList<string> Warnings { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Warnings
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>Response to a create call that returns only an id.</summary>

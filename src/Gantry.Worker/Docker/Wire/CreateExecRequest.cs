@@ -38,7 +38,9 @@ internal sealed record ExecDetails
 
     public bool Running { get; init; }
 
-    /// <summary>Null until it ended. 126 after we detached from a running process comes from the engine, not from the program.</summary>
+    /// <summary>
+    /// Null until it ended. 126 after we detached from a running process comes from the engine, not from the program.
+    /// </summary>
     public int? ExitCode { get; init; }
 
     public int Pid { get; init; }

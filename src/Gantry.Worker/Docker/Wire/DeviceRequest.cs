@@ -13,7 +13,9 @@ internal sealed record DeviceRequest
     [JsonPropertyName("DeviceIDs")]
     public IReadOnlyList<string>? DeviceIds { get; init; }
 
-    /// <summary>Alternative sets of capabilities; all of one set are required, such as <c>[["gpu", "compute"]]</c>.</summary>
+    /// <summary>
+    /// Alternative sets of capabilities; all of one set are required, such as <c>[["gpu", "compute"]]</c>.
+    /// </summary>
     public IReadOnlyList<IReadOnlyList<string>>? Capabilities { get; init; }
 
     public IReadOnlyDictionary<string, string>? Options { get; init; }

@@ -2,7 +2,9 @@ using System.Text.Json.Serialization;
 
 namespace Gantry.Worker.Docker.Wire;
 
-/// <summary>A container's endpoint on a network: the requested settings at creation, the actual ones in inspect.</summary>
+/// <summary>
+/// A container's endpoint on a network: the requested settings at creation, the actual ones in inspect.
+/// </summary>
 internal sealed record EndpointSettings
 {
     /// <summary>API 1.48: the key in <see cref="DriverOpts"/> that names the interface.</summary>

@@ -55,30 +55,50 @@ internal sealed record EngineInfo
     } = new Dictionary<string, EmptyObject>();
 
     [AllowNull]
-    public IReadOnlyList<string> SecurityOptions { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> SecurityOptions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     [AllowNull]
-    public IReadOnlyList<string> Warnings { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Warnings
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public EnginePlugins? Plugins { get; init; }
 
     /// <summary>Labels of the engine itself: <c>key=value</c> or <c>key</c>.</summary>
     [AllowNull]
-    public IReadOnlyList<string> Labels { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> Labels
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>The resources that the operator listed in <c>node-generic-resources</c>.</summary>
     [AllowNull]
-    public IReadOnlyList<EngineGenericResource> GenericResources { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<EngineGenericResource> GenericResources
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>Drivers that the engine has, by kind.</summary>
 internal sealed record EnginePlugins(
     IReadOnlyList<string>? Volume,
     IReadOnlyList<string>? Network,
-    IReadOnlyList<string>? Log);
+    IReadOnlyList<string>? Log
+);
 
 /// <summary>A generic resource: either a named one or a count of a kind.</summary>
-internal sealed record EngineGenericResource(NamedGenericResource? NamedResourceSpec = null, DiscreteGenericResource? DiscreteResourceSpec = null);
+internal sealed record EngineGenericResource(
+    NamedGenericResource? NamedResourceSpec = null,
+    DiscreteGenericResource? DiscreteResourceSpec = null
+);
 
 /// <summary>A generic resource that the engine advertises as a count.</summary>
 internal sealed record DiscreteGenericResource(string Kind, long Value);

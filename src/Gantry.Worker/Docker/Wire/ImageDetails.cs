@@ -10,11 +10,19 @@ internal sealed record ImageDetails
     public required string Id { get; init; }
 
     [AllowNull]
-    public IReadOnlyList<string> RepoTags { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> RepoTags
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary><c>name@sha256:…</c>; empty for an image that did not come from a registry.</summary>
     [AllowNull]
-    public IReadOnlyList<string> RepoDigests { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> RepoDigests
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     public DateTimeOffset? Created { get; init; }
 

@@ -9,10 +9,18 @@ internal sealed record ImageSummary
     public required string Id { get; init; }
 
     [AllowNull]
-    public IReadOnlyList<string> RepoTags { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> RepoTags
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     [AllowNull]
-    public IReadOnlyList<string> RepoDigests { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<string> RepoDigests
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Seconds since 1970.</summary>
     public long Created { get; init; }

@@ -3,7 +3,9 @@ namespace Gantry.Worker.Docker.Wire;
 /// <summary>A mount in a container create call.</summary>
 internal sealed record Mount
 {
-    /// <summary><c>bind</c>, <c>volume</c>, <c>tmpfs</c>, <c>npipe</c>, <c>cluster</c>, or (API 1.48) <c>image</c>.</summary>
+    /// <summary>
+    /// <c>bind</c>, <c>volume</c>, <c>tmpfs</c>, <c>npipe</c>, <c>cluster</c>, or (API 1.48) <c>image</c>.
+    /// </summary>
     public required string Type { get; init; }
 
     /// <summary>A host path, an image, or a volume's name (null creates an anonymous one).</summary>

@@ -66,7 +66,8 @@ internal sealed record IpamAddressPool(
     string? Subnet,
     string? Gateway = null,
     [property: JsonPropertyName("IPRange")] string? IpRange = null,
-    IReadOnlyDictionary<string, string>? AuxiliaryAddresses = null);
+    IReadOnlyDictionary<string, string>? AuxiliaryAddresses = null
+);
 
 /// <summary>A container on a network. Addresses include their prefix length.</summary>
 internal sealed record NetworkContainer

@@ -28,4 +28,5 @@ internal sealed record PullProgress
 /// <param name="Total">Null when the registry did not send it.</param>
 internal sealed record ProgressBytes(
     [property: JsonPropertyName("current")] long? Current,
-    [property: JsonPropertyName("total")] long? Total);
+    [property: JsonPropertyName("total")] long? Total
+);

@@ -10,9 +10,16 @@ namespace Gantry.Worker.Networking.Mesh;
 /// <param name="Own">Its part of the address pool.</param>
 /// <param name="OwnBlocks">Further addresses of its containers, CIDR: <see cref="MeshNode.Blocks"/>.</param>
 /// <param name="Others">The nodes that it can reach.</param>
-internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks, bool IsEncrypted, IReadOnlyList<MeshNode> Others)
+internal sealed record MeshConfig(
+    IPNetwork Own,
+    IReadOnlyList<string> OwnBlocks,
+    bool IsEncrypted,
+    IReadOnlyList<MeshNode> Others
+)
 {
-    /// <summary>A node behind a router is reachable only as long as packets pass it; routers forget after 30 s or more.</summary>
+    /// <summary>
+    /// A node behind a router is reachable only as long as packets pass it; routers forget after 30 s or more.
+    /// </summary>
     private const int KeepaliveSeconds = 25;
 
     /// <summary>The node's own address in the mesh.</summary>
@@ -24,8 +31,11 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
     /// <returns>Null if there are no peers, or this node is not part of the mesh.</returns>
     public static MeshConfig? Create(AssignedMesh mesh, NodeId self, IReadOnlyList<string> foreign)
     {
-        var others = mesh.Nodes.Where(n => n.Id != self && (!mesh.IsEncrypted || n.PublicKey is not null))
-            .Select(n => n.Blocks.Any(b => IsForeign(b)) ? n with { Blocks = [.. n.Blocks.Where(b => !IsForeign(b))] } : n)
+        var others = mesh
+            .Nodes.Where(n => n.Id != self && (!mesh.IsEncrypted || n.PublicKey is not null))
+            .Select(n =>
+                n.Blocks.Any(b => IsForeign(b)) ? n with { Blocks = [.. n.Blocks.Where(b => !IsForeign(b))] } : n
+            )
             .ToList();
         return others.Count > 0 && mesh.Nodes.FirstOrDefault(n => n.Id == self) is { } own
             ? new MeshConfig(IPNetwork.Parse(own.Range), own.Blocks, mesh.IsEncrypted, others)
@@ -41,39 +51,65 @@ internal sealed record MeshConfig(IPNetwork Own, IReadOnlyList<string> OwnBlocks
     public static IEnumerable<string> GetAllRanges(MeshNode node) => GetRanges(node).Concat(node.Ipv6Blocks);
 
     /// <summary>Whether an address belongs to a container of this node that others may reach.</summary>
-    public bool IsOwn(IPAddress address) => Own.Contains(address) || OwnBlocks.Any(b => IPNetwork.Parse(b).Contains(address));
+    public bool IsOwn(IPAddress address) =>
+        Own.Contains(address) || OwnBlocks.Any(b => IPNetwork.Parse(b).Contains(address));
 
     /// <summary>The configuration for <c>wg syncconf</c>.</summary>
-    /// <param name="found">Public keys of peers that stay at the endpoint from which their packets come: behind NAT, it is not the one that they name.</param>
+    /// <param name="found">
+    /// Public keys of peers that stay at the endpoint from which their packets come: behind NAT, it is not the one that
+    /// they name.
+    /// </param>
     public string FormatWireGuardConfig(WireGuardKey key, IReadOnlySet<string>? found = null)
     {
         var text = new StringBuilder($"[Interface]\nPrivateKey = {key.Private}\nListenPort = {key.Identity.Port}\n");
         foreach (var node in Others)
-            text.Append($"[Peer]\nPublicKey = {node.PublicKey}\nAllowedIPs = {string.Join(", ", GetAllRanges(node))}\n{(found?.Contains(node.PublicKey ?? "") == true ? "" : $"Endpoint = {FormatEndpoint(node)}\n")}PersistentKeepalive = {KeepaliveSeconds}\n");
+            text.Append(
+                $"[Peer]\nPublicKey = {node.PublicKey}\nAllowedIPs = {string.Join(", ", GetAllRanges(node))}\n{(found?.Contains(node.PublicKey ?? "") == true ? "" : $"Endpoint = {FormatEndpoint(node)}\n")}PersistentKeepalive = {KeepaliveSeconds}\n"
+            );
         return text.ToString();
     }
 
-    private static string FormatEndpoint(MeshNode node) => NetworkSubnetCalculator.JoinHostPort(node.Address, node.Port);
+    private static string FormatEndpoint(MeshNode node) =>
+        NetworkSubnetCalculator.JoinHostPort(node.Address, node.Port);
 
     /// <returns>The public keys of nodes that are in both plans and now advertise a different endpoint.</returns>
     public IReadOnlyList<string> FindMovedPeers(MeshConfig before) =>
-        [.. from now in Others join then in before.Others on now.Id equals then.Id where FormatEndpoint(now) != FormatEndpoint(then) select now.PublicKey ?? ""];
+        [
+            .. from now in Others
+            join then in before.Others on now.Id equals then.Id
+            where FormatEndpoint(now) != FormatEndpoint(then)
+            select now.PublicKey ?? "",
+        ];
 
     /// <returns>Public keys of the peers with which there has been a handshake.</returns>
     /// <inheritdoc cref="IsIn" path="/param"/>
     public static IEnumerable<string> ParseConnectedPeers(string dump) =>
-        dump.Split('\n').Skip(1).Select(line => line.Split('\t')).Where(peer => peer is [_, _, _, _, not "0", ..]).Select(peer => peer[0]);
+        dump.Split('\n')
+            .Skip(1)
+            .Select(line => line.Split('\t'))
+            .Where(peer => peer is [_, _, _, _, not "0", ..])
+            .Select(peer => peer[0]);
 
-    private static string JoinSorted(IEnumerable<string> ranges) => string.Join(',', ranges.Order(StringComparer.Ordinal));
+    private static string JoinSorted(IEnumerable<string> ranges) =>
+        string.Join(',', ranges.Order(StringComparer.Ordinal));
 
-    /// <summary>Whether the kernel's peers are those of the plan. Their endpoints may differ: a node that moves is found by its packets.</summary>
-    /// <param name="dump">As <c>wg show NAME dump</c> prints it: a line about the interface, then one for each peer, with tabs.</param>
+    /// <summary>
+    /// Whether the kernel's peers are those of the plan. Their endpoints may differ: a node that moves is found by its
+    /// packets.
+    /// </summary>
+    /// <param name="dump">
+    /// As <c>wg show NAME dump</c> prints it: a line about the interface, then one for each peer, with tabs.
+    /// </param>
     public bool IsIn(string dump, WireGuardKey key)
     {
         var lines = dump.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split('\t')).ToList();
         return lines is [[_, var publicKey, var port, ..], ..]
             && publicKey == key.Identity.PublicKey
             && port == $"{key.Identity.Port}"
-            && lines.Skip(1).Select(peer => (peer[0], JoinSorted(peer[3].Split(',')))).ToHashSet().SetEquals(Others.Select(n => (n.PublicKey ?? "", JoinSorted(GetAllRanges(n)))));
+            && lines
+                .Skip(1)
+                .Select(peer => (peer[0], JoinSorted(peer[3].Split(','))))
+                .ToHashSet()
+                .SetEquals(Others.Select(n => (n.PublicKey ?? "", JoinSorted(GetAllRanges(n)))));
     }
 }

@@ -18,15 +18,27 @@ namespace Gantry.Worker.Networking.Mesh;
 /// destination network as the source, or it is treated as an outsider.
 /// </param>
 internal sealed record MeshFirewallRules(
-    MeshConfig Plan, string Interface, IReadOnlyList<(IPNetwork From, IPNetwork To)> Allowed, IReadOnlyList<(IPAddress From, IPNetwork To, IPAddress As)> Sources)
+    MeshConfig Plan,
+    string Interface,
+    IReadOnlyList<(IPNetwork From, IPNetwork To)> Allowed,
+    IReadOnlyList<(IPAddress From, IPNetwork To, IPAddress As)> Sources
+)
 {
-    public static MeshFirewallRules Build(AppliedMeshConfig appliedMesh, IReadOnlyList<AssignedNetwork> networks, IReadOnlyList<DnsClientContainer> clients)
+    public static MeshFirewallRules Build(
+        AppliedMeshConfig appliedMesh,
+        IReadOnlyList<AssignedNetwork> networks,
+        IReadOnlyList<DnsClientContainer> clients
+    )
     {
         List<(IPNetwork Own, string Name, List<IPNetwork> Parts)> spanning =
         [
             .. from network in networks
-               where network.Parts.Count > 0 && network.Subnet is not null
-               select (IPNetwork.Parse(network.Subnet ?? ""), network.Spec.Name, network.Parts.Select(p => IPNetwork.Parse(p)).ToList()),
+            where network.Parts.Count > 0 && network.Subnet is not null
+            select (
+                IPNetwork.Parse(network.Subnet ?? ""),
+                network.Spec.Name,
+                network.Parts.Select(p => IPNetwork.Parse(p)).ToList()
+            ),
         ];
         return new MeshFirewallRules(
             appliedMesh.Plan,
@@ -34,15 +46,16 @@ internal sealed record MeshFirewallRules(
             [.. spanning.SelectMany(n => n.Parts.Select(part => (part, n.Own)))],
             [
                 .. from client in clients
-                   from network in spanning
-                   let own = client.Addresses.FirstOrDefault(network.Own.Contains)
-                   where own is not null
-                   from other in client.Addresses
-                   where !other.Equals(own) && appliedMesh.Plan.IsOwn(other)
-                   from part in network.Parts
-                   where !part.Equals(network.Own) || network.Parts.Count == 1
-                   select (other, part, own),
-            ]);
+                from network in spanning
+                let own = client.Addresses.FirstOrDefault(network.Own.Contains)
+                where own is not null
+                from other in client.Addresses
+                where !other.Equals(own) && appliedMesh.Plan.IsOwn(other)
+                from part in network.Parts
+                where !part.Equals(network.Own) || network.Parts.Count == 1
+                select (other, part, own),
+            ]
+        );
     }
 
     /// <param name="mark">Sets the connection mark with which connections pass the engine's own rules.</param>
@@ -50,8 +63,13 @@ internal sealed record MeshFirewallRules(
     {
         var own = string.Join(", ", Plan.OwnBlocks.Prepend($"{Plan.Own}"));
         var others = string.Join(", ", Plan.Others.SelectMany(MeshConfig.GetRanges));
-        var nodes = string.Join(", ", Plan.Others.Select(n => NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(n.Range))));
-        AppendLine(script, $$"""
+        var nodes = string.Join(
+            ", ",
+            Plan.Others.Select(n => NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(n.Range)))
+        );
+        AppendLine(
+            script,
+            $$"""
               set own_containers {
                 type ipv4_addr; flags interval
                 elements = { {{own}} }
@@ -95,18 +113,25 @@ internal sealed record MeshFirewallRules(
                 ip saddr @node_addresses {{mark}} accept
                 drop
               }
-            """);
+            """
+        );
     }
 
-    /// <summary>Rules of the chain that runs before the engine masquerades: between nodes, containers keep their addresses.</summary>
+    /// <summary>
+    /// Rules of the chain that runs before the engine masquerades: between nodes, containers keep their addresses.
+    /// </summary>
     /// <param name="isPublished">Matches connections to published ports.</param>
     public void WriteSources(StringBuilder script, string isPublished)
     {
         // The answer must come back here, where the connection was translated.
         AppendLine(script, $"    {isPublished} ip daddr @other_nodes snat to {Plan.Address}");
-        AppendLine(script, $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr . ip daddr map @sources");
+        AppendLine(
+            script,
+            $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr . ip daddr map @sources"
+        );
 
-        // Reached only while the table is replaced. The packet is sent again; with a wrong source, the connection would hang.
+        // Reached only while the table is replaced. The packet is sent again; with a wrong source, the connection would
+        // hang.
         AppendLine(script, "    ip saddr @own_containers ip daddr @other_nodes ip saddr . ip daddr @has_source drop");
         AppendLine(script, $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr");
 
@@ -115,7 +140,9 @@ internal sealed record MeshFirewallRules(
     }
 
     private static string FormatElements(IEnumerable<string> all) =>
-        string.Join(", ", all.Distinct().Order(StringComparer.Ordinal)) is { Length: > 0 } list ? string.Create(CultureInfo.InvariantCulture, $"    elements = {{ {list} }}") : "";
+        string.Join(", ", all.Distinct().Order(StringComparer.Ordinal)) is { Length: > 0 } list
+            ? string.Create(CultureInfo.InvariantCulture, $"    elements = {{ {list} }}")
+            : "";
 
     private static void AppendLine(StringBuilder script, string line) => script.Append(line).Append('\n');
 }

@@ -6,8 +6,8 @@ using Gantry.Model.Wire;
 namespace Gantry.Worker.Networking.Mesh;
 
 /// <summary>
-/// The network interface through which this node reaches the containers of others, with its peers, address and routes. It
-/// outlives the process. Not for concurrent use.
+/// The network interface through which this node reaches the containers of others, with its peers, address and routes.
+/// It outlives the process. Not for concurrent use.
 /// </summary>
 /// <param name="name">Unique on the machine, at most 15 characters.</param>
 /// <param name="key">Null if WireGuard is not installed.</param>
@@ -17,7 +17,9 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     public string Name => name;
 
-    /// <summary>A folder for each interface. Unlike those in /sys, it always shows the process's own network namespace.</summary>
+    /// <summary>
+    /// A folder for each interface. Unlike those in /sys, it always shows the process's own network namespace.
+    /// </summary>
     private const string Interfaces = "/proc/sys/net/ipv4/conf";
 
     /// <summary>The bytes that WireGuard adds to a packet over IPv6.</summary>
@@ -44,7 +46,8 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     /// <summary>Name of the interface that leads to the other nodes.</summary>
     /// <exception cref="NetworkingException">The address of a node does not resolve.</exception>
-    public async Task<string> ResolveNameAsync(MeshConfig config, CancellationToken ct) => config.IsEncrypted ? name : (await FindRouteAsync(config.Others[0], ct)).Device;
+    public async Task<string> ResolveNameAsync(MeshConfig config, CancellationToken ct) =>
+        config.IsEncrypted ? name : (await FindRouteAsync(config.Others[0], ct)).Device;
 
     /// <summary>Makes the kernel agree with the plan. Changes nothing if it already does.</summary>
     /// <returns>Whether anything had to be changed.</returns>
@@ -81,7 +84,12 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     private async Task RemoveLoopbackAddressAsync(CancellationToken ct)
     {
-        await SystemCommandResult.TryRunAsync(Ip, ["-4", "address", "flush", "dev", Loopback, "label", LoopbackLabel], "", ct);
+        await SystemCommandResult.TryRunAsync(
+            Ip,
+            ["-4", "address", "flush", "dev", Loopback, "label", LoopbackLabel],
+            "",
+            ct
+        );
         _mayHaveLoopbackAddress = false;
     }
 
@@ -99,10 +107,16 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
         // WireGuard would find a node that moved by its next packet, which may be a keepalive in 25 s.
         var moved = config.FindMovedPeers(_encrypted ?? config);
-        var dump = await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["show", name, "dump"], "", ct) is { IsOk: true } shown ? shown.Output : "";
+        var dump = await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["show", name, "dump"], "", ct)
+            is { IsOk: true } shown
+            ? shown.Output
+            : "";
         var isChanged = moved.Count > 0 || !config.IsIn(dump, secret);
         if (isChanged)
-            await SyncAsync(config.FormatWireGuardConfig(secret, MeshConfig.ParseConnectedPeers(dump).Except(moved).ToHashSet()), ct);
+            await SyncAsync(
+                config.FormatWireGuardConfig(secret, MeshConfig.ParseConnectedPeers(dump).Except(moved).ToHashSet()),
+                ct
+            );
         if (isChanged || _encrypted is null)
             _addresses = await Task.WhenAll(config.Others.Select(node => ResolveAddressAsync(node, ct)));
         _encrypted = config;
@@ -112,17 +126,30 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
 
     private async Task SyncAsync(string configuration, CancellationToken ct)
     {
-        var set = await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["syncconf", name, "/dev/stdin"], configuration, ct);
+        var set = await SystemCommandResult.TryRunAsync(
+            WireGuardKey.Executable,
+            ["syncconf", name, "/dev/stdin"],
+            configuration,
+            ct
+        );
         if (set is not { IsOk: true })
-            throw new NetworkingException($"WireGuard cannot be set up: {set?.Errors.Trim() ?? "the wg command is missing"}. Containers on other nodes cannot be reached until this is fixed.");
+            throw new NetworkingException(
+                $"WireGuard cannot be set up: {set?.Errors.Trim() ?? "the wg command is missing"}. Containers on other nodes cannot be reached until this is fixed."
+            );
     }
 
     // Kernels since 5.6 have WireGuard; on others the user-space program does the same, only slower.
     private async Task CreateAsync(CancellationToken ct)
     {
-        if (await SystemCommandResult.TryRunAsync(Ip, ["link", "add", name, "type", "wireguard"], "", ct) is { IsOk: true })
+        if (
+            await SystemCommandResult.TryRunAsync(Ip, ["link", "add", name, "type", "wireguard"], "", ct) is
+            { IsOk: true }
+        )
             return;
-        var started = await SystemCommandResult.TryRunAsync("wireguard-go", [name], "", ct) ?? throw CreateNotInstalledError("this kernel does not support WireGuard, and wireguard-go is not installed");
+        var started = await SystemCommandResult.TryRunAsync("wireguard-go", [name], "", ct)
+            ?? throw CreateNotInstalledError(
+                "this kernel does not support WireGuard, and wireguard-go is not installed"
+            );
         if (!started.IsOk)
             throw new NetworkingException($"wireguard-go did not start: {started.Errors.Trim()}");
     }
@@ -130,9 +157,20 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     /// <param name="device">The interface that gets the node's own address.</param>
     private async Task<bool> ApplyRoutesAsync(MeshConfig config, string device, CancellationToken ct)
     {
-        var desired = config.IsEncrypted ? [.. config.Others.SelectMany(MeshConfig.GetRanges).Select(r => $"{FormatRange(r)} dev {device} src {config.Address}")] : await BuildDirectRoutesAsync(config, ct);
+        var desired = config.IsEncrypted
+            ?
+            [
+                .. config
+                    .Others.SelectMany(MeshConfig.GetRanges)
+                    .Select(r => $"{FormatRange(r)} dev {device} src {config.Address}"),
+            ]
+            : await BuildDirectRoutesAsync(config, ct);
         var known = await RunAsync(["-4", "-o", "route", "show", "table", "main"], ct);
-        var ours = known.Split('\n').Select(NormalizeRoute).Where(r => r.EndsWith($" src {config.Address}", StringComparison.Ordinal)).ToList();
+        var ours = known
+            .Split('\n')
+            .Select(NormalizeRoute)
+            .Where(r => r.EndsWith($" src {config.Address}", StringComparison.Ordinal))
+            .ToList();
         var address = await RunAsync(["-4", "-o", "address", "show", "dev", device], ct);
         var hasAddress = address.Contains($" {config.Address}/32 ", StringComparison.Ordinal);
         if (hasAddress && ours.ToHashSet().SetEquals(desired))
@@ -152,10 +190,12 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     }
 
     // "10.128.64.0/18 dev gantryx scope link src 10.128.63.129": the scope follows from the rest.
-    private static string NormalizeRoute(string route) => route.Trim().Replace(" scope link", "", StringComparison.Ordinal);
+    private static string NormalizeRoute(string route) =>
+        route.Trim().Replace(" scope link", "", StringComparison.Ordinal);
 
     // A single address is listed without its prefix length.
-    private static string FormatRange(string range) => range.EndsWith("/32", StringComparison.Ordinal) ? range[..^3] : range;
+    private static string FormatRange(string range) =>
+        range.EndsWith("/32", StringComparison.Ordinal) ? range[..^3] : range;
 
     private static async Task<List<string>> BuildDirectRoutesAsync(MeshConfig config, CancellationToken ct)
     {
@@ -164,8 +204,14 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         {
             var (address, device, isDirect) = await FindRouteAsync(node, ct);
             if (!isDirect)
-                throw new NetworkingException($"Node {node.Name} ({address}) is not in the same local network, so it can only be reached through the WireGuard mesh, which is off. Run 'gantry cluster update --mesh wireguard'.");
-            routes.AddRange(MeshConfig.GetRanges(node).Select(r => $"{FormatRange(r)} via {address} dev {device} src {config.Address}"));
+                throw new NetworkingException(
+                    $"Node {node.Name} ({address}) is not in the same local network, so it can only be reached through the WireGuard mesh, which is off. Run 'gantry cluster update --mesh wireguard'."
+                );
+            routes.AddRange(
+                MeshConfig
+                    .GetRanges(node)
+                    .Select(r => $"{FormatRange(r)} via {address} dev {device} src {config.Address}")
+            );
         }
 
         return routes;
@@ -208,18 +254,29 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     {
         try
         {
-            return (await System.Net.Dns.GetHostAddressesAsync(node.Address, ct)).OrderBy(a => a.AddressFamily != AddressFamily.InterNetwork).First();
+            return (await System.Net.Dns.GetHostAddressesAsync(node.Address, ct))
+                .OrderBy(a => a.AddressFamily != AddressFamily.InterNetwork)
+                .First();
         }
         catch (SocketException ex)
         {
-            throw new NetworkingException($"Node {node.Name} cannot be reached: its address {node.Address} does not resolve ({ex.Message}).", ex);
+            throw new NetworkingException(
+                $"Node {node.Name} cannot be reached: its address {node.Address} does not resolve ({ex.Message}).",
+                ex
+            );
         }
     }
 
-    private static async Task<(IPAddress Address, string Device, bool IsDirect)> FindRouteAsync(MeshNode node, CancellationToken ct)
+    private static async Task<(IPAddress Address, string Device, bool IsDirect)> FindRouteAsync(
+        MeshNode node,
+        CancellationToken ct
+    )
     {
         var address = await ResolveAddressAsync(node, ct);
-        var words = (await RunAsync(["-o", "route", "get", $"{address}"], ct)).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var words = (await RunAsync(["-o", "route", "get", $"{address}"], ct)).Split(
+            ' ',
+            StringSplitOptions.RemoveEmptyEntries
+        );
         var device = words[Array.IndexOf(words, "dev") + 1];
         return (address, device, !words.Contains("via"));
     }
@@ -237,10 +294,17 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     /// <exception cref="NetworkingException">The tool is missing or failed.</exception>
     public static async Task<string> RunAsync(IReadOnlyList<string> arguments, CancellationToken ct, string input = "")
     {
-        var result = await SystemCommandResult.TryRunAsync(Ip, arguments, input, ct) ?? throw new NetworkingException("Command 'ip' not found, so other nodes cannot be reached. Install the iproute2 package.");
-        return result.IsOk ? result.Output : throw new NetworkingException($"'{Ip} {string.Join(' ', arguments)}' failed: {result.Errors.Trim()}");
+        var result = await SystemCommandResult.TryRunAsync(Ip, arguments, input, ct)
+            ?? throw new NetworkingException(
+                "Command 'ip' not found, so other nodes cannot be reached. Install the iproute2 package."
+            );
+        return result.IsOk
+            ? result.Output
+            : throw new NetworkingException($"'{Ip} {string.Join(' ', arguments)}' failed: {result.Errors.Trim()}");
     }
 
     private static NetworkingException CreateNotInstalledError(string description) =>
-        new($"Containers on other nodes cannot be reached: {description}. Install the packages wireguard-tools and wireguard-go, or, if all nodes are on one trusted network, run 'gantry cluster update --mesh off'.");
+        new(
+            $"Containers on other nodes cannot be reached: {description}. Install the packages wireguard-tools and wireguard-go, or, if all nodes are on one trusted network, run 'gantry cluster update --mesh off'."
+        );
 }

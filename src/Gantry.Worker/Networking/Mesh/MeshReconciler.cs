@@ -13,8 +13,14 @@ namespace Gantry.Worker.Networking.Mesh;
 /// <param name="created">Returns a task that completes when this node gets another network.</param>
 /// <param name="onJoined">Called when the plan is in the kernel, and with null when it no longer is.</param>
 internal sealed partial class MeshReconciler(
-    NodeId self, MeshInterface link, Func<IReadOnlyList<AssignedNetwork>> networks, Func<Task> created, Action<AppliedMeshConfig?> onJoined, TimeProvider time, ILogger<MeshReconciler> log)
-    : BackgroundService
+    NodeId self,
+    MeshInterface link,
+    Func<IReadOnlyList<AssignedNetwork>> networks,
+    Func<Task> created,
+    Action<AppliedMeshConfig?> onJoined,
+    TimeProvider time,
+    ILogger<MeshReconciler> log
+) : BackgroundService
 {
     private static readonly TimeSpan RepairInterval = TimeSpan.FromSeconds(3);
 
@@ -76,7 +82,11 @@ internal sealed partial class MeshReconciler(
         {
             var foreign = await ConfigureSharedSubnetsAsync(mesh, ct);
             var isRepair = mesh == _applied && foreign.SequenceEqual(_foreign);
-            var desired = isRepair ? _appliedMesh : MeshConfig.Create(mesh, self, foreign) is { } config ? new AppliedMeshConfig(config, await link.ResolveNameAsync(config, ct)) : null;
+            var desired =
+                isRepair ? _appliedMesh
+                : MeshConfig.Create(mesh, self, foreign) is { } config
+                    ? new AppliedMeshConfig(config, await link.ResolveNameAsync(config, ct))
+                : null;
             if (desired is null)
                 await link.RemoveAsync(ct);
             else if (await link.ApplyAsync(desired.Plan, ct) && isRepair)

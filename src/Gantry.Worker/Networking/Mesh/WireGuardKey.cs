@@ -4,7 +4,9 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Worker.Networking.Mesh;
 
-/// <summary>This node's WireGuard key: made at the first start, kept in its data folder, and never sent anywhere.</summary>
+/// <summary>
+/// This node's WireGuard key: made at the first start, kept in its data folder, and never sent anywhere.
+/// </summary>
 /// <param name="Private">Base64.</param>
 /// <param name="Identity">The public part, which is shared with peers.</param>
 internal sealed record WireGuardKey(string Private, WireGuardIdentity Identity)
@@ -33,7 +35,9 @@ internal sealed record WireGuardKey(string Private, WireGuardIdentity Identity)
         {
             null => null,
             { IsOk: true, Output: var known } => new WireGuardKey(secret, new WireGuardIdentity(known.Trim(), port)),
-            { Errors: var reason } => throw new NetworkingException($"{path} is not a valid WireGuard key: {reason.Trim()}. Delete the file. The worker then creates a new key, and the other nodes are updated automatically."),
+            { Errors: var reason } => throw new NetworkingException(
+                $"{path} is not a valid WireGuard key: {reason.Trim()}. Delete the file. The worker then creates a new key, and the other nodes are updated automatically."
+            ),
         };
     }
 }

@@ -6,29 +6,61 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Session.Https;
 
-/// <summary>Joins this machine to a cluster. It verifies the manager by the join token before it sends any secret.</summary>
+/// <summary>
+/// Joins this machine to a cluster. It verifies the manager by the join token before it sends any secret.
+/// </summary>
 internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvider time)
 {
     private const int MaxCaBundleBytes = 64 * 1024;
     private const string AuthorityPath = "/v1/link/authority";
 
-    /// <exception cref="WorkerConnectionException">The manager cannot be reached, does not match the token, or rejects the node.</exception>
-    public async Task<NodeCredentials> JoinAsync(Uri manager, EncodedJoinToken token, string hostname, string address, CancellationToken ct)
+    /// <exception cref="WorkerConnectionException">
+    /// The manager cannot be reached, does not match the token, or rejects the node.
+    /// </exception>
+    public async Task<NodeCredentials> JoinAsync(
+        Uri manager,
+        EncodedJoinToken token,
+        string hostname,
+        string address,
+        CancellationToken ct
+    )
     {
         var authority = await FetchAuthorityAsync(manager, token.Authority, ct);
-        using var connection = new ManagerConnection(manager, ManagerCertificateValidator.CreateOptions([authority], own: null), time);
-        var request = new JoinRequest(token.Id, token.Secret, NodeRole.Worker, folder.CreateSigningRequest(), hostname, address);
-        var response = await connection.CallAsync<JoinRequest, JoinResponse>(HttpMethod.Post, "/v1/link/join", request, ct);
+        using var connection = new ManagerConnection(
+            manager,
+            ManagerCertificateValidator.CreateOptions([authority], own: null),
+            time
+        );
+        var request = new JoinRequest(
+            token.Id,
+            token.Secret,
+            NodeRole.Worker,
+            folder.CreateSigningRequest(),
+            hostname,
+            address
+        );
+        var response = await connection.CallAsync<JoinRequest, JoinResponse>(
+            HttpMethod.Post,
+            "/v1/link/join",
+            request,
+            ct
+        );
         return folder.Save(response.Managers.Count > 0 ? response : response with { Managers = [manager.ToString()] });
     }
 
     /// <summary>Gets the id of the cluster whose CA a token names. Sends no secret.</summary>
     /// <returns>Null if the manager does not report it.</returns>
-    /// <exception cref="WorkerConnectionException">The manager cannot be reached or does not match the token.</exception>
+    /// <exception cref="WorkerConnectionException">
+    /// The manager cannot be reached or does not match the token.
+    /// </exception>
     public async Task<string?> FetchClusterIdAsync(Uri manager, EncodedJoinToken token, CancellationToken ct)
     {
         var authority = await FetchAuthorityAsync(manager, token.Authority, ct);
-        using var connection = new ManagerConnection(manager, ManagerCertificateValidator.CreateOptions([authority], own: null), time);
+        using var connection = new ManagerConnection(
+            manager,
+            ManagerCertificateValidator.CreateOptions([authority], own: null),
+            time
+        );
         return (await connection.ShowAsync(AuthorityPath, ClusterIdHeader.Cluster, MaxCaBundleBytes, ct)).Said;
     }
 
@@ -50,11 +82,23 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
         }
         catch (CryptographicException)
         {
-            throw new WorkerConnectionException($"{manager} did not return a valid CA certificate: check that there is a Gantry manager at that address.") { IsRefused = true };
+            throw new WorkerConnectionException(
+                $"{manager} did not return a valid CA certificate: check that there is a Gantry manager at that address."
+            )
+            {
+                IsRefused = true,
+            };
         }
 
         var desired = Convert.FromHexString(fingerprint);
-        return presented.FirstOrDefault(c => CryptographicOperations.FixedTimeEquals(SHA256.HashData(c.RawData), desired))
-            ?? throw new WorkerConnectionException($"The CA of the manager at {manager} does not match the join token: the manager belongs to another cluster, its CA was rotated after the token was created, or someone is intercepting the connection. Nothing secret was sent. Check the address, and create a new token on the manager (gantry node token create).") { IsRefused = true };
+        return presented.FirstOrDefault(c =>
+            CryptographicOperations.FixedTimeEquals(SHA256.HashData(c.RawData), desired)
+        )
+            ?? throw new WorkerConnectionException(
+                $"The CA of the manager at {manager} does not match the join token: the manager belongs to another cluster, its CA was rotated after the token was created, or someone is intercepting the connection. Nothing secret was sent. Check the address, and create a new token on the manager (gantry node token create)."
+            )
+            {
+                IsRefused = true,
+            };
     }
 }

@@ -23,8 +23,12 @@ internal sealed class HeartbeatStream(ManagerConnection connection, Stream strea
     /// <summary>The latest values from the manager's responses.</summary>
     public HeartbeatResponse Said { get; private set; } = new();
 
-    public static async Task<HeartbeatStream> OpenAsync(ManagerConnection connection, NodeId node, TimeProvider time, CancellationToken ct) =>
-        new(connection, await connection.OpenAsync($"/v1/link/{node}/pulse", ct), time);
+    public static async Task<HeartbeatStream> OpenAsync(
+        ManagerConnection connection,
+        NodeId node,
+        TimeProvider time,
+        CancellationToken ct
+    ) => new(connection, await connection.OpenAsync($"/v1/link/{node}/pulse", ct), time);
 
     /// <summary>
     /// Sends a heartbeat and waits for the response. The response may be delayed by many assignments on the same
@@ -40,12 +44,14 @@ internal sealed class HeartbeatStream(ManagerConnection connection, Stream strea
             {
                 await stream.WriteAsync(line, ct).AsTask().WaitAsync(ResponseTimeout, time, ct);
                 _unanswered++;
-            }
-            while (!await TryWaitForResponseAsync(ct));
+            } while (!await TryWaitForResponseAsync(ct));
         }
         catch (TimeoutException ex)
         {
-            throw new WorkerConnectionException($"{connection.Manager} did not respond within {ResponseTimeout.TotalSeconds:0.#} s.", ex);
+            throw new WorkerConnectionException(
+                $"{connection.Manager} did not respond within {ResponseTimeout.TotalSeconds:0.#} s.",
+                ex
+            );
         }
         catch (Exception ex) when (ex is IOException or HttpRequestException or ObjectDisposedException)
         {
@@ -81,7 +87,10 @@ internal sealed class HeartbeatStream(ManagerConnection connection, Stream strea
         connection.Contact.RecordContact();
         if (response.Problem is { } problem)
             throw new WorkerConnectionException(problem) { IsRefused = response.IsRefused };
-        Said = new HeartbeatResponse(response.Authorities ?? Said.Authorities) { HeartbeatEvery = response.HeartbeatEvery ?? Said.HeartbeatEvery };
+        Said = new HeartbeatResponse(response.Authorities ?? Said.Authorities)
+        {
+            HeartbeatEvery = response.HeartbeatEvery ?? Said.HeartbeatEvery,
+        };
     }
 
     private async Task<HeartbeatResponse> ReadAsync(CancellationToken ct)

@@ -2,18 +2,30 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Session.Https;
 
-/// <summary>A bidirectional stream over one request: writes go to the request body, reads come from the response body.</summary>
-internal sealed class HttpDuplexStream(Stream answer, Stream request, PushStreamContent body, HttpResponseMessage response, TimeProvider time) : UnseekableStream
+/// <summary>
+/// A bidirectional stream over one request: writes go to the request body, reads come from the response body.
+/// </summary>
+internal sealed class HttpDuplexStream(
+    Stream answer,
+    Stream request,
+    PushStreamContent body,
+    HttpResponseMessage response,
+    TimeProvider time
+) : UnseekableStream
 {
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => answer.ReadAsync(buffer, cancellationToken);
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        answer.ReadAsync(buffer, cancellationToken);
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     // Flush immediately, so that clients following a log get each line as it is written.
-    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer,
+        CancellationToken cancellationToken = default
+    )
     {
         await request.WriteAsync(buffer, cancellationToken);
         await request.FlushAsync(cancellationToken);
@@ -22,7 +34,9 @@ internal sealed class HttpDuplexStream(Stream answer, Stream request, PushStream
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    /// <summary>Ends the request and waits until the other side has received it: closing at once would lose data in transit.</summary>
+    /// <summary>
+    /// Ends the request and waits until the other side has received it: closing at once would lose data in transit.
+    /// </summary>
     public override async ValueTask DisposeAsync()
     {
         body.Close();

@@ -14,7 +14,9 @@ namespace Gantry.Worker.Session.Https;
 /// commands, so that heavy output cannot delay the former. Each session connects anew, to the next manager if one does
 /// not answer.
 /// </summary>
-internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCredentials credentials, TimeProvider time) : IManagerClient, IDisposable
+internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCredentials credentials, TimeProvider time)
+    : IManagerClient,
+        IDisposable
 {
     private const int MaxMessageLength = 64 << 20;
 
@@ -40,7 +42,12 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         var main = Dial();
         try
         {
-            var helloResponse = await main.CallAsync<WorkerHello, WorkerHelloResponse>(HttpMethod.Post, BuildPath(hello.NodeId, "hello"), hello, ct);
+            var helloResponse = await main.CallAsync<WorkerHello, WorkerHelloResponse>(
+                HttpMethod.Post,
+                BuildPath(hello.NodeId, "hello"),
+                hello,
+                ct
+            );
             SaveManagers(helloResponse);
             return helloResponse;
         }
@@ -51,7 +58,10 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         }
     }
 
-    public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(
+        NodeId node,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var main = Main;
         await using var stream = await main.ListenAsync(BuildPath(node, "assignments"), ct);
@@ -73,14 +83,17 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
             while (TryTake(ref rest, out var message))
                 yield return message;
             if (rest.Length > MaxMessageLength)
-                throw new WorkerConnectionException($"{main.Manager} sent a message larger than {MaxMessageLength >> 20} MiB.");
+                throw new WorkerConnectionException(
+                    $"{main.Manager} sent a message larger than {MaxMessageLength >> 20} MiB."
+                );
             reader.AdvanceTo(rest.Start, rest.End);
             if (read.IsCompleted)
                 throw new WorkerConnectionException($"{main.Manager} closed the session.");
         }
     }
 
-    public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => Main.PostAsync(BuildPath(report.NodeId, "reports"), report, timeout: null, ct);
+    public Task ReportAsync(TaskStatusReport report, CancellationToken ct) =>
+        Main.PostAsync(BuildPath(report.NodeId, "reports"), report, timeout: null, ct);
 
     /// <summary>Tells the manager that this worker stops. Call it after the session has ended.</summary>
     /// <exception cref="WorkerConnectionException">The manager cannot be reached.</exception>
@@ -107,17 +120,32 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     /// </summary>
     public Task WaitForCaChangeAsync() => Volatile.Read(ref _behind).Task;
 
-    public Task ReportAsync(NodeReport report, CancellationToken ct) => Main.PostAsync(BuildPath(report.NodeId, "tell"), report, timeout: null, ct);
+    public Task ReportAsync(NodeReport report, CancellationToken ct) =>
+        Main.PostAsync(BuildPath(report.NodeId, "tell"), report, timeout: null, ct);
 
     public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
         Main.FindAsync<RegistryLogin>(BuildPath(node, $"logins/{Uri.EscapeDataString(registryHost)}"), ct);
 
-    public Task<SecretValue?> GetSecretAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct) =>
-        Main.FindAsync<SecretValue>(BuildPath(node, string.Create(CultureInfo.InvariantCulture, $"files/{kind}/{Uri.EscapeDataString(name)}/{version}")), ct);
+    public Task<SecretValue?> GetSecretAsync(
+        NodeId node,
+        SecretKind kind,
+        string name,
+        int version,
+        CancellationToken ct
+    ) =>
+        Main.FindAsync<SecretValue>(
+            BuildPath(
+                node,
+                string.Create(CultureInfo.InvariantCulture, $"files/{kind}/{Uri.EscapeDataString(name)}/{version}")
+            ),
+            ct
+        );
 
-    public Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct) => Streams.OpenAsync(BuildPath(node, $"streams/{streamId}"), ct);
+    public Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct) =>
+        Streams.OpenAsync(BuildPath(node, $"streams/{streamId}"), ct);
 
-    public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct) => Streams.OpenAsync(BuildPath(node, "images"), ct);
+    public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct) =>
+        Streams.OpenAsync(BuildPath(node, "images"), ct);
 
     /// <summary>
     /// Requests and stores the node's next certificate and the current CAs. The session continues: new requests use the
@@ -128,7 +156,12 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         var id = Credentials.Id;
         Volatile.Write(ref _behind, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         using var connection = Connect();
-        var response = await connection.CallAsync<CertificateRenewalRequest, JoinResponse>(HttpMethod.Post, BuildPath(id, "renew"), new CertificateRenewalRequest(folder.CreateSigningRequest()), ct);
+        var response = await connection.CallAsync<CertificateRenewalRequest, JoinResponse>(
+            HttpMethod.Post,
+            BuildPath(id, "renew"),
+            new CertificateRenewalRequest(folder.CreateSigningRequest()),
+            ct
+        );
         lock (_lock)
         {
             Volatile.Write(ref _credentials, folder.Save(response));
@@ -138,7 +171,8 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
 
     public void Dispose() => CloseConnections();
 
-    private ManagerConnection Main => _main ?? throw new WorkerConnectionException("The worker has no session with the manager yet.");
+    private ManagerConnection Main =>
+        _main ?? throw new WorkerConnectionException("The worker has no session with the manager yet.");
 
     private ManagerConnection Streams
     {
@@ -212,7 +246,11 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     {
         var known = Credentials;
         var manager = known.Managers[_turn % known.Managers.Count];
-        return new ManagerConnection(new Uri(manager), ManagerCertificateValidator.CreateOptions(known.Authorities, known.Certificate), time);
+        return new ManagerConnection(
+            new Uri(manager),
+            ManagerCertificateValidator.CreateOptions(known.Authorities, known.Certificate),
+            time
+        );
     }
 
     // Managers and their CAs change: store the current ones for the time when the known ones are gone.
@@ -223,12 +261,20 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
             var known = Credentials;
             var held = known.Authorities.ExportCertificatePems();
             var response = new JoinResponse(
-                known.Id, helloResponse.NodeName, known.ClusterId, known.Certificate.ExportCertificatePem(),
-                helloResponse.Authorities.Length > 0 ? helloResponse.Authorities : held, helloResponse.Managers)
+                known.Id,
+                helloResponse.NodeName,
+                known.ClusterId,
+                known.Certificate.ExportCertificatePem(),
+                helloResponse.Authorities.Length > 0 ? helloResponse.Authorities : held,
+                helloResponse.Managers
+            )
             {
                 IssuedAt = known.IssuedAt,
             };
-            var isNews = !helloResponse.Managers.SequenceEqual(known.Managers) || helloResponse.NodeName != known.Name || RemoveLineEndings(response.Authorities) != RemoveLineEndings(held);
+            var isNews =
+                !helloResponse.Managers.SequenceEqual(known.Managers)
+                || helloResponse.NodeName != known.Name
+                || RemoveLineEndings(response.Authorities) != RemoveLineEndings(held);
             if (helloResponse.Managers.Count > 0 && isNews)
                 Volatile.Write(ref _credentials, folder.Save(response));
         }

@@ -15,12 +15,19 @@ internal static class ManagerCertificateValidator
     /// use, and workers may connect to an address that the manager does not know (NAT, a name in front of several).
     /// </summary>
     /// <param name="own">The node's certificate; null if it has none yet.</param>
-    public static SslClientAuthenticationOptions CreateOptions(X509Certificate2Collection authorities, X509Certificate2? own) => new()
-    {
-        ClientCertificateContext = own is null ? null : SslStreamCertificateContext.Create(own, null, offline: true),
-        CertificateChainPolicy = CreatePolicy(authorities),
-        RemoteCertificateValidationCallback = static (_, _, _, errors) => (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None,
-    };
+    public static SslClientAuthenticationOptions CreateOptions(
+        X509Certificate2Collection authorities,
+        X509Certificate2? own
+    ) =>
+        new()
+        {
+            ClientCertificateContext = own is null
+                ? null
+                : SslStreamCertificateContext.Create(own, null, offline: true),
+            CertificateChainPolicy = CreatePolicy(authorities),
+            RemoteCertificateValidationCallback = static (_, _, _, errors) =>
+                (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None,
+        };
 
     private static X509ChainPolicy CreatePolicy(X509Certificate2Collection authorities)
     {

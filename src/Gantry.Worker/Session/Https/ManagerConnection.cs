@@ -7,7 +7,9 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Session.Https;
 
-/// <summary>One connection to one manager. It is discarded with its session: a hanging connection is replaced, not waited for.</summary>
+/// <summary>
+/// One connection to one manager. It is discarded with its session: a hanging connection is replaced, not waited for.
+/// </summary>
 internal sealed class ManagerConnection : IDisposable
 {
     /// <summary>Timeout for a small request and its response.</summary>
@@ -41,7 +43,12 @@ internal sealed class ManagerConnection : IDisposable
     /// <summary>When data last arrived on this connection. Readers of endless streams must update it.</summary>
     public ManagerContactTracker Contact { get; }
 
-    public async Task<TAnswer> CallAsync<TAsked, TAnswer>(HttpMethod method, string path, TAsked request, CancellationToken ct)
+    public async Task<TAnswer> CallAsync<TAsked, TAnswer>(
+        HttpMethod method,
+        string path,
+        TAsked request,
+        CancellationToken ct
+    )
     {
         using var response = await SendAsync(method, path, JsonWithoutDefaults.WriteBytes(request), ct);
         return await ReadAsync<TAnswer>(response, ct);
@@ -49,7 +56,13 @@ internal sealed class ManagerConnection : IDisposable
 
     public async Task PostAsync<T>(string path, T reported, TimeSpan? timeout, CancellationToken ct)
     {
-        using var response = await SendAsync(HttpMethod.Post, path, JsonWithoutDefaults.WriteBytes(reported), ct, timeout);
+        using var response = await SendAsync(
+            HttpMethod.Post,
+            path,
+            JsonWithoutDefaults.WriteBytes(reported),
+            ct,
+            timeout
+        );
     }
 
     /// <summary>Reads a public resource of the manager: its text, and the value of one response header.</summary>
@@ -83,7 +96,11 @@ internal sealed class ManagerConnection : IDisposable
         var body = new PushStreamContent();
         var request = CreateRequest(HttpMethod.Post, path);
         request.Content = body;
-        var response = await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), ResponseTimeout, ct);
+        var response = await EnsureSuccessAsync(
+            _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct),
+            ResponseTimeout,
+            ct
+        );
         try
         {
             var opened = await body.Opened.WaitAsync(ResponseTimeout, _time, ct);
@@ -109,15 +126,29 @@ internal sealed class ManagerConnection : IDisposable
     private static async Task<T> ReadAsync<T>(HttpResponseMessage response, CancellationToken ct) =>
         JsonWithoutDefaults.Read<T>(await response.Content.ReadAsByteArrayAsync(ct));
 
-    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, byte[]? body, CancellationToken ct, TimeSpan? timeout = null)
+    private async Task<HttpResponseMessage> SendAsync(
+        HttpMethod method,
+        string path,
+        byte[]? body,
+        CancellationToken ct,
+        TimeSpan? timeout = null
+    )
     {
         var request = CreateRequest(method, path);
         if (body is not null)
             request.Content = new ByteArrayContent(body) { Headers = { ContentType = Json } };
-        return await EnsureSuccessAsync(_client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct), timeout ?? ResponseTimeout, ct);
+        return await EnsureSuccessAsync(
+            _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct),
+            timeout ?? ResponseTimeout,
+            ct
+        );
     }
 
-    private async Task<HttpResponseMessage> EnsureSuccessAsync(Task<HttpResponseMessage> sent, TimeSpan timeout, CancellationToken ct)
+    private async Task<HttpResponseMessage> EnsureSuccessAsync(
+        Task<HttpResponseMessage> sent,
+        TimeSpan timeout,
+        CancellationToken ct
+    )
     {
         try
         {
@@ -133,7 +164,10 @@ internal sealed class ManagerConnection : IDisposable
         }
         catch (HttpRequestException ex) when (GetInnermostException(ex) is AuthenticationException)
         {
-            throw new WorkerConnectionException($"{Manager} has a certificate from an unknown CA: the cluster's CA was rotated while this machine was offline, or someone is intercepting the connection. If the CA was rotated, join again with a new token (gantry node token create). The machine then joins as the same node.", ex);
+            throw new WorkerConnectionException(
+                $"{Manager} has a certificate from an unknown CA: the cluster's CA was rotated while this machine was offline, or someone is intercepting the connection. If the CA was rotated, join again with a new token (gantry node token create). The machine then joins as the same node.",
+                ex
+            );
         }
         catch (HttpRequestException ex)
         {
@@ -144,8 +178,14 @@ internal sealed class ManagerConnection : IDisposable
     private async Task<WorkerConnectionException> ToExceptionAsync(HttpResponseMessage response, CancellationToken ct)
     {
         var body = await response.Content.ReadAsByteArrayAsync(ct);
-        var isRefused = response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized or HttpStatusCode.BadRequest;
-        return new WorkerConnectionException(ReadProblemDetail(body) ?? $"{Manager} returned status {(int)response.StatusCode}.") { IsRefused = isRefused };
+        var isRefused =
+            response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized or HttpStatusCode.BadRequest;
+        return new WorkerConnectionException(
+            ReadProblemDetail(body) ?? $"{Manager} returned status {(int)response.StatusCode}."
+        )
+        {
+            IsRefused = isRefused,
+        };
     }
 
     // Reads a problem document (RFC 9457); any other response is reported by its status.
@@ -162,5 +202,6 @@ internal sealed class ManagerConnection : IDisposable
         }
     }
 
-    private static Exception GetInnermostException(Exception failure) => failure.InnerException is { } inner ? GetInnermostException(inner) : failure;
+    private static Exception GetInnermostException(Exception failure) =>
+        failure.InnerException is { } inner ? GetInnermostException(inner) : failure;
 }

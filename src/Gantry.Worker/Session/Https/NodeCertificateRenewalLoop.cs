@@ -8,13 +8,19 @@ namespace Gantry.Worker.Session.Https;
 /// Renews the node's certificate after two thirds of its lifetime, and at once when the manager reports that the
 /// cluster's CA was replaced. Needs no restart and does not end the session.
 /// </summary>
-internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient managerClient, TimeProvider time, ILogger<NodeCertificateRenewalLoop> log) : BackgroundService
+internal sealed partial class NodeCertificateRenewalLoop(
+    HttpsManagerClient managerClient,
+    TimeProvider time,
+    ILogger<NodeCertificateRenewalLoop> log
+) : BackgroundService
 {
     // The clock may be set forward, which a timer does not notice, so check it regularly.
     private static readonly TimeSpan PollInterval = TimeSpan.FromHours(1);
     private static readonly TimeSpan MinRenewalInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>Short enough for a CA rotation that waits for this node, and long enough not to retry at every heartbeat.</summary>
+    /// <summary>
+    /// Short enough for a CA rotation that waits for this node, and long enough not to retry at every heartbeat.
+    /// </summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -35,7 +41,10 @@ internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient mana
             }
 
             using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-            await Task.WhenAny(behind, Task.Delay(remaining < PollInterval ? remaining : PollInterval, time, timeoutCts.Token));
+            await Task.WhenAny(
+                behind,
+                Task.Delay(remaining < PollInterval ? remaining : PollInterval, time, timeoutCts.Token)
+            );
             await timeoutCts.CancelAsync();
             minWait = TimeSpan.Zero;
             stoppingToken.ThrowIfCancellationRequested();
@@ -60,6 +69,9 @@ internal sealed partial class NodeCertificateRenewalLoop(HttpsManagerClient mana
     [LoggerMessage(LogLevel.Information, "Renewed the certificate of this node, valid until {Until:u}")]
     private partial void LogRenewed(DateTime until);
 
-    [LoggerMessage(LogLevel.Warning, "Could not renew the certificate of this node, which expires at {Until:u}; retrying: {Reason}")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Could not renew the certificate of this node, which expires at {Until:u}; retrying: {Reason}"
+    )]
     private partial void LogFailed(DateTime until, string reason);
 }

@@ -10,16 +10,26 @@ namespace Gantry.Worker.Session.Https;
 /// <param name="Authorities">CAs that may have signed a manager's certificate, the current one first.</param>
 /// <param name="Managers">Their addresses, <c>https://host:port</c>.</param>
 internal sealed record NodeCredentials(
-    NodeId Id, string Name, string ClusterId, X509Certificate2 Certificate, X509Certificate2Collection Authorities, IReadOnlyList<string> Managers)
+    NodeId Id,
+    string Name,
+    string ClusterId,
+    X509Certificate2 Certificate,
+    X509Certificate2Collection Authorities,
+    IReadOnlyList<string> Managers
+)
 {
-    /// <summary>When the certificate was issued. It is valid from one day earlier, for clocks that are behind.</summary>
+    /// <summary>
+    /// When the certificate was issued. It is valid from one day earlier, for clocks that are behind.
+    /// </summary>
     public required DateTimeOffset IssuedAt { get; init; }
 
     /// <summary>When to request the next certificate: after two thirds of this one's lifetime.</summary>
-    public DateTimeOffset RenewAt => IssuedAt + ((new DateTimeOffset(Certificate.NotAfter.ToUniversalTime()) - IssuedAt) * 2 / 3);
+    public DateTimeOffset RenewAt =>
+        IssuedAt + ((new DateTimeOffset(Certificate.NotAfter.ToUniversalTime()) - IssuedAt) * 2 / 3);
 
     /// <summary>SHA-256 of each CA, in order, separated by commas.</summary>
-    public string Fingerprints { get; } = string.Join(',', Authorities.Select(a => StableHash.ComputeSha256Hex(a.RawData)));
+    public string Fingerprints { get; } =
+        string.Join(',', Authorities.Select(a => StableHash.ComputeSha256Hex(a.RawData)));
 
     /// <summary>Whether the node's certificate was issued by the current CA.</summary>
     public bool IsOfNewest { get; } = Authorities.Count > 0 && IsIssuedBy(Authorities[0], Certificate);

@@ -41,9 +41,13 @@ internal sealed class NodeCredentialsStore(string path)
             var response = JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(GetPath(JoinResponseFile)));
             return CreateCredentials(response, File.ReadAllText(GetPath(KeyFile)));
         }
-        catch (Exception ex) when (ex is System.Text.Json.JsonException or CryptographicException or FileNotFoundException)
+        catch (Exception ex)
+            when (ex is System.Text.Json.JsonException or CryptographicException or FileNotFoundException)
         {
-            throw new InvalidDataException($"Cannot read the identity of this node in {Path}: {ex.Message} Move {JoinResponseFile} away, and join again with a new token.", ex);
+            throw new InvalidDataException(
+                $"Cannot read the identity of this node in {Path}: {ex.Message} Move {JoinResponseFile} away, and join again with a new token.",
+                ex
+            );
         }
     }
 
@@ -60,9 +64,11 @@ internal sealed class NodeCredentialsStore(string path)
     /// Whether a CA with this fingerprint ever belonged to this node's cluster: unit files keep the token of the first
     /// start.
     /// </summary>
-    public bool HasKnown(string fingerprint) => ReadKnownAuthorities().Contains(fingerprint) || Read()?.Fingerprints.Split(',').Contains(fingerprint) == true;
+    public bool HasKnown(string fingerprint) =>
+        ReadKnownAuthorities().Contains(fingerprint) || Read()?.Fingerprints.Split(',').Contains(fingerprint) == true;
 
-    private string[] ReadKnownAuthorities() => File.Exists(GetPath(AuthoritiesFile)) ? File.ReadAllLines(GetPath(AuthoritiesFile)) : [];
+    private string[] ReadKnownAuthorities() =>
+        File.Exists(GetPath(AuthoritiesFile)) ? File.ReadAllLines(GetPath(AuthoritiesFile)) : [];
 
     private void SaveKnownAuthorities(string fingerprints)
     {
@@ -76,7 +82,14 @@ internal sealed class NodeCredentialsStore(string path)
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(response.Authorities);
         var certificate = X509Certificate2.CreateFromPem(response.Certificate, key);
-        return new NodeCredentials(response.NodeId, response.NodeName, response.ClusterId, certificate, authorities, response.Managers)
+        return new NodeCredentials(
+            response.NodeId,
+            response.NodeName,
+            response.ClusterId,
+            certificate,
+            authorities,
+            response.Managers
+        )
         {
             IssuedAt = response.IssuedAt ?? new DateTimeOffset(certificate.NotBefore.ToUniversalTime()),
         };

@@ -2,7 +2,9 @@ using System.Net;
 
 namespace Gantry.Worker.Session.Https;
 
-/// <summary>A request body that stays open until it is closed. The client receives the stream that it writes to.</summary>
+/// <summary>
+/// A request body that stays open until it is closed. The client receives the stream that it writes to.
+/// </summary>
 internal sealed class PushStreamContent : HttpContent
 {
     private readonly TaskCompletionSource<Stream> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -13,7 +15,11 @@ internal sealed class PushStreamContent : HttpContent
     /// <summary>Ends the body.</summary>
     public void Close() => _closed.TrySetResult();
 
-    protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
+    protected override async Task SerializeToStreamAsync(
+        Stream stream,
+        TransportContext? context,
+        CancellationToken cancellationToken
+    )
     {
         // Sends the headers: otherwise they wait for the first byte of the body, while the other side waits for them.
         try
@@ -31,7 +37,8 @@ internal sealed class PushStreamContent : HttpContent
         await _closed.Task.WaitAsync(cancellationToken);
     }
 
-    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
+    protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+        SerializeToStreamAsync(stream, context, CancellationToken.None);
 
     protected override bool TryComputeLength(out long length)
     {

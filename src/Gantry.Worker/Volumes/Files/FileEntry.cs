@@ -20,7 +20,9 @@ internal sealed record FileEntry(string Path, FileEntryType Type)
     /// <summary>Length of a regular file; otherwise 0.</summary>
     public long Bytes { get; init; }
 
-    /// <summary>The text of a symbolic link, or the <see cref="Path"/> of the entry that a hard link shares its file with.</summary>
+    /// <summary>
+    /// The text of a symbolic link, or the <see cref="Path"/> of the entry that a hard link shares its file with.
+    /// </summary>
     public string LinkTarget { get; init; } = "";
 
     public uint DeviceMajor { get; init; }
@@ -31,18 +33,22 @@ internal sealed record FileEntry(string Path, FileEntryType Type)
     public IReadOnlyList<(string Name, string Value)> Attributes { get; init; } = [];
 
     /// <exception cref="EndOfStreamException">The stream ends within the entry.</exception>
-    public static FileEntry Read(BinaryReader reader) => new(reader.ReadString(), (FileEntryType)reader.ReadInt32())
-    {
-        Mode = reader.ReadInt32(),
-        User = reader.ReadUInt32(),
-        Group = reader.ReadUInt32(),
-        ModifiedAt = new FileTime(reader.ReadInt64(), reader.ReadUInt32()),
-        Bytes = reader.ReadInt64(),
-        LinkTarget = reader.ReadString(),
-        DeviceMajor = reader.ReadUInt32(),
-        DeviceMinor = reader.ReadUInt32(),
-        Attributes = [.. Enumerable.Range(0, reader.ReadUInt16()).Select(_ => (reader.ReadString(), reader.ReadString()))],
-    };
+    public static FileEntry Read(BinaryReader reader) =>
+        new(reader.ReadString(), (FileEntryType)reader.ReadInt32())
+        {
+            Mode = reader.ReadInt32(),
+            User = reader.ReadUInt32(),
+            Group = reader.ReadUInt32(),
+            ModifiedAt = new FileTime(reader.ReadInt64(), reader.ReadUInt32()),
+            Bytes = reader.ReadInt64(),
+            LinkTarget = reader.ReadString(),
+            DeviceMajor = reader.ReadUInt32(),
+            DeviceMinor = reader.ReadUInt32(),
+            Attributes =
+            [
+                .. Enumerable.Range(0, reader.ReadUInt16()).Select(_ => (reader.ReadString(), reader.ReadString())),
+            ],
+        };
 
     public void Write(BinaryWriter writer)
     {

@@ -2,7 +2,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;
 
-/// <summary>A range of a file, in bytes. What lies between the extents of a file is a hole, and reads as zeros.</summary>
+/// <summary>
+/// A range of a file, in bytes. What lies between the extents of a file is a hole, and reads as zeros.
+/// </summary>
 internal readonly record struct FileExtent(long Offset, long Length)
 {
     public long End => Offset + Length;
@@ -12,7 +14,7 @@ internal readonly record struct FileExtent(long Offset, long Length)
     public static List<FileExtent> FindAll(SafeFileHandle file, long bytes)
     {
         var extents = new List<FileExtent>();
-        for (long at = 0; at < bytes && Seek(file, at, LibC.SeekData) is { } start && start < bytes;)
+        for (long at = 0; at < bytes && Seek(file, at, LibC.SeekData) is { } start && start < bytes; )
         {
             at = Math.Clamp(Seek(file, start, LibC.SeekHole) ?? bytes, start + 1, bytes);
             extents.Add(new FileExtent(start, at - start));
@@ -25,7 +27,9 @@ internal readonly record struct FileExtent(long Offset, long Length)
     public static void Read(SafeFileHandle file, Span<byte> buffer, long offset)
     {
         var filled = 0;
-        while (filled < buffer.Length && RandomAccess.Read(file, buffer[filled..], offset + filled) is > 0 and var count)
+        while (
+            filled < buffer.Length && RandomAccess.Read(file, buffer[filled..], offset + filled) is > 0 and var count
+        )
             filled += count;
         buffer[filled..].Clear();
     }

@@ -5,7 +5,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;
 
-/// <summary>An open folder. Its methods take the name of one of its entries, and never follow a symbolic link.</summary>
+/// <summary>
+/// An open folder. Its methods take the name of one of its entries, and never follow a symbolic link.
+/// </summary>
 /// <remarks>
 /// Containers control what is in a volume, also while it is read. With paths, a folder that is replaced by a link would
 /// lead the worker to the node's own files. All methods throw <see cref="IOException"/>.
@@ -43,7 +45,10 @@ internal sealed class FolderHandle : IDisposable
         if (OpenEntry(name, LibC.OpenNonBlocking | (isWritable ? LibC.OpenReadWrite : 0)) is not { } descriptor)
             return null;
         var file = new SafeFileHandle(descriptor, ownsHandle: true);
-        if (LibC.GetStatus(file, [0], LibC.AtEmptyPath, LibC.BasicStatus, out var status) == 0 && status.Type == FileEntryType.File)
+        if (
+            LibC.GetStatus(file, [0], LibC.AtEmptyPath, LibC.BasicStatus, out var status) == 0
+            && status.Type == FileEntryType.File
+        )
             return file;
         file.Dispose();
         return null;
@@ -68,13 +73,18 @@ internal sealed class FolderHandle : IDisposable
     /// <returns>The names of its entries, sorted by their bytes.</returns>
     public List<string> List()
     {
-        const int lengthOffset = 16, nameOffset = 19;
+        const int lengthOffset = 16,
+            nameOffset = 19;
         using var buffer = MemoryPool<byte>.Shared.Rent(BufferBytes);
         var names = new List<string>();
         LibC.Check(LibC.Seek(Handle, 0, whence: 0), "list", Self);
         while (ReadDirectory(buffer.Memory.Span) is > 0 and var length)
         {
-            for (var rest = buffer.Memory.Span[..length]; rest.Length > 0; rest = rest[BinaryPrimitives.ReadUInt16LittleEndian(rest[lengthOffset..])..])
+            for (
+                var rest = buffer.Memory.Span[..length];
+                rest.Length > 0;
+                rest = rest[BinaryPrimitives.ReadUInt16LittleEndian(rest[lengthOffset..])..]
+            )
                 names.Add(Encoding.Latin1.GetString(rest.Slice(nameOffset, rest[nameOffset..].IndexOf((byte)0))));
         }
 
@@ -88,7 +98,9 @@ internal sealed class FolderHandle : IDisposable
         var length = (int)LibC.ReadLink(Handle, LibC.ToBytes(name), buffer.Memory.Span, BufferBytes);
         if (length >= 0)
             return Encoding.Latin1.GetString(buffer.Memory.Span[..length]);
-        return LibC.LastError is LibC.NoEntry or LibC.InvalidArgument ? null : throw LibC.CreateException("read the link", name);
+        return LibC.LastError is LibC.NoEntry or LibC.InvalidArgument
+            ? null
+            : throw LibC.CreateException("read the link", name);
     }
 
     /// <returns>The extended attributes that belong to the data, sorted by name.</returns>
@@ -98,7 +110,12 @@ internal sealed class FolderHandle : IDisposable
         var path = GetPinnedPath(name);
         var attributes = new List<(string, string)>();
         var names = Decode(LibC.ListAttributes(path, buffer.Memory.Span, BufferBytes)) ?? "";
-        foreach (var attribute in names.Split('\0', StringSplitOptions.RemoveEmptyEntries).Where(IsPortable).Order(StringComparer.Ordinal))
+        foreach (
+            var attribute in names
+                .Split('\0', StringSplitOptions.RemoveEmptyEntries)
+                .Where(IsPortable)
+                .Order(StringComparer.Ordinal)
+        )
         {
             if (Decode(LibC.GetAttribute(path, LibC.ToBytes(attribute), buffer.Memory.Span, BufferBytes)) is { } value)
                 attributes.Add((attribute, value));
@@ -117,10 +134,20 @@ internal sealed class FolderHandle : IDisposable
     {
         var path = GetPinnedPath(name);
         foreach (var extra in ReadAttributes(name).Select(a => a.Name).Except(attributes.Select(a => a.Name)))
-            LibC.Check(LibC.RemoveAttribute(path, LibC.ToBytes(extra)), $"remove the extended attribute {extra} of", name);
+            LibC.Check(
+                LibC.RemoveAttribute(path, LibC.ToBytes(extra)),
+                $"remove the extended attribute {extra} of",
+                name
+            );
         foreach (var (attribute, value) in attributes.Where(a => IsPortable(a.Name)))
         {
-            var result = LibC.SetAttribute(path, LibC.ToBytes(attribute), Encoding.Latin1.GetBytes(value), (nuint)value.Length, flags: 0);
+            var result = LibC.SetAttribute(
+                path,
+                LibC.ToBytes(attribute),
+                Encoding.Latin1.GetBytes(value),
+                (nuint)value.Length,
+                flags: 0
+            );
             LibC.Check(result, $"set the extended attribute {attribute} of", name);
         }
     }
@@ -145,7 +172,12 @@ internal sealed class FolderHandle : IDisposable
 
     private int? OpenEntry(string name, int flags)
     {
-        var descriptor = LibC.OpenAt(Handle, LibC.ToBytes(name), flags | LibC.OpenNoFollow | LibC.OpenCloseOnExec, mode: 0);
+        var descriptor = LibC.OpenAt(
+            Handle,
+            LibC.ToBytes(name),
+            flags | LibC.OpenNoFollow | LibC.OpenCloseOnExec,
+            mode: 0
+        );
         if (descriptor >= 0)
             return descriptor;
         return LibC.LastError is LibC.NoEntry or LibC.NotADirectory or LibC.TooManyLinks or LibC.NoDeviceOrAddress

@@ -2,7 +2,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;
 
-/// <summary>Visits a folder and everything in it: parents before their entries, and entries in order of their names.</summary>
+/// <summary>
+/// Visits a folder and everything in it: parents before their entries, and entries in order of their names.
+/// </summary>
 /// <remarks>Entries that are removed or replaced during the scan are left out.</remarks>
 internal sealed class FolderScanner
 {
@@ -44,7 +46,18 @@ internal sealed class FolderScanner
         var isLinked = status is { Links: > 1, Type: not FileEntryType.Directory };
         if (isLinked && _firstLinks.TryGetValue((status.FileSystem, status.Inode), out var first))
         {
-            _visit(new ScannedFile(Describe(path, status) with { Type = FileEntryType.HardLink, Bytes = 0, LinkTarget = first }, status, null));
+            _visit(
+                new ScannedFile(
+                    Describe(path, status) with
+                    {
+                        Type = FileEntryType.HardLink,
+                        Bytes = 0,
+                        LinkTarget = first,
+                    },
+                    status,
+                    null
+                )
+            );
             return;
         }
 
@@ -54,19 +67,30 @@ internal sealed class FolderScanner
             return;
         if (isLinked)
             _firstLinks[(status.FileSystem, status.Inode)] = path;
-        _visit(new ScannedFile(Describe(path, status) with { LinkTarget = target, Attributes = folder.ReadAttributes(name) }, status, content));
+        _visit(
+            new ScannedFile(
+                Describe(path, status) with
+                {
+                    LinkTarget = target,
+                    Attributes = folder.ReadAttributes(name),
+                },
+                status,
+                content
+            )
+        );
     }
 
-    private static FileEntry Describe(string path, FileStatus status) => new(path, status.Type)
-    {
-        Mode = status.Mode,
-        User = status.User,
-        Group = status.Group,
-        ModifiedAt = status.ModifiedAt,
-        Bytes = status.Type == FileEntryType.File ? status.Bytes : 0,
-        DeviceMajor = status.DeviceMajor,
-        DeviceMinor = status.DeviceMinor,
-    };
+    private static FileEntry Describe(string path, FileStatus status) =>
+        new(path, status.Type)
+        {
+            Mode = status.Mode,
+            User = status.User,
+            Group = status.Group,
+            ModifiedAt = status.ModifiedAt,
+            Bytes = status.Type == FileEntryType.File ? status.Bytes : 0,
+            DeviceMajor = status.DeviceMajor,
+            DeviceMinor = status.DeviceMinor,
+        };
 }
 
 /// <summary>An entry found while scanning a folder.</summary>

@@ -4,7 +4,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;
 
-/// <summary>Applies the passes of a <see cref="FolderSyncSender"/> to a folder that was empty before the first one.</summary>
+/// <summary>
+/// Applies the passes of a <see cref="FolderSyncSender"/> to a folder that was empty before the first one.
+/// </summary>
 internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
 {
     private readonly FolderWriter _writer = new(root);
@@ -12,7 +14,8 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
     private SafeFileHandle? _file;
     private string _path = "";
 
-    private SafeFileHandle OpenFile => _file ?? throw new InvalidDataException("The sender sent a block without a file.");
+    private SafeFileHandle OpenFile =>
+        _file ?? throw new InvalidDataException("The sender sent a block without a file.");
 
     /// <summary>Applies one pass, and returns when it is on the disk.</summary>
     /// <returns>True after the final pass: the copy is complete and verified.</returns>
@@ -78,10 +81,14 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
             case FolderSyncOperation.VerifyBlock:
                 FileExtent.Read(OpenFile, bytes, offset);
                 if (XxHash128.HashToUInt128(bytes) != ReadHash(reader))
-                    throw new InvalidDataException($"The copy of '{_path}' differs from the original at byte {offset}.");
+                    throw new InvalidDataException(
+                        $"The copy of '{_path}' differs from the original at byte {offset}."
+                    );
                 break;
             default:
-                throw new InvalidDataException($"The sender sent the unknown operation {operation}. Install the same version of Gantry on both nodes.");
+                throw new InvalidDataException(
+                    $"The sender sent the unknown operation {operation}. Install the same version of Gantry on both nodes."
+                );
         }
     }
 
@@ -90,7 +97,9 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
         var digest = new FolderDigest();
         FolderScanner.Scan(root, file => digest.Add(file.Entry), ct);
         if (digest.Value != expected)
-            throw new InvalidDataException("The names, sizes, owners, modes or extended attributes in the copy differ from the original.");
+            throw new InvalidDataException(
+                "The names, sizes, owners, modes or extended attributes in the copy differ from the original."
+            );
     }
 
     private static UInt128 ReadHash(BinaryReader reader)

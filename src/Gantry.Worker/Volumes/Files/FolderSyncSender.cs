@@ -12,7 +12,9 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
 {
     public const int BlockBytes = 1 << 17;
 
-    /// <summary>File times are coarse: a file that changed this shortly before a pass may change again unnoticed.</summary>
+    /// <summary>
+    /// File times are coarse: a file that changed this shortly before a pass may change again unnoticed.
+    /// </summary>
     private const int TimeMarginSeconds = 2;
 
     /// <summary>The magic numbers of ext4, XFS and Btrfs.</summary>
@@ -29,14 +31,21 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         var settledBefore = isFinal ? long.MinValue : GetStableTimeCutoff();
         var (before, digest, folders) = (_sent, new FolderDigest(), new List<FileEntry>());
         _sent = new Dictionary<string, SentFile>(before.Count, StringComparer.Ordinal);
-        FolderScanner.Scan(root, file =>
-        {
-            before.Remove(file.Entry.Path, out var sent);
-            _sent[file.Entry.Path] = Send(writer, file, sent, ct) with { IsSettled = file.Status.ChangedAt.Seconds < settledBefore };
-            digest.Add(file.Entry);
-            if (file.Entry.Type == FileEntryType.Directory)
-                folders.Add(file.Entry);
-        }, ct);
+        FolderScanner.Scan(
+            root,
+            file =>
+            {
+                before.Remove(file.Entry.Path, out var sent);
+                _sent[file.Entry.Path] = Send(writer, file, sent, ct) with
+                {
+                    IsSettled = file.Status.ChangedAt.Seconds < settledBefore,
+                };
+                digest.Add(file.Entry);
+                if (file.Entry.Type == FileEntryType.Directory)
+                    folders.Add(file.Entry);
+            },
+            ct
+        );
         foreach (var path in before.Keys)
         {
             writer.Write((byte)FolderSyncOperation.Remove);
@@ -95,26 +104,55 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
 
     /// <param name="sent">The checksums of the receiver's blocks, by offset; null if it has none.</param>
     /// <returns>The same after this pass.</returns>
-    private Dictionary<long, UInt128> SendContent(BinaryWriter writer, FileEntry entry, SafeFileHandle content, Dictionary<long, UInt128>? sent, CancellationToken ct)
+    private Dictionary<long, UInt128> SendContent(
+        BinaryWriter writer,
+        FileEntry entry,
+        SafeFileHandle content,
+        Dictionary<long, UInt128>? sent,
+        CancellationToken ct
+    )
     {
         writer.Write((byte)FolderSyncOperation.OpenFile);
         writer.Write(entry.Path);
         writer.Write(entry.Bytes);
         var hashes = new Dictionary<long, UInt128>();
-        foreach (var parts in FileExtent.FindAll(content, entry.Bytes).SelectMany(e => e.Split(BlockBytes)).GroupBy(e => e.Offset - (e.Offset % BlockBytes)))
+        foreach (
+            var parts in FileExtent
+                .FindAll(content, entry.Bytes)
+                .SelectMany(e => e.Split(BlockBytes))
+                .GroupBy(e => e.Offset - (e.Offset % BlockBytes))
+        )
         {
             ct.ThrowIfCancellationRequested();
             var block = new FileExtent(parts.Key, Math.Min(BlockBytes, entry.Bytes - parts.Key));
-            hashes[block.Offset] = SendBlock(writer, content, block, [.. parts], sent?.Remove(block.Offset, out var old) is true ? old : null);
+            hashes[block.Offset] = SendBlock(
+                writer,
+                content,
+                block,
+                [.. parts],
+                sent?.Remove(block.Offset, out var old) is true ? old : null
+            );
         }
 
         foreach (var offset in (sent?.Keys.AsEnumerable() ?? []).Where(offset => offset < entry.Bytes))
-            WriteRange(writer, FolderSyncOperation.PunchHole, new FileExtent(offset, Math.Min(BlockBytes, entry.Bytes - offset)));
+            WriteRange(
+                writer,
+                FolderSyncOperation.PunchHole,
+                new FileExtent(offset, Math.Min(BlockBytes, entry.Bytes - offset))
+            );
         return hashes;
     }
 
-    /// <param name="parts">The ranges of the block that hold data. Only these are read, so that the checksum is that of what is sent.</param>
-    private UInt128 SendBlock(BinaryWriter writer, SafeFileHandle content, FileExtent block, List<FileExtent> parts, UInt128? sent)
+    /// <param name="parts">
+    /// The ranges of the block that hold data. Only these are read, so that the checksum is that of what is sent.
+    /// </param>
+    private UInt128 SendBlock(
+        BinaryWriter writer,
+        SafeFileHandle content,
+        FileExtent block,
+        List<FileExtent> parts,
+        UInt128? sent
+    )
     {
         var bytes = _block.AsSpan(0, (int)block.Length);
         var hasHoles = parts[0] != block;
@@ -159,7 +197,10 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     }
 
     /// <summary>An entry as the receiver has it.</summary>
-    private sealed record SentFile(FileEntryType Type, (ulong Inode, long Bytes, FileTime ModifiedAt, FileTime ChangedAt) Version)
+    private sealed record SentFile(
+        FileEntryType Type,
+        (ulong Inode, long Bytes, FileTime ModifiedAt, FileTime ChangedAt) Version
+    )
     {
         /// <summary>An equal <see cref="Version"/> proves that it has not changed.</summary>
         public bool IsSettled { get; init; }

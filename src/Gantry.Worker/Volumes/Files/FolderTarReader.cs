@@ -4,7 +4,9 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Worker.Volumes.Files;
 
-/// <summary>Extracts a volume backup: one by <see cref="FolderTarWriter"/>, or one that the Docker Engine wrote.</summary>
+/// <summary>
+/// Extracts a volume backup: one by <see cref="FolderTarWriter"/>, or one that the Docker Engine wrote.
+/// </summary>
 internal sealed class FolderTarReader(Stream archive)
 {
     private const int MaxRecordBytes = 1 << 24;
@@ -13,7 +15,9 @@ internal sealed class FolderTarReader(Stream archive)
 
     /// <summary>Extracts all entries, and returns when they are on the disk.</summary>
     /// <exception cref="IOException">The folder cannot be written, or the archive ends early.</exception>
-    /// <exception cref="InvalidDataException">The archive is invalid, or has an entry outside of the volume.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The archive is invalid, or has an entry outside of the volume.
+    /// </exception>
     public void Extract(FolderHandle root, CancellationToken ct)
     {
         var (writer, folders) = (new FolderWriter(root), new List<FileEntry>());
@@ -65,7 +69,10 @@ internal sealed class FolderTarReader(Stream archive)
             if (flag is not (TarFormat.ExtendedHeader or TarFormat.GlobalHeader))
                 return CreateEntry(header, records);
             var length = ParseNumber(header[TarFormat.Size]);
-            var text = length <= MaxRecordBytes ? ReadText((int)length) : throw new FormatException("An extended header is too large.");
+            var text =
+                length <= MaxRecordBytes
+                    ? ReadText((int)length)
+                    : throw new FormatException("An extended header is too large.");
             ReadText(TarFormat.GetPadding(length));
             if (flag == TarFormat.ExtendedHeader)
                 ParseRecords(text, records);
@@ -77,7 +84,8 @@ internal sealed class FolderTarReader(Stream archive)
     private (FileEntry, List<FileExtent>) CreateEntry(string header, Dictionary<string, string> records)
     {
         var type = TarFormat.Types.ElementAt(Math.Max(0, header[TarFormat.TypeFlag] - '0'));
-        var name = records.GetValueOrDefault(TarFormat.SparseName) ?? records.GetValueOrDefault("path")
+        var name = records.GetValueOrDefault(TarFormat.SparseName)
+            ?? records.GetValueOrDefault("path")
             ?? $"{ParseText(header[TarFormat.Prefix])}/{ParseText(header[TarFormat.Name])}".TrimStart('/');
         var link = records.GetValueOrDefault("linkpath") ?? ParseText(header[TarFormat.LinkName]);
         var isSparse = records.ContainsKey(TarFormat.SparseMajor);
@@ -97,15 +105,20 @@ internal sealed class FolderTarReader(Stream archive)
         return (entry, isSparse ? ReadSparseMap() : [new FileExtent(0, entry.Bytes)]);
 
         decimal GetNumber(string key, Range field) =>
-            records.TryGetValue(key, out var text) ? decimal.Parse(text, CultureInfo.InvariantCulture) : ParseNumber(header[field]);
+            records.TryGetValue(key, out var text)
+                ? decimal.Parse(text, CultureInfo.InvariantCulture)
+                : ParseNumber(header[field]);
     }
 
     private static List<(string, string)> GetAttributes(Dictionary<string, string> records) =>
-    [
-        .. from record in records
-           where record.Key.StartsWith(TarFormat.AttributePrefix, StringComparison.Ordinal)
-           select (record.Key[TarFormat.AttributePrefix.Length..].Replace("%3D", "=").Replace("%25", "%"), record.Value),
-    ];
+        [
+            .. from record in records
+            where record.Key.StartsWith(TarFormat.AttributePrefix, StringComparison.Ordinal)
+            select (
+                record.Key[TarFormat.AttributePrefix.Length..].Replace("%3D", "=").Replace("%25", "%"),
+                record.Value
+            ),
+        ];
 
     private List<FileExtent> ReadSparseMap()
     {
@@ -113,7 +126,11 @@ internal sealed class FolderTarReader(Stream archive)
         while (numbers.Count == 0 || numbers.Count <= 2 * numbers[0])
         {
             var lines = (rest + ReadText(TarFormat.BlockBytes)).Split('\n');
-            numbers.AddRange(lines.Length > 1 ? lines[..^1].Select(line => long.Parse(line, CultureInfo.InvariantCulture)) : throw new FormatException("A sparse map is invalid."));
+            numbers.AddRange(
+                lines.Length > 1
+                    ? lines[..^1].Select(line => long.Parse(line, CultureInfo.InvariantCulture))
+                    : throw new FormatException("A sparse map is invalid.")
+            );
             rest = lines[^1];
         }
 
@@ -122,7 +139,7 @@ internal sealed class FolderTarReader(Stream archive)
 
     private static void ParseRecords(string text, Dictionary<string, string> records)
     {
-        for (var index = 0; index < text.Length;)
+        for (var index = 0; index < text.Length; )
         {
             var space = text.IndexOf(' ', index);
             var end = index + int.Parse(text[index..space], CultureInfo.InvariantCulture);
@@ -140,7 +157,8 @@ internal sealed class FolderTarReader(Stream archive)
 
     private static string ParseText(string field) => field.Split('\0')[0];
 
-    private static long ParseNumber(string field) => field.Trim(' ', '\0') is { Length: > 0 } digits ? Convert.ToInt64(digits, 8) : 0;
+    private static long ParseNumber(string field) =>
+        field.Trim(' ', '\0') is { Length: > 0 } digits ? Convert.ToInt64(digits, 8) : 0;
 
     private string ReadText(int length)
     {

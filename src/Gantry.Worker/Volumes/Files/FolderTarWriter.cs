@@ -6,16 +6,22 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;
 
-/// <summary>Writes a folder as a tar archive, which <c>tar --xattrs --xattrs-include='*' -x</c> extracts with all metadata.</summary>
+/// <summary>
+/// Writes a folder as a tar archive, which <c>tar --xattrs --xattrs-include='*' -x</c> extracts with all metadata.
+/// </summary>
 internal sealed class FolderTarWriter(Stream archive)
 {
     private readonly byte[] _buffer = new byte[1 << 17];
 
-    /// <summary>Writes the archive of a folder while <paramref name="read"/> consumes it. A failure is thrown by its stream.</summary>
+    /// <summary>
+    /// Writes the archive of a folder while <paramref name="read"/> consumes it. A failure is thrown by its stream.
+    /// </summary>
     public static async Task PipeAsync(FolderHandle root, Func<Stream, Task> read, CancellationToken ct)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var pipe = new Pipe(new PipeOptions(minimumSegmentSize: 1 << 17, pauseWriterThreshold: 1 << 21, resumeWriterThreshold: 1 << 20));
+        var pipe = new Pipe(
+            new PipeOptions(minimumSegmentSize: 1 << 17, pauseWriterThreshold: 1 << 21, resumeWriterThreshold: 1 << 20)
+        );
         var writing = WriteAsync();
         try
         {
@@ -30,13 +36,21 @@ internal sealed class FolderTarWriter(Stream archive)
 
         async Task WriteAsync()
         {
-            var work = BlockingStream.RunAsync(pipe.Writer.AsStream(), archive => new FolderTarWriter(archive).Write(root, stop.Token), stop.Token);
+            var work = BlockingStream.RunAsync(
+                pipe.Writer.AsStream(),
+                archive => new FolderTarWriter(archive).Write(root, stop.Token),
+                stop.Token
+            );
             await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await pipe.Writer.CompleteAsync(work.IsCanceled ? new OperationCanceledException() : work.Exception?.InnerException);
+            await pipe.Writer.CompleteAsync(
+                work.IsCanceled ? new OperationCanceledException() : work.Exception?.InnerException
+            );
         }
     }
 
-    /// <summary>Writes the whole archive, with <see cref="VolumeArchiveChecksum.Root"/> as the name of the folder.</summary>
+    /// <summary>
+    /// Writes the whole archive, with <see cref="VolumeArchiveChecksum.Root"/> as the name of the folder.
+    /// </summary>
     /// <exception cref="IOException">The folder cannot be read.</exception>
     public void Write(FolderHandle root, CancellationToken ct)
     {
@@ -51,7 +65,8 @@ internal sealed class FolderTarWriter(Stream archive)
         var entry = file.Entry;
         if (file.Status.Type == FileEntryType.Socket)
             return;
-        var name = ToArchivePath(entry.Path) + (entry is { Type: FileEntryType.Directory, Path.Length: > 0 } ? "/" : "");
+        var name =
+            ToArchivePath(entry.Path) + (entry is { Type: FileEntryType.Directory, Path.Length: > 0 } ? "/" : "");
         var extents = file.Content is { } content ? FileExtent.FindAll(content, entry.Bytes) : [];
         var dataBytes = extents.Sum(e => e.Length);
         var map = dataBytes < entry.Bytes ? CreateSparseMap(extents, entry.Bytes) : [];
@@ -60,7 +75,12 @@ internal sealed class FolderTarWriter(Stream archive)
         WriteHeader(entry, "PaxHeader", TarFormat.ExtendedHeader, records.Length);
         archive.Write(records);
         WritePadding(records.Length);
-        WriteHeader(entry, map.Length > 0 ? $"{name}.sparse" : name, (byte)('0' + Array.IndexOf(TarFormat.Types, entry.Type)), map.Length + dataBytes);
+        WriteHeader(
+            entry,
+            map.Length > 0 ? $"{name}.sparse" : name,
+            (byte)('0' + Array.IndexOf(TarFormat.Types, entry.Type)),
+            map.Length + dataBytes
+        );
         archive.Write(map);
         if (file.Content is not null)
             WriteContent(file.Content, extents);
@@ -78,13 +98,21 @@ internal sealed class FolderTarWriter(Stream archive)
         List<(string Key, string Value)> records =
         [
             .. isSparse
-                ? [(TarFormat.SparseMajor, "1"), (TarFormat.SparseMinor, "0"), (TarFormat.SparseName, name), (TarFormat.SparseSize, $"{entry.Bytes}")]
+                ?
+                [
+                    (TarFormat.SparseMajor, "1"),
+                    (TarFormat.SparseMinor, "0"),
+                    (TarFormat.SparseName, name),
+                    (TarFormat.SparseSize, $"{entry.Bytes}"),
+                ]
                 : ((string, string)[])[("path", name)],
             ("size", $"{size}"),
             ("uid", $"{entry.User}"),
             ("gid", $"{entry.Group}"),
             ("mtime", time.ToString(CultureInfo.InvariantCulture)),
-            .. entry.Attributes.Select(a => (TarFormat.AttributePrefix + a.Name.Replace("%", "%25").Replace("=", "%3D"), a.Value)),
+            .. entry.Attributes.Select(a =>
+                (TarFormat.AttributePrefix + a.Name.Replace("%", "%25").Replace("=", "%3D"), a.Value)
+            ),
         ];
         if (entry.LinkTarget.Length > 0)
             records.Add(("linkpath", GetLinkName(entry)));
@@ -103,7 +131,8 @@ internal sealed class FolderTarWriter(Stream archive)
     // The last, empty extent gives the file its length if it ends with a hole.
     private static byte[] CreateSparseMap(List<FileExtent> extents, long bytes)
     {
-        var text = $"{extents.Count + 1}\n{string.Concat(extents.Select(e => $"{e.Offset}\n{e.Length}\n"))}{bytes}\n0\n";
+        var text =
+            $"{extents.Count + 1}\n{string.Concat(extents.Select(e => $"{e.Offset}\n{e.Length}\n"))}{bytes}\n0\n";
         return Encoding.Latin1.GetBytes(text + new string('\0', TarFormat.GetPadding(text.Length)));
     }
 
@@ -127,12 +156,18 @@ internal sealed class FolderTarWriter(Stream archive)
         archive.Write(header);
 
         void SetText(Range field, string text) =>
-            Encoding.Latin1.GetBytes(text.AsSpan(0, Math.Min(text.Length, header.AsSpan(field).Length)), header.AsSpan(field));
+            Encoding.Latin1.GetBytes(
+                text.AsSpan(0, Math.Min(text.Length, header.AsSpan(field).Length)),
+                header.AsSpan(field)
+            );
 
         void SetNumber(Range field, long number)
         {
             var digits = header.AsSpan(field).Length - 1;
-            SetText(field, Convert.ToString(number >= 0 && number >> (3 * digits) == 0 ? number : 0, 8).PadLeft(digits, '0'));
+            SetText(
+                field,
+                Convert.ToString(number >= 0 && number >> (3 * digits) == 0 ? number : 0, 8).PadLeft(digits, '0')
+            );
         }
     }
 

@@ -4,14 +4,16 @@ namespace Gantry.Worker.Volumes.Files;
 
 /// <summary>Creates and removes entries below a folder. No path and no link can escape that folder.</summary>
 /// <remarks>
-/// Methods throw <see cref="IOException"/> if the file system refuses, and <see cref="InvalidDataException"/> for a path
-/// that is invalid or whose parent is no folder.
+/// Methods throw <see cref="IOException"/> if the file system refuses, and <see cref="InvalidDataException"/> for a
+/// path that is invalid or whose parent is no folder.
 /// </remarks>
 internal sealed class FolderWriter(FolderHandle root)
 {
     private const int OwnerOnly = 0x1c0;
 
-    /// <summary>Creates an empty entry in place of whatever has its path. A folder that exists keeps its content.</summary>
+    /// <summary>
+    /// Creates an empty entry in place of whatever has its path. A folder that exists keeps its content.
+    /// </summary>
     public void Create(FileEntry entry)
     {
         var (parent, name) = OpenParent(entry.Path);
@@ -32,7 +34,8 @@ internal sealed class FolderWriter(FolderHandle root)
     {
         var (parent, name) = OpenParent(path);
         using var folder = parent ?? throw CreateMissingParentException(path);
-        return folder.OpenFile(name, isWritable: true) ?? throw new InvalidDataException($"'{path}' is not a regular file.");
+        return folder.OpenFile(name, isWritable: true)
+            ?? throw new InvalidDataException($"'{path}' is not a regular file.");
     }
 
     /// <summary>Sets owner, extended attributes, mode and time. Do so after its content is complete.</summary>
@@ -43,12 +46,20 @@ internal sealed class FolderWriter(FolderHandle root)
         var bytes = LibC.ToBytes(name);
 
         // In this order: a change of the owner clears setuid bits and capabilities.
-        LibC.Check(LibC.SetOwner(folder.Handle, bytes, entry.User, entry.Group, LibC.AtNoFollow), "set the owner of", entry.Path);
+        LibC.Check(
+            LibC.SetOwner(folder.Handle, bytes, entry.User, entry.Group, LibC.AtNoFollow),
+            "set the owner of",
+            entry.Path
+        );
         folder.WriteAttributes(name, entry.Attributes);
         if (entry.Type != FileEntryType.SymbolicLink)
             LibC.Check(LibC.SetMode(folder.Handle, bytes, entry.Mode, LibC.AtNoFollow), "set the mode of", entry.Path);
         var (seconds, nanoseconds) = entry.ModifiedAt;
-        LibC.Check(LibC.SetTimes(folder.Handle, bytes, [seconds, nanoseconds, seconds, nanoseconds], LibC.AtNoFollow), "set the time of", entry.Path);
+        LibC.Check(
+            LibC.SetTimes(folder.Handle, bytes, [seconds, nanoseconds, seconds, nanoseconds], LibC.AtNoFollow),
+            "set the time of",
+            entry.Path
+        );
     }
 
     /// <summary>Removes an entry with everything in it, if it exists.</summary>
@@ -75,7 +86,8 @@ internal sealed class FolderWriter(FolderHandle root)
         LibC.Check(LibC.Unlink(folder.Handle, bytes, LibC.AtRemoveDirectory), "remove", name);
     }
 
-    private static InvalidDataException CreateMissingParentException(string path) => new($"The parent of '{path}' is not a folder.");
+    private static InvalidDataException CreateMissingParentException(string path) =>
+        new($"The parent of '{path}' is not a folder.");
 
     // Source: glibc, sysmacros.h.
     private static ulong EncodeDevice(ulong major, ulong minor) =>
@@ -88,13 +100,20 @@ internal sealed class FolderWriter(FolderHandle root)
         if (entry.Type == FileEntryType.SymbolicLink)
             return LibC.CreateSymbolicLink(LibC.ToBytes(entry.LinkTarget), folder.Handle, name);
         if (entry.Type != FileEntryType.HardLink)
-            return LibC.CreateNode(folder.Handle, name, (int)entry.Type, EncodeDevice(entry.DeviceMajor, entry.DeviceMinor));
+            return LibC.CreateNode(
+                folder.Handle,
+                name,
+                (int)entry.Type,
+                EncodeDevice(entry.DeviceMajor, entry.DeviceMinor)
+            );
         var (parent, first) = OpenParent(entry.LinkTarget);
         using var firstFolder = parent ?? throw CreateMissingParentException(entry.LinkTarget);
         return LibC.CreateLink(firstFolder.Handle, LibC.ToBytes(first), folder.Handle, name, flags: 0);
     }
 
-    /// <returns>The folder, which the caller disposes, or null if it does not exist; and the name of the entry in it.</returns>
+    /// <returns>
+    /// The folder, which the caller disposes, or null if it does not exist; and the name of the entry in it.
+    /// </returns>
     private (FolderHandle? Folder, string Name) OpenParent(string path)
     {
         if (path.Length == 0)

@@ -77,7 +77,13 @@ internal static partial class LibC
     public static partial nint ReadDirectory(SafeFileHandle folder, Span<byte> buffer, nuint size);
 
     [LibraryImport(Library, EntryPoint = "statx", SetLastError = true)]
-    public static partial int GetStatus(SafeFileHandle folder, byte[] name, int flags, uint mask, out FileStatus status);
+    public static partial int GetStatus(
+        SafeFileHandle folder,
+        byte[] name,
+        int flags,
+        uint mask,
+        out FileStatus status
+    );
 
     [LibraryImport(Library, EntryPoint = "fstatfs", SetLastError = true)]
     public static partial int GetFileSystemStatus(SafeFileHandle file, Span<long> status);
@@ -98,7 +104,13 @@ internal static partial class LibC
     public static partial int CreateSymbolicLink(byte[] target, SafeFileHandle folder, byte[] name);
 
     [LibraryImport(Library, EntryPoint = "linkat", SetLastError = true)]
-    public static partial int CreateLink(SafeFileHandle oldFolder, byte[] oldName, SafeFileHandle folder, byte[] name, int flags);
+    public static partial int CreateLink(
+        SafeFileHandle oldFolder,
+        byte[] oldName,
+        SafeFileHandle folder,
+        byte[] name,
+        int flags
+    );
 
     [LibraryImport(Library, EntryPoint = "unlinkat", SetLastError = true)]
     public static partial int Unlink(SafeFileHandle folder, byte[] name, int flags);

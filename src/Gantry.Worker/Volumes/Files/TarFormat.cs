@@ -36,8 +36,13 @@ internal static class TarFormat
     /// <summary>The type flag of an entry is the digit of its index here.</summary>
     public static readonly FileEntryType[] Types =
     [
-        FileEntryType.File, FileEntryType.HardLink, FileEntryType.SymbolicLink, FileEntryType.CharacterDevice,
-        FileEntryType.BlockDevice, FileEntryType.Directory, FileEntryType.Fifo,
+        FileEntryType.File,
+        FileEntryType.HardLink,
+        FileEntryType.SymbolicLink,
+        FileEntryType.CharacterDevice,
+        FileEntryType.BlockDevice,
+        FileEntryType.Directory,
+        FileEntryType.Fifo,
     ];
 
     /// <returns>How many zeros follow data of this length.</returns>

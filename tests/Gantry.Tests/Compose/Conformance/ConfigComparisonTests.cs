@@ -3,7 +3,9 @@ using Gantry.Compose.Reading;
 
 namespace Gantry.Tests.Compose.Conformance;
 
-/// <summary>Whole models, key by key: what we make of a file beside what docker and docker-compose print for it.</summary>
+/// <summary>
+/// Whole models, key by key: what we make of a file beside what docker and docker-compose print for it.
+/// </summary>
 public sealed class ConfigComparisonTests(ITestOutputHelper output)
 {
     // What is allowed to differ is in differences.txt.
@@ -12,7 +14,12 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
     [InlineData("docker_compose_1_29", 1_081)]
     public void Services_are_those_of_the_oracle(string oracle, int leastEqual)
     {
-        var (equal, found) = Compare(oracle, (ours, theirs, isCompose) => (theirs["services"] as YamlNode.Mapping)?.Entries.Select(s => (s.Key, GetDifferences(s, ours, theirs, isCompose))) ?? []);
+        var (equal, found) = Compare(oracle, (ours, theirs, isCompose) =>
+            (theirs["services"] as YamlNode.Mapping)?.Entries.Select(s =>
+                (s.Key, GetDifferences(s, ours, theirs, isCompose))
+            )
+            ?? []
+        );
 
         Check(oracle, "services", equal, leastEqual, found);
     }
@@ -27,7 +34,13 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
         Check(oracle, "resources", equal, leastEqual, found);
     }
 
-    private void Check(string oracle, string kind, (int Equal, int All) score, int leastEqual, Dictionary<string, string> found)
+    private void Check(
+        string oracle,
+        string kind,
+        (int Equal, int All) score,
+        int leastEqual,
+        Dictionary<string, string> found
+    )
     {
         output.WriteLine($"{oracle}: {score.Equal} of {score.All} {kind} are equal.");
         var allowed = ReasonedList.Read("differences.txt");
@@ -39,7 +52,14 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
     }
 
     private static ((int Equal, int All) Score, Dictionary<string, string> Found) Compare(
-        string oracle, Func<YamlNode.Mapping, YamlNode.Mapping, bool, IEnumerable<(string Name, IEnumerable<(string Key, string Values)> Differences)>> differences)
+        string oracle,
+        Func<
+            YamlNode.Mapping,
+            YamlNode.Mapping,
+            bool,
+            IEnumerable<(string Name, IEnumerable<(string Key, string Values)> Differences)>
+        > differences
+    )
     {
         var corpus = Corpus.Find();
         Assert.SkipWhen(corpus is null, "The corpus is not here: set GANTRY_CORPUS.");
@@ -73,38 +93,70 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
         var errors = problems.ToSortedList([]).Where(p => p.Severity is ProblemSeverity.Error).ToList();
         if (!errors.TrueForAll(e => e.Code.StartsWith("unsupported_", StringComparison.Ordinal)))
             return null;
-        return (Parse(ComposeFileWriter.Write(stack, ComposeOutputFormat.Json)), [.. errors.Where(e => e.Code == "unsupported_key").Select(e => e.Message.Split('\'')[1])]);
+        return (
+            Parse(ComposeFileWriter.Write(stack, ComposeOutputFormat.Json)),
+            [.. errors.Where(e => e.Code == "unsupported_key").Select(e => e.Message.Split('\'')[1])]
+        );
     }
 
     private static bool IsLater(string key, HashSet<string> later) =>
-        key.Split('.', '[').Any(later.Contains) ||
-        (key is "networks.default" && later.Contains("network_mode")) ||
-        (key.StartsWith("depends_on.", StringComparison.Ordinal) && later.Contains("links"));
+        key.Split('.', '[').Any(later.Contains)
+        || (key is "networks.default" && later.Contains("network_mode"))
+        || (key.StartsWith("depends_on.", StringComparison.Ordinal) && later.Contains("links"));
 
-    private static IEnumerable<(string Key, string Values)> GetDifferences(YamlMappingEntry service, YamlNode.Mapping ours, YamlNode.Mapping theirs, bool isCompose) =>
+    private static IEnumerable<(string Key, string Values)> GetDifferences(
+        YamlMappingEntry service,
+        YamlNode.Mapping ours,
+        YamlNode.Mapping theirs,
+        bool isCompose
+    ) =>
         (ours["services"] as YamlNode.Mapping)?[service.Key] is YamlNode.Mapping own
-            ? Differences(ServiceFacts.Collect(ours, own, Own(isCompose)), ServiceFacts.Collect(theirs, (YamlNode.Mapping)service.Value, Its(isCompose)))
+            ? Differences(
+                ServiceFacts.Collect(ours, own, Own(isCompose)),
+                ServiceFacts.Collect(theirs, (YamlNode.Mapping)service.Value, Its(isCompose))
+            )
             : [("-", " is missing")];
 
     // We write what services use, the oracles write all that is declared. A network that nobody declared says nothing.
-    private static IEnumerable<(string Name, IEnumerable<(string Key, string Values)> Differences)> ResourceDifferences(YamlNode.Mapping ours, YamlNode.Mapping theirs, bool isCompose)
+    private static IEnumerable<(string Name, IEnumerable<(string Key, string Values)> Differences)> ResourceDifferences(
+        YamlNode.Mapping ours,
+        YamlNode.Mapping theirs,
+        bool isCompose
+    )
     {
         foreach (var section in new[] { "networks", "volumes" })
         {
-            var (mine, others) = (ResourceFacts.Collect(ours, section, Own(isCompose)), ResourceFacts.Collect(theirs, section, Its(isCompose)));
+            var (mine, others) = (
+                ResourceFacts.Collect(ours, section, Own(isCompose)),
+                ResourceFacts.Collect(theirs, section, Its(isCompose))
+            );
             foreach (var (name, facts) in mine.Where(m => m.Key is not "default" || others.ContainsKey(m.Key)))
-                yield return ($"{section}.{name}", others.TryGetValue(name, out var other) ? Differences(facts, other) : [("-", " is not there")]);
+                yield return (
+                    $"{section}.{name}",
+                    others.TryGetValue(name, out var other) ? Differences(facts, other) : [("-", " is not there")]
+                );
         }
     }
 
-    private static IEnumerable<(string Key, string Values)> Differences(SortedDictionary<string, string> mine, SortedDictionary<string, string> other) => mine.Keys.Union(other.Keys)
-        .Where(key => mine.GetValueOrDefault(key) != other.GetValueOrDefault(key))
-        .Order(StringComparer.Ordinal)
-        .Select(key => (key, $"\n  ours   {mine.GetValueOrDefault(key) ?? "-"}\n  theirs {other.GetValueOrDefault(key) ?? "-"}"));
+    private static IEnumerable<(string Key, string Values)> Differences(
+        SortedDictionary<string, string> mine,
+        SortedDictionary<string, string> other
+    ) =>
+        mine
+            .Keys.Union(other.Keys)
+            .Where(key => mine.GetValueOrDefault(key) != other.GetValueOrDefault(key))
+            .Order(StringComparer.Ordinal)
+            .Select(key =>
+                (
+                    key,
+                    $"\n  ours   {mine.GetValueOrDefault(key) ?? "-"}\n  theirs {other.GetValueOrDefault(key) ?? "-"}"
+                )
+            );
 
     private static ConfigValues Own(bool isCompose) => new(dollars: true, asStack: !isCompose);
 
     private static ConfigValues Its(bool isCompose) => new(dollars: isCompose, asStack: !isCompose);
 
-    private static YamlNode.Mapping Parse(string text) => (YamlNode.Mapping)YamlParser.Read("", text, new ComposeProblemCollector())![0];
+    private static YamlNode.Mapping Parse(string text) =>
+        (YamlNode.Mapping)YamlParser.Read("", text, new ComposeProblemCollector())![0];
 }

@@ -10,7 +10,8 @@ namespace Gantry.Tests.Compose.Conformance;
 /// <summary>Tests that third-party compose files can be deployed as well as parsed.</summary>
 public sealed partial class CorpusPlanTests(ITestOutputHelper output)
 {
-    // The score must not fall. Why others are not planned stands below, beside one file whose constraint has an empty value.
+    // The score must not fall. Why others are not planned stands below, beside one file whose constraint has an empty
+    // value.
     private const int MinPlanned = 392;
     private const string EmptyConstraint = "vegasbrianc/prometheus/pwd-stack.yml";
 
@@ -22,11 +23,17 @@ public sealed partial class CorpusPlanTests(ITestOutputHelper output)
 
         await using var rig = await ApiRig.StartAsync();
         var (accepted, planned) = (0, 0);
-        foreach (var file in corpus.Files().Where(f => ComposeReader.Read("stack", f.Bundle) is ComposeReadResult.ValidStack))
+        foreach (
+            var file in corpus.Files().Where(f => ComposeReader.Read("stack", f.Bundle) is ComposeReadResult.ValidStack)
+        )
         {
             accepted++;
             var request = ApiRig.Compose("") with { Bundle = file.Bundle };
-            using var response = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/stack?dryRun=true", JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest));
+            using var response = await rig.SendAsync(
+                HttpMethod.Put,
+                "/v1/stacks/stack?dryRun=true",
+                JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
+            );
             if (response.StatusCode is HttpStatusCode.OK)
             {
                 planned++;
@@ -34,22 +41,31 @@ public sealed partial class CorpusPlanTests(ITestOutputHelper output)
             }
 
             var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
-            var others = string.Concat((problem.Problems ?? [problem.Detail]).Select(p => Known().Replace(p, "").Trim()));
-            Assert.True(problem.Status is 422 && (others.Length == 0 || file.Path.EndsWith(EmptyConstraint, StringComparison.Ordinal)), $"{file.Path}: {problem.Status} {others}");
+            var others = string.Concat(
+                (problem.Problems ?? [problem.Detail]).Select(p => Known().Replace(p, "").Trim())
+            );
+            Assert.True(
+                problem.Status is 422
+                    && (others.Length == 0 || file.Path.EndsWith(EmptyConstraint, StringComparison.Ordinal)),
+                $"{file.Path}: {problem.Status} {others}"
+            );
         }
 
         output.WriteLine($"Of {accepted} files that are accepted {planned} are planned.");
         Assert.True(planned >= MinPlanned, $"Only {planned} files are planned, fewer than {MinPlanned} before.");
     }
 
-    [GeneratedRegex("""
-        Service\ '[^']+'\ (?:
-        has\ 'build'\ but\ no\ 'image',\ and\ was\ not\ built: [^.]+ \.
-        | cannot\ publish\ port\ \d+/\w+:\ [^.]+\([^)]*\)\. [^.]+ \.
-        | has\ '(?:network_mode|pid|ipc):\ (?:service|container):[^']*',\ which\ Gantry\ does\ not\ support,\ because [^.]+ \. [^.]+ \.
-        ) | The\ value\ of\ (?:secret|config)\ \S+\ is\ missing:\ the\ (?:file|environment\ variable)\ \S+\ (?:was\ not\ uploaded|is\ not\ set)\.
-        | External\ (?:secret|config)\ \S+\ does\ not\ exist\. [^.]+ \.
-        | Port\ \d+/\w+\ is\ already\ published\ by\ service\ '[^']+'\. [^.]+ \.
-        """, RegexOptions.IgnorePatternWhitespace)]
+    [GeneratedRegex(
+        """
+            Service\ '[^']+'\ (?:
+            has\ 'build'\ but\ no\ 'image',\ and\ was\ not\ built: [^.]+ \.
+            | cannot\ publish\ port\ \d+/\w+:\ [^.]+\([^)]*\)\. [^.]+ \.
+            | has\ '(?:network_mode|pid|ipc):\ (?:service|container):[^']*',\ which\ Gantry\ does\ not\ support,\ because [^.]+ \. [^.]+ \.
+            ) | The\ value\ of\ (?:secret|config)\ \S+\ is\ missing:\ the\ (?:file|environment\ variable)\ \S+\ (?:was\ not\ uploaded|is\ not\ set)\.
+            | External\ (?:secret|config)\ \S+\ does\ not\ exist\. [^.]+ \.
+            | Port\ \d+/\w+\ is\ already\ published\ by\ service\ '[^']+'\. [^.]+ \.
+            """,
+        RegexOptions.IgnorePatternWhitespace
+    )]
     private static partial Regex Known();
 }

@@ -50,7 +50,10 @@ public sealed class CorpusTests(ITestOutputHelper output)
 
         output.WriteLine($"Of {total} files that an oracle accepts {accepted} are accepted.");
         ReasonedList.AssertIs("refused.txt", rejected);
-        Assert.True(accepted >= MinOfOracles, $"Only {accepted} files of the oracles are accepted, fewer than {MinOfOracles} before.");
+        Assert.True(
+            accepted >= MinOfOracles,
+            $"Only {accepted} files of the oracles are accepted, fewer than {MinOfOracles} before."
+        );
     }
 
     [Fact]
@@ -66,17 +69,29 @@ public sealed class CorpusTests(ITestOutputHelper output)
             foreach (var format in Enum.GetValues<ComposeOutputFormat>())
             {
                 var rawText = ComposeFileWriter.Write(accepted.Stack, format);
-                var again = ComposeReader.Read(null, new Bundle([new BundleFile(file.Path, rawText)], [], new Dictionary<string, string>(), []));
+                var again = ComposeReader.Read(
+                    null,
+                    new Bundle([new BundleFile(file.Path, rawText)], [], new Dictionary<string, string>(), [])
+                );
                 Assert.Equal(rawText, ComposeFileWriter.Write(again.AssertAccepted(), format));
-                Assert.Equal([], again.Problems().Select(p => p.Code).Except(accepted.Warnings.Select(w => w.Code)).Except(["unused", "bad_image"]));
+                Assert.Equal(
+                    [],
+                    again
+                        .Problems()
+                        .Select(p => p.Code)
+                        .Except(accepted.Warnings.Select(w => w.Code))
+                        .Except(["unused", "bad_image"])
+                );
             }
         }
     }
 
     private void Print(Dictionary<string, int> reasons)
     {
-        foreach (var (reason, count) in reasons.OrderByDescending(r => r.Value).ThenBy(r => r.Key, StringComparer.Ordinal))
-            output.WriteLine($"{count,5} {reason}");
+        foreach (
+            var (reason, count) in reasons.OrderByDescending(r => r.Value).ThenBy(r => r.Key, StringComparer.Ordinal)
+        )
+            output.WriteLine($"{count, 5} {reason}");
     }
 
     // None when the file is accepted.
@@ -89,6 +104,13 @@ public sealed class CorpusTests(ITestOutputHelper output)
         var errors = failure.Problems.Where(p => p.Severity is ProblemSeverity.Error).ToList();
         Assert.NotEmpty(errors);
         Assert.All(errors, e => Assert.True(e.Line > 0 && e.Column > 0 && e.Message.Length > 0, $"{file.Path}: {e}"));
-        return [.. errors.Select(e => e.Code is "unsupported_key" or "unknown_key" ? $"{e.Code} {e.Message.Split('\'')[1]}" : e.Code).Distinct()];
+        return
+        [
+            .. errors
+                .Select(e =>
+                    e.Code is "unsupported_key" or "unknown_key" ? $"{e.Code} {e.Message.Split('\'')[1]}" : e.Code
+                )
+                .Distinct(),
+        ];
     }
 }

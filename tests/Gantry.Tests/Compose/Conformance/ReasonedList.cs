@@ -13,7 +13,11 @@ internal static class ReasonedList
     public static void AssertIs(string name, IReadOnlyCollection<string> found, string prefix = "")
     {
         var allowed = Read(name).Keys.Where(e => e.StartsWith(prefix, StringComparison.Ordinal)).ToList();
-        var invalid = found.Except(allowed).Select(f => $"not in {name}: {f}").Concat(allowed.Except(found).Select(a => $"no longer so, but in {name}: {a}")).ToList();
+        var invalid = found
+            .Except(allowed)
+            .Select(f => $"not in {name}: {f}")
+            .Concat(allowed.Except(found).Select(a => $"no longer so, but in {name}: {a}"))
+            .ToList();
         Assert.True(invalid.Count == 0, string.Join('\n', invalid));
     }
 

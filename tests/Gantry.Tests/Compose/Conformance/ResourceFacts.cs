@@ -2,14 +2,21 @@ using Gantry.Compose.Reading;
 
 namespace Gantry.Tests.Compose.Conformance;
 
-/// <summary>What a <c>config</c> output says of its networks or volumes, as <see cref="ServiceFacts"/> does of services.</summary>
+/// <summary>
+/// What a <c>config</c> output says of its networks or volumes, as <see cref="ServiceFacts"/> does of services.
+/// </summary>
 internal static class ResourceFacts
 {
     /// <returns>Facts by key, by the name without the stack's.</returns>
-    public static Dictionary<string, SortedDictionary<string, string>> Collect(YamlNode.Mapping root, string section, ConfigValues values) =>
-        (root[section] as YamlNode.Mapping)?.Entries
-            .DistinctBy(e => values.GetName(root, section, e.Key))
-            .ToDictionary(e => values.GetName(root, section, e.Key), e => Facts(e.Value, values)) ?? [];
+    public static Dictionary<string, SortedDictionary<string, string>> Collect(
+        YamlNode.Mapping root,
+        string section,
+        ConfigValues values
+    ) =>
+        (root[section] as YamlNode.Mapping)
+            ?.Entries.DistinctBy(e => values.GetName(root, section, e.Key))
+            .ToDictionary(e => values.GetName(root, section, e.Key), e => Facts(e.Value, values))
+        ?? [];
 
     private static SortedDictionary<string, string> Facts(YamlNode node, ConfigValues values)
     {
@@ -17,7 +24,14 @@ internal static class ResourceFacts
         var map = node as YamlNode.Mapping ?? ConfigValues.NoMap;
         foreach (var (key, text) in map.Entries.SelectMany(e => Leaves(e.Key, e.Value, values)))
         {
-            var isDefault = (key, text) is ("driver", "bridge" or "local" or "") or ("ipam.driver", "default") or ("internal" or "attachable" or "external", "false");
+            var isDefault =
+                (key, text)
+                is
+                    ("driver", "bridge" or "local" or "")
+                    or
+                    ("ipam.driver", "default")
+                    or
+                    ("internal" or "attachable" or "external", "false");
             if (!isDefault && key is not ("name" or "external.name"))
                 facts[key] = text;
         }
@@ -27,13 +41,15 @@ internal static class ResourceFacts
         return facts;
     }
 
-    private static IEnumerable<(string Key, string Text)> Leaves(string key, YamlNode node, ConfigValues values) => node switch
-    {
-        YamlNode.Mapping map => map.Entries.SelectMany(e => Leaves($"{key}.{e.Key}", e.Value, values)),
-        YamlNode.Sequence list when key.EndsWith("labels", StringComparison.Ordinal) =>
-            list.Items.Select(values.GetText).Select(t => ($"{key}.{t.Split('=')[0]}", t.Contains('=') ? t[(t.IndexOf('=') + 1)..] : "")),
-        YamlNode.Sequence list => list.Items.SelectMany((item, i) => Leaves($"{key}[{i}]", item, values)),
-        { IsNull: true } => [],
-        _ => [(key, values.GetText(node))],
-    };
+    private static IEnumerable<(string Key, string Text)> Leaves(string key, YamlNode node, ConfigValues values) =>
+        node switch
+        {
+            YamlNode.Mapping map => map.Entries.SelectMany(e => Leaves($"{key}.{e.Key}", e.Value, values)),
+            YamlNode.Sequence list when key.EndsWith("labels", StringComparison.Ordinal) => list
+                .Items.Select(values.GetText)
+                .Select(t => ($"{key}.{t.Split('=')[0]}", t.Contains('=') ? t[(t.IndexOf('=') + 1)..] : "")),
+            YamlNode.Sequence list => list.Items.SelectMany((item, i) => Leaves($"{key}[{i}]", item, values)),
+            { IsNull: true } => [],
+            _ => [(key, values.GetText(node))],
+        };
 }

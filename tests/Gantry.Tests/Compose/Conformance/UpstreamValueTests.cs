@@ -6,11 +6,21 @@ using Gantry.Compose.Values;
 
 namespace Gantry.Tests.Compose.Conformance;
 
-/// <summary>compose-go's tables of values that stand alone: templates, dotenv files, short forms, hosts, sizes. The rest of its cases: <see cref="UpstreamTests"/>.</summary>
+/// <summary>
+/// compose-go's tables of values that stand alone: templates, dotenv files, short forms, hosts, sizes. The rest of its
+/// cases: <see cref="UpstreamTests"/>.
+/// </summary>
 public sealed class UpstreamValueTests
 {
-    // template/template_test.go and interpolation/interpolation_test.go, with its second set of variables under names of their own.
-    private static readonly Dictionary<string, string> Variables = new() { ["FOO"] = "first", ["BAR"] = "", ["JSON"] = "{\"json\":2}", ["USER"] = "jenny" };
+    // template/template_test.go and interpolation/interpolation_test.go, with its second set of variables under names
+    // of their own.
+    private static readonly Dictionary<string, string> Variables = new()
+    {
+        ["FOO"] = "first",
+        ["BAR"] = "",
+        ["JSON"] = "{\"json\":2}",
+        ["USER"] = "jenny",
+    };
 
     private static readonly string[] VolumeKeys = ["type", "source", "target"];
 
@@ -53,21 +63,32 @@ public sealed class UpstreamValueTests
     [InlineData("${A:+${A},}B", "B")]
     public void Templates(string template, string expected)
     {
-        Assert.Equal(expected, new VariableInterpolator(Variables.GetValueOrDefault, static _ => { }).Expand(template, out var error));
+        Assert.Equal(
+            expected,
+            new VariableInterpolator(Variables.GetValueOrDefault, static _ => { }).Expand(template, out var error)
+        );
         Assert.Null(error);
     }
 
     [Theory]
-    [InlineData("not ok ${UNSET_VAR:?Mandatory Variable Unset}", "UNSET_VAR is missing a value: Mandatory Variable Unset")]
+    [InlineData(
+        "not ok ${UNSET_VAR:?Mandatory Variable Unset}",
+        "UNSET_VAR is missing a value: Mandatory Variable Unset"
+    )]
     [InlineData("not ok ${BAR:?Mandatory Variable Empty}", "BAR is missing a value: Mandatory Variable Empty")]
     [InlineData("not ok ${UNSET_VAR:?}", "UNSET_VAR is missing a value")]
-    [InlineData("not ok ${UNSET_VAR?Mandatory Variable ${FOO}}", "UNSET_VAR is missing a value: Mandatory Variable first")]
+    [InlineData(
+        "not ok ${UNSET_VAR?Mandatory Variable ${FOO}}",
+        "UNSET_VAR is missing a value: Mandatory Variable first"
+    )]
     [InlineData("{{{ ${UNSET:?foo} ${BAR:-DEFAULT_VALUE} }}}", "UNSET is missing a value: foo")]
     [InlineData("${UNSET:?foo} ${BAR:?bar}", "UNSET is missing a value: foo")]
     [InlineData("${UNSET_VAR?bar-baz}", "UNSET_VAR is missing a value: bar-baz")]
     public void Templates_that_lack_a_variable(string template, string message)
     {
-        Assert.Null(new VariableInterpolator(Variables.GetValueOrDefault, static _ => { }).Expand(template, out var error));
+        Assert.Null(
+            new VariableInterpolator(Variables.GetValueOrDefault, static _ => { }).Expand(template, out var error)
+        );
         Assert.True(error!.IsRequired);
         Assert.Contains(message, error.Message, StringComparison.Ordinal);
     }
@@ -75,17 +96,32 @@ public sealed class UpstreamValueTests
     // dotenv/godotenv_test.go and its fixtures.
     [Theory]
     [InlineData("ONE=1\nTWO='2'\nTHREE = \"3\"", "ONE=1|TWO=2|THREE=3")]
-    [InlineData("OPTION_C= 3\nOPTION_D =4\nOPTION_E = 5\n456 = ABC\nOPTION_F = \nOPTION_G=\nOPTION_H = my string # Inline comment\n", "OPTION_C=3|OPTION_D=4|OPTION_E=5|456=ABC|OPTION_F=|OPTION_G=|OPTION_H=my string")]
-    [InlineData("OPTION_H=\"\\n\"\nOPTION_I = \"echo 'asd'\" # Inline comment\nOPTION_J = 'first line\nsecond line'\nOPTION_K='Let\\'s go!'\n", "OPTION_H=\n|OPTION_I=echo 'asd'|OPTION_J=first line\nsecond line|OPTION_K=Let's go!")]
-    [InlineData("OPTION_D = then another one with an unquoted phrase special è char", "OPTION_D=then another one with an unquoted phrase special è char")]
-    [InlineData("OPTION_A=1\nOPTION_B=${OPTION_A}\nOPTION_C=$OPTION_B\nOPTION_D=${OPTION_A}_${OPTION_B}\nOPTION_E=${OPTION_NOT_DEFINED}", "OPTION_A=1|OPTION_B=1|OPTION_C=1|OPTION_D=1_1|OPTION_E=")]
+    [InlineData(
+        "OPTION_C= 3\nOPTION_D =4\nOPTION_E = 5\n456 = ABC\nOPTION_F = \nOPTION_G=\nOPTION_H = my string # Inline comment\n",
+        "OPTION_C=3|OPTION_D=4|OPTION_E=5|456=ABC|OPTION_F=|OPTION_G=|OPTION_H=my string"
+    )]
+    [InlineData(
+        "OPTION_H=\"\\n\"\nOPTION_I = \"echo 'asd'\" # Inline comment\nOPTION_J = 'first line\nsecond line'\nOPTION_K='Let\\'s go!'\n",
+        "OPTION_H=\n|OPTION_I=echo 'asd'|OPTION_J=first line\nsecond line|OPTION_K=Let's go!"
+    )]
+    [InlineData(
+        "OPTION_D = then another one with an unquoted phrase special è char",
+        "OPTION_D=then another one with an unquoted phrase special è char"
+    )]
+    [InlineData(
+        "OPTION_A=1\nOPTION_B=${OPTION_A}\nOPTION_C=$OPTION_B\nOPTION_D=${OPTION_A}_${OPTION_B}\nOPTION_E=${OPTION_NOT_DEFINED}",
+        "OPTION_A=1|OPTION_B=1|OPTION_C=1|OPTION_D=1_1|OPTION_E="
+    )]
     [InlineData("FOO=test\nBAR=${FOO}bar", "FOO=test|BAR=testbar")]
     [InlineData("FOO=test\nBAR=\"quote $FOO\"", "FOO=test|BAR=quote test")]
     [InlineData("BAR='quote $FOO'", "BAR=quote $FOO")]
     [InlineData("FOO=\"foo\\$BAR\"", "FOO=foo$BAR")]
     [InlineData("FOO=\"foo\\${BAR}\"", "FOO=foo${BAR}")]
     [InlineData("FOO=test\nBAR=\"foo\\${FOO} ${FOO}\"", "FOO=test|BAR=foo${FOO} test")]
-    [InlineData("TEST_URLS=\"stratum+tcp://a:3333\nstratum+tcp://b:443\"", "TEST_URLS=stratum+tcp://a:3333\nstratum+tcp://b:443")]
+    [InlineData(
+        "TEST_URLS=\"stratum+tcp://a:3333\nstratum+tcp://b:443\"",
+        "TEST_URLS=stratum+tcp://a:3333\nstratum+tcp://b:443"
+    )]
     [InlineData("FOO=\"\\\"quoted\\\"\"", "FOO=\"quoted\"")]
     [InlineData("OPTION_A: Foo=bar", "OPTION_A=Foo=bar")]
     [InlineData("OPTION_A=1:B", "OPTION_A=1:B")]
@@ -139,8 +175,14 @@ public sealed class UpstreamValueTests
     [InlineData("\tKEY=value", "KEY=value")]
     [InlineData("KEY=\"\\0123\"", "KEY=S")]
     [InlineData("KEY=\"\\U00101234\"", "KEY=\\U00101234")]
-    [InlineData("A='first line\nsecond line\nthird line\nand so on'\nZ=\"last value\"", "A=first line\nsecond line\nthird line\nand so on|Z=last value")]
-    [InlineData("a=b\na[1]=c\na.propertyKey=d\nárvíztűrő-TÜKÖRFÚRÓGÉP=ÁRVÍZTŰRŐ", "a=b|a[1]=c|a.propertyKey=d|árvíztűrő-TÜKÖRFÚRÓGÉP=ÁRVÍZTŰRŐ")]
+    [InlineData(
+        "A='first line\nsecond line\nthird line\nand so on'\nZ=\"last value\"",
+        "A=first line\nsecond line\nthird line\nand so on|Z=last value"
+    )]
+    [InlineData(
+        "a=b\na[1]=c\na.propertyKey=d\nárvíztűrő-TÜKÖRFÚRÓGÉP=ÁRVÍZTŰRŐ",
+        "a=b|a[1]=c|a.propertyKey=d|árvíztűrő-TÜKÖRFÚRÓGÉP=ÁRVÍZTŰRŐ"
+    )]
     [InlineData("A=\u00A0x\u00A0\nB=\u0085y", "A=x|B=y")]
     public void Dotenv_files(string text, string expected)
     {
@@ -150,21 +192,35 @@ public sealed class UpstreamValueTests
         Assert.Equal(expected, string.Join('|', result.Values.Select(v => $"{v.Key}={v.Value}")));
     }
 
-    // dotenv/godotenv_test.go TestMultipleFiles: what is set outside is found first, then what stands above in the same file.
+    // dotenv/godotenv_test.go TestMultipleFiles: what is set outside is found first, then what stands above in the same
+    // file.
     [Theory]
     [InlineData(null, "http://dev.my-company.com")]
     [InlineData("host.local", "http://host.local")]
     public void Several_dotenv_files(string? outside, string url)
     {
         string? Find(string name) => name is "ENV_HOSTNAME" ? outside : null;
-        var earlier = DotenvParser.Parse("base.env", "ENV_HOSTNAME=localhost\nENV_MY_URL=\"http://${ENV_HOSTNAME}\"\n", Find).Values;
+        var earlier = DotenvParser
+            .Parse("base.env", "ENV_HOSTNAME=localhost\nENV_MY_URL=\"http://${ENV_HOSTNAME}\"\n", Find)
+            .Values;
 
-        var values = DotenvParser.Parse("override.env", "ENV_HOSTNAME=dev.my-company.com\nENV_MY_URL=\"http://${ENV_HOSTNAME}\"\n", Find, earlier).Values;
+        var values = DotenvParser
+            .Parse(
+                "override.env",
+                "ENV_HOSTNAME=dev.my-company.com\nENV_MY_URL=\"http://${ENV_HOSTNAME}\"\n",
+                Find,
+                earlier
+            )
+            .Values;
 
-        Assert.Equal([("ENV_HOSTNAME", "dev.my-company.com"), ("ENV_MY_URL", url)], values.Select(v => (v.Key, v.Value)));
+        Assert.Equal(
+            [("ENV_HOSTNAME", "dev.my-company.com"), ("ENV_MY_URL", url)],
+            values.Select(v => (v.Key, v.Value))
+        );
     }
 
-    // Two are refused that upstream reads: a value without a name, which no engine takes, and text after a closing quote.
+    // Two are refused that upstream reads: a value without a name, which no engine takes, and text after a closing
+    // quote.
     [Theory]
     [InlineData("lol$wut")]
     [InlineData("foo=\"\n a\n\"\nINVALID LINE\nzot=qix")]
@@ -198,7 +254,17 @@ public sealed class UpstreamValueTests
         var result = ComposeText.Web($"ports: ['{written}']");
 
         var ports = result is ComposeReadResult.ValidStack ? result.Service().Ports : null;
-        Assert.Equal(expected, ports is null ? null : string.Join(' ', ports.Select(p => $"{(p.HostIp is null ? "" : p.HostIp + " ")}{(p.Published > 0 ? p.Published : "")}:{p.Target}/{p.Protocol}")));
+        Assert.Equal(
+            expected,
+            ports is null
+                ? null
+                : string.Join(
+                    ' ',
+                    ports.Select(p =>
+                        $"{(p.HostIp is null ? "" : p.HostIp + " ")}{(p.Published > 0 ? p.Published : "")}:{p.Target}/{p.Protocol}"
+                    )
+                )
+        );
     }
 
     // format/volume_test.go; what is a path of Windows is refused later, as there is no such engine.
@@ -212,7 +278,10 @@ public sealed class UpstreamValueTests
     [InlineData("D:\\path:d:\\target", "bind|D:\\path|d:\\target")]
     [InlineData("C:\\source\\foo:D:\\target:ro,rprivate", "bind|C:\\source\\foo|D:\\target")]
     [InlineData("c:\\program files:d:\\s p a c e", "bind|c:\\program files|d:\\s p a c e")]
-    [InlineData("\\\\.\\pipe\\docker_engine:\\\\.\\pipe\\inside", "bind|\\\\.\\pipe\\docker_engine|\\\\.\\pipe\\inside")]
+    [InlineData(
+        "\\\\.\\pipe\\docker_engine:\\\\.\\pipe\\inside",
+        "bind|\\\\.\\pipe\\docker_engine|\\\\.\\pipe\\inside"
+    )]
     [InlineData("/tmp:/tmp/${BUG_HERE:-DEFAULT}/path", "bind|/tmp|/tmp/${BUG_HERE:-DEFAULT}/path")]
     [InlineData("/src/${SRC:-default}:/dst/${DST:-value}:slave,ro", "bind|/src/${SRC:-default}|/dst/${DST:-value}")]
     [InlineData("/tmp:/tmp/${TIME:-12:30:45}/path", "bind|/tmp|/tmp/${TIME:-12:30:45}/path")]
@@ -226,9 +295,14 @@ public sealed class UpstreamValueTests
         var problems = new ComposeProblemCollector();
         var list = new YamlNode.Sequence(default, [YamlNode.CreateText(default, written)]);
 
-        var volume = ((YamlNode.Sequence)VolumeNormalizer.ToLong(new YamlValue(list, "volumes", problems))).Items.OfType<YamlNode.Mapping>().FirstOrDefault();
+        var volume = ((YamlNode.Sequence)VolumeNormalizer.ToLong(new YamlValue(list, "volumes", problems)))
+            .Items.OfType<YamlNode.Mapping>()
+            .FirstOrDefault();
 
-        Assert.Equal(expected, volume is null ? null : string.Join('|', VolumeKeys.Select(k => (volume[k] as YamlNode.Scalar)?.Text)));
+        Assert.Equal(
+            expected,
+            volume is null ? null : string.Join('|', VolumeKeys.Select(k => (volume[k] as YamlNode.Scalar)?.Text))
+        );
     }
 
     // types/hostList_test.go.
@@ -247,7 +321,10 @@ public sealed class UpstreamValueTests
     {
         var result = ComposeText.Web($"extra_hosts: ['{written}']");
 
-        Assert.Equal(expected, result is ComposeReadResult.ValidStack ? string.Join(' ', result.Service().Container.ExtraHosts) : null);
+        Assert.Equal(
+            expected,
+            result is ComposeReadResult.ValidStack ? string.Join(' ', result.Service().Container.ExtraHosts) : null
+        );
     }
 
     // types/bytes_test.go; a negative one only means something to keys that say so (memswap_limit).

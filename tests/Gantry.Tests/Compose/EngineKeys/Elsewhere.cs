@@ -22,7 +22,11 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("services.*.profiles", Read, "ConsistencyTests.cs"),
         new("services.*.attach", "in a warning", "ContainerKeyTests.cs"),
         new("services.*.develop", "in a warning", "ContainerKeyTests.cs"),
-        new("services.*.healthcheck.start_interval", "in the deploy's warning where an engine is older", "OlderEngineTests.cs"),
+        new(
+            "services.*.healthcheck.start_interval",
+            "in the deploy's warning where an engine is older",
+            "OlderEngineTests.cs"
+        ),
         new("services.*.build", "as the client builds", "DockerBuildCommandBuilderTests.cs"),
         new("services.*.depends_on", "as the task begins", "WellKnownStacksTests.cs"),
         new("services.*.platform", Placed, "FilterTests.cs"),
@@ -57,12 +61,36 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("services.*.x-gantry.release.rollback", "as an update is rolled back", "StackReleaseTests.cs"),
         new("services.*.x-gantry.release", Updated, "ReleaseStrategyTests.cs"),
         new("services.*.volumes[].consistency", "in a warning", "ContainerKeyTests.cs"),
-        new("services.*.blkio_config.weight", "in the call to the engine, which leaves it out on kernels since 5.0", "ContainerBodyRows.cs"),
-        new("services.*.blkio_config.weight_device", "in the call to the engine, which leaves it out on kernels since 5.0", "ContainerBodyRows.cs"),
-        new("services.*.gpus[].device_ids", "in the call to the engine: no machine of the tests has a GPU", "ContainerBodyRows.cs"),
-        new("services.*.gpus[].options", "in the call to the engine: no machine of the tests has a GPU", "ContainerBodyRows.cs"),
-        new("services.*.deploy.resources.reservations.devices[].count", "in the call to the engine: no machine of the tests has a GPU", "ContainerBodyRows.cs"),
-        new("services.*.deploy.resources.reservations.devices[].options", "in the call to the engine: no machine of the tests has a GPU", "ContainerBodyRows.cs"),
+        new(
+            "services.*.blkio_config.weight",
+            "in the call to the engine, which leaves it out on kernels since 5.0",
+            "ContainerBodyRows.cs"
+        ),
+        new(
+            "services.*.blkio_config.weight_device",
+            "in the call to the engine, which leaves it out on kernels since 5.0",
+            "ContainerBodyRows.cs"
+        ),
+        new(
+            "services.*.gpus[].device_ids",
+            "in the call to the engine: no machine of the tests has a GPU",
+            "ContainerBodyRows.cs"
+        ),
+        new(
+            "services.*.gpus[].options",
+            "in the call to the engine: no machine of the tests has a GPU",
+            "ContainerBodyRows.cs"
+        ),
+        new(
+            "services.*.deploy.resources.reservations.devices[].count",
+            "in the call to the engine: no machine of the tests has a GPU",
+            "ContainerBodyRows.cs"
+        ),
+        new(
+            "services.*.deploy.resources.reservations.devices[].options",
+            "in the call to the engine: no machine of the tests has a GPU",
+            "ContainerBodyRows.cs"
+        ),
         new("services.*.secrets", "in the container", "SecretTests.cs"),
         new("services.*.configs", "in the container", "SecretTests.cs"),
         new(".secrets", "in the container", "SecretTests.cs"),
@@ -81,5 +109,6 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("networks.*.ipam.driver", "in the refusal of any other", "ConsistencyTests.cs"),
     ];
 
-    public bool Covers(string key) => key == Key || (key.StartsWith(Key, StringComparison.Ordinal) && key[Key.Length] is '.' or '[');
+    public bool Covers(string key) =>
+        key == Key || (key.StartsWith(Key, StringComparison.Ordinal) && key[Key.Length] is '.' or '[');
 }

@@ -18,7 +18,11 @@ internal abstract record KeyRow(string Keys, string Service, string Written)
         get
         {
             var isOfFile = Written.Split('\n').ToLookup(l => l.StartsWith(OfFile, StringComparison.Ordinal));
-            return [$"services:\n  {Service}:\n{string.Concat(isOfFile[false].Select(l => $"    {l}\n"))}", .. isOfFile[true].Select(l => $"{l[OfFile.Length..]}\n")];
+            return
+            [
+                $"services:\n  {Service}:\n{string.Concat(isOfFile[false].Select(l => $"    {l}\n"))}",
+                .. isOfFile[true].Select(l => $"{l[OfFile.Length..]}\n"),
+            ];
         }
     }
 }

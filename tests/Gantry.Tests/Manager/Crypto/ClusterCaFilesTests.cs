@@ -51,7 +51,10 @@ public sealed class ClusterCaFilesTests : IDisposable
         foreach (var name in written)
             files[name] = after[name];
         Put(files);
-        File.WriteAllText(Path.Combine(Folder, "ca-next.pem"), string.Join('\n', after["ca.key"], after["ca.pem"], after["ca-cross.pem"], after["ca-before.pem"]));
+        File.WriteAllText(
+            Path.Combine(Folder, "ca-next.pem"),
+            string.Join('\n', after["ca.key"], after["ca.pem"], after["ca-cross.pem"], after["ca-before.pem"])
+        );
         var opened = Open();
 
         Assert.Equal($"{next},{first}", opened.Fingerprints);
@@ -106,9 +109,11 @@ public sealed class ClusterCaFilesTests : IDisposable
         return ClusterCaKeys.GetFingerprint(certificate);
     }
 
-    private ClusterCertificateAuthority Open() => ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(_data.FullName), Now);
+    private ClusterCertificateAuthority Open() =>
+        ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(_data.FullName), Now);
 
-    private Dictionary<string, string> Files() => Directory.GetFiles(Folder).ToDictionary(f => Path.GetFileName(f), File.ReadAllText);
+    private Dictionary<string, string> Files() =>
+        Directory.GetFiles(Folder).ToDictionary(f => Path.GetFileName(f), File.ReadAllText);
 
     private void Put(Dictionary<string, string> files)
     {

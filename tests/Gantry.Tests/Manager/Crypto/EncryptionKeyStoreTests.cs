@@ -9,7 +9,8 @@ public sealed class EncryptionKeyStoreTests : IDisposable
 
     private EncryptionKeyStore Keys => EncryptionKeyStore.FromDataDirectory(_folder.FullName);
 
-    private IEnumerable<string> Files => Directory.EnumerateFiles(Keys.Path).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal);
+    private IEnumerable<string> Files =>
+        Directory.EnumerateFiles(Keys.Path).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal);
 
     [Fact]
     public void A_passphrase_is_needed_from_then_on_until_it_is_removed()

@@ -11,7 +11,11 @@ public sealed class LoginRateLimiterTests
     [InlineData("192.0.2.1", "192.0.2.1", "192.0.2.2")]
     [InlineData("::ffff:192.0.2.1", "192.0.2.1", "::ffff:192.0.2.2")]
     [InlineData("2001:db8::1", "2001:db8::ffff:1", "2001:db8:0:1::1")]
-    public void After_ten_failures_a_client_waits_for_a_minute_and_others_do_not(string client, string same, string other)
+    public void After_ten_failures_a_client_waits_for_a_minute_and_others_do_not(
+        string client,
+        string same,
+        string other
+    )
     {
         var time = new ManualTime();
         var limits = new LoginRateLimiter(time);

@@ -25,11 +25,16 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName), _time.GetUtcNow());
+        _authority = ClusterCertificateAuthority.Open(
+            EncryptionKeyStore.FromDataDirectory(_folder.FullName),
+            _time.GetUtcNow()
+        );
         var certificate = new ServerCertificateProvider(_authority, ["localhost"], [IPAddress.Loopback], _time);
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(certificate.Handshakes)));
+        builder.WebHost.ConfigureKestrel(kestrel =>
+            kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(certificate.Handshakes))
+        );
         _listener = builder.Build();
         await _listener.StartAsync(Ct);
     }
@@ -51,7 +56,11 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
 
         Assert.Equal(first.SerialNumber, later.SerialNumber);
         Assert.NotEqual(first.SerialNumber, renewed.SerialNumber);
-        Assert.Equal(_time.GetUtcNow() + TimeSpan.FromDays(90), new DateTimeOffset(renewed.NotAfter), TimeSpan.FromSeconds(2));
+        Assert.Equal(
+            _time.GetUtcNow() + TimeSpan.FromDays(90),
+            new DateTimeOffset(renewed.NotAfter),
+            TimeSpan.FromSeconds(2)
+        );
     }
 
     [Fact]
@@ -92,16 +101,24 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
     public async Task A_client_of_TLS_1_1_is_told_that_it_is_too_old()
     {
         // Its first word by hand, since the machine's own library may not speak it any more: version 3.2 is TLS 1.1.
-        const string hello = "160301003f0100003b03020000000000000000000000000000000000000000000000000000000000000000000004c00900ff0100000e000a000400020017000b00020100";
+        const string hello =
+            "160301003f0100003b03020000000000000000000000000000000000000000000000000000000000000000000004c00900ff0100000e000a000400020017000b00020100";
         var answer = await ExchangeAsync(Convert.FromHexString(hello));
 
-        const byte alert = 21, protocolVersion = 70;
+        const byte alert = 21,
+            protocolVersion = 70;
         Assert.Equal((alert, protocolVersion), (answer[0], answer[6]));
     }
 
     [Fact]
     public async Task A_client_without_TLS_gets_no_answer() =>
-        Assert.DoesNotContain("HTTP/", Encoding.ASCII.GetString(await ExchangeAsync("GET /v1/ready HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray())), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "HTTP/",
+            Encoding.ASCII.GetString(
+                await ExchangeAsync("GET /v1/ready HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray())
+            ),
+            StringComparison.Ordinal
+        );
 
     /// <returns>All that the listener says before it closes.</returns>
     private async Task<byte[]> ExchangeAsync(byte[] reported)
@@ -122,7 +139,9 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
         return answer.ToArray();
     }
 
-    /// <summary>Connects as a client that trusts the cluster's authority alone, at the time of the test's clock.</summary>
+    /// <summary>
+    /// Connects as a client that trusts the cluster's authority alone, at the time of the test's clock.
+    /// </summary>
     private async Task<X509Certificate2> FetchCertificateAsync()
     {
         using var authority = X509Certificate2.CreateFromPem(_authority.CertificatePem);
@@ -142,7 +161,8 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
                     VerificationTime = _time.GetUtcNow().UtcDateTime,
                 },
             },
-            Ct);
+            Ct
+        );
         return X509CertificateLoader.LoadCertificate(stream.RemoteCertificate!.GetRawCertData());
     }
 }

@@ -37,14 +37,36 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(3), _time, NullLogger<StateStore>.Instance, Ct);
+        _store = await StateStore.OpenAsync(
+            new MemoryBackend(),
+            IdGenerator.CreateSeeded(3),
+            _time,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
         var folder = Directory.CreateTempSubdirectory("gantry-");
-        var authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(folder.FullName), _time.GetUtcNow());
+        var authority = ClusterCertificateAuthority.Open(
+            EncryptionKeyStore.FromDataDirectory(folder.FullName),
+            _time.GetUtcNow()
+        );
         folder.Delete(recursive: true);
         _inbox = new TaskStatusInbox(_store, _time, NullLogger<TaskStatusInbox>.Instance);
-        _managerClient = new InProcessManagerClient(new WorkerSessions(
-            _store, _inbox, new NodeRecordUpdater(_store, _time), _heartbeats, new NodeResourceUsageCache(), new PendingWorkerStreams(), _ => null, value => value,
-            () => [], authority, new ImageRelay(_store, _time, NullLogger<ImageRelay>.Instance), _time));
+        _managerClient = new InProcessManagerClient(
+            new WorkerSessions(
+                _store,
+                _inbox,
+                new NodeRecordUpdater(_store, _time),
+                _heartbeats,
+                new NodeResourceUsageCache(),
+                new PendingWorkerStreams(),
+                _ => null,
+                value => value,
+                () => [],
+                authority,
+                new ImageRelay(_store, _time, NullLogger<ImageRelay>.Instance),
+                _time
+            )
+        );
     }
 
     public ValueTask DisposeAsync()
@@ -80,18 +102,33 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
         Assert.Equal(NodeState.Suspected, Assert.Single(_monitor.Evaluate(_store.Current).Turns).To);
     }
 
-    private async Task SetAsync(int every) => await _store.UpdateAsync(
-        tx => tx.Put(tx.State.Settings with
-        {
-            ChosenLiveness = new HeartbeatSettings(TimeSpan.FromSeconds(every), TimeSpan.FromSeconds(3 * every), TimeSpan.FromSeconds(8 * every), TimeSpan.FromSeconds(15 * every)),
-        }),
-        Ct);
+    private async Task SetAsync(int every) =>
+        await _store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    tx.State.Settings with
+                    {
+                        ChosenLiveness = new HeartbeatSettings(
+                            TimeSpan.FromSeconds(every),
+                            TimeSpan.FromSeconds(3 * every),
+                            TimeSpan.FromSeconds(8 * every),
+                            TimeSpan.FromSeconds(15 * every)
+                        ),
+                    }
+                ),
+            Ct
+        );
 
     private async Task BeginAsync(int every)
     {
         await SetAsync(every);
         await new NodeRecordUpdater(_store, _time).AdmitOwnAsync(_node, "n1", "192.0.2.1", Ct);
-        _interval = (await _managerClient.RegisterAsync(new WorkerHello(_node, "n1", "192.0.2.1", 1, 1, ReportedNodeProperties.Unknown), Ct)).HeartbeatEvery;
+        _interval = (
+            await _managerClient.RegisterAsync(
+                new WorkerHello(_node, "n1", "192.0.2.1", 1, 1, ReportedNodeProperties.Unknown),
+                Ct
+            )
+        ).HeartbeatEvery;
         _lastContactAt = _time.GetUtcNow();
     }
 
@@ -103,7 +140,8 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
             _time.Advance(TimeSpan.FromSeconds(1));
             if (_time.GetUtcNow() - _lastContactAt >= _interval)
             {
-                _interval = (await _managerClient.SendHeartbeatAsync(_node, new Heartbeat(1, 1), Ct)).HeartbeatEvery ?? _interval;
+                _interval = (await _managerClient.SendHeartbeatAsync(_node, new Heartbeat(1, 1), Ct)).HeartbeatEvery
+                    ?? _interval;
                 _lastContactAt = _time.GetUtcNow();
             }
 

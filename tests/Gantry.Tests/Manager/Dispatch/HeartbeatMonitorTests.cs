@@ -21,7 +21,13 @@ public sealed class HeartbeatMonitorTests
     public async Task The_begin_and_end_of_a_mass_node_loss_are_each_recorded_once_though_their_transactions_run_twice()
     {
         var backend = new PausedBackend();
-        await using var store = await StateStore.OpenAsync(backend, IdGenerator.CreateSeeded(1), _time, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(
+            backend,
+            IdGenerator.CreateSeeded(1),
+            _time,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
         var samples = new SampleObjects();
         var nodes = Enumerable.Range(1, 3).Select(n => samples.Node($"n{n}") with { Index = n }).ToList();
         await store.UpdateAsync(tx => nodes.ForEach(tx.Put), Ct);
@@ -36,17 +42,31 @@ public sealed class HeartbeatMonitorTests
         await ForceRetryAsync(monitor, store, backend, "two");
 
         var events = (await store.ReadEventsAsync(new(default, 100), Ct)).Select(e => e.Event.Type);
-        Assert.Equal([EventType.ClusterMassSilence, EventType.ClusterSilenceOver], events.Where(e => e is EventType.ClusterMassSilence or EventType.ClusterSilenceOver));
-        Assert.All(store.Current.Nodes, n => Assert.Equal((NodeState.Ready, null, "two"), (n.State, n.Problem, n.Labels["written"])));
+        Assert.Equal(
+            [EventType.ClusterMassSilence, EventType.ClusterSilenceOver],
+            events.Where(e => e is EventType.ClusterMassSilence or EventType.ClusterSilenceOver)
+        );
+        Assert.All(store.Current.Nodes, n =>
+            Assert.Equal((NodeState.Ready, null, "two"), (n.State, n.Problem, n.Labels["written"]))
+        );
     }
 
     [Theory]
     [InlineData(0, NodeState.Suspected)]
     [InlineData(19, NodeState.Suspected)]
     [InlineData(20, NodeState.Down)]
-    internal async Task A_node_whose_worker_stops_in_order_is_suspected_at_once_and_down_after_the_restart_grace(int seconds, NodeState expected)
+    internal async Task A_node_whose_worker_stops_in_order_is_suspected_at_once_and_down_after_the_restart_grace(
+        int seconds,
+        NodeState expected
+    )
     {
-        await using var store = await StateStore.OpenAsync(new PausedBackend(), IdGenerator.CreateSeeded(1), _time, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(
+            new PausedBackend(),
+            IdGenerator.CreateSeeded(1),
+            _time,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
         var node = new SampleObjects().Node("n1");
         await store.UpdateAsync(tx => tx.Put(node), Ct);
         var heartbeats = new NodeHeartbeatTracker(_time);
@@ -62,7 +82,9 @@ public sealed class HeartbeatMonitorTests
         await monitor.ApplyAsync(store, _time, Ct);
 
         Assert.Equal((expected, NodeState.Ready), (whileStopped, store.Current.Find(node.Id)?.State));
-        Assert.Contains(await store.ReadEventsAsync(new(default, 100), Ct), e => e.Event.Type == EventType.NodeWorkerStopped);
+        Assert.Contains(await store.ReadEventsAsync(new(default, 100), Ct), e =>
+            e.Event.Type == EventType.NodeWorkerStopped
+        );
     }
 
     /// <summary>Somebody else's change of the nodes is accepted, but not stored, when the transaction begins.</summary>
@@ -75,7 +97,8 @@ public sealed class HeartbeatMonitorTests
                 foreach (var node in tx.State.Nodes.ToList())
                     tx.Put(node with { Labels = new Dictionary<string, string> { ["written"] = label } });
             },
-            Ct);
+            Ct
+        );
         var applying = monitor.ApplyAsync(store, _time, Ct);
         backend.Resume();
         await other;

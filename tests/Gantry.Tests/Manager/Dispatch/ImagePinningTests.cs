@@ -91,7 +91,9 @@ public sealed class ImagePinningTests : IAsyncLifetime
         var lastSent = NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id);
         await ReportAsync(first, Digest);
 
-        var next = NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id).ToIncrementalUpdate(lastSent, term: 1, version: 2);
+        var next = NodeAssignments
+            .Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id)
+            .ToIncrementalUpdate(lastSent, term: 1, version: 2);
 
         Assert.Equal((second.Id, Digest), (Assert.Single(next!.Tasks).Id, next.Tasks[0].Image));
     }
@@ -99,7 +101,10 @@ public sealed class ImagePinningTests : IAsyncLifetime
     [Fact]
     public async Task What_a_registry_said_is_assigned_from_the_start_and_no_report_changes_it()
     {
-        var found = SampleObjects.Revision(_rig.Service.Id, 1) with { Container = new ContainerSpec("r.example:5000/busybox:1.36") { ImageDigest = "sha256:aaaa" } };
+        var found = SampleObjects.Revision(_rig.Service.Id, 1) with
+        {
+            Container = new ContainerSpec("r.example:5000/busybox:1.36") { ImageDigest = "sha256:aaaa" },
+        };
         await _rig.Store.UpdateAsync(tx => tx.Put(found), Ct);
         var first = await _rig.AddTaskAsync(1, _rig.Here);
         Assert.Equal("r.example:5000/busybox@sha256:aaaa", GetAssignment(first).Image);
@@ -109,24 +114,41 @@ public sealed class ImagePinningTests : IAsyncLifetime
         Assert.Equal("r.example:5000/busybox@sha256:aaaa", GetAssignment(first).Image);
         Assert.Equal(
             ["r.example:5000/busybox:1.36", "r.example:5000/busybox@sha256:aaaa"],
-            NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id).ImagesToKeep);
+            NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id).ImagesToKeep
+        );
     }
 
     [Fact]
     public async Task By_name_nothing_is_pinned_and_what_was_pinned_before_is_not_assigned()
     {
         var first = await _rig.AddTaskAsync(1, _rig.Here);
-        await _rig.Store.UpdateAsync(tx => tx.Put(_rig.Service with { FileSpec = _rig.Service.FileSpec with { ImageByName = true } }), Ct);
+        await _rig.Store.UpdateAsync(
+            tx => tx.Put(_rig.Service with { FileSpec = _rig.Service.FileSpec with { ImageByName = true } }),
+            Ct
+        );
         await ReportAsync(first, Digest);
         Assert.Null(_rig.Store.Current.FindRevision(_rig.Service.Id, 1)!.PinnedImage);
 
-        await _rig.Store.UpdateAsync(tx => tx.Put(SampleObjects.Revision(_rig.Service.Id, 1) with { PinnedImage = Digest }), Ct);
+        await _rig.Store.UpdateAsync(
+            tx => tx.Put(SampleObjects.Revision(_rig.Service.Id, 1) with { PinnedImage = Digest }),
+            Ct
+        );
 
         Assert.Equal("busybox:1.36", GetAssignment(first).Image);
     }
 
-    private AssignedTask GetAssignment(ServiceTask task) => NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), task.NodeId!.Value).Tasks[task.Id];
+    private AssignedTask GetAssignment(ServiceTask task) =>
+        NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), task.NodeId!.Value).Tasks[task.Id];
 
     private Task ReportAsync(ServiceTask task, string image) =>
-        _rig.ReportAsync((task.NodeId == _rig.Here.Id ? _rig.Here : _rig.There, task, new ObservedTaskStatus(TaskState.Ready, _rig.Time.GetUtcNow(), "Ready to start.") { ImageIdentity = image }));
+        _rig.ReportAsync(
+            (
+                task.NodeId == _rig.Here.Id ? _rig.Here : _rig.There,
+                task,
+                new ObservedTaskStatus(TaskState.Ready, _rig.Time.GetUtcNow(), "Ready to start.")
+                {
+                    ImageIdentity = image,
+                }
+            )
+        );
 }

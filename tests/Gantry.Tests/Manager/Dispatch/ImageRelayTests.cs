@@ -27,7 +27,13 @@ public sealed class ImageRelayTests : IAsyncLifetime
     private StateStore Store => _store ?? throw new InvalidOperationException("Not opened yet.");
 
     public async ValueTask InitializeAsync() =>
-        _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        _store = await StateStore.OpenAsync(
+            new MemoryBackend(),
+            IdGenerator.CreateSeeded(1),
+            TimeProvider.System,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
 
     public async ValueTask DisposeAsync()
     {
@@ -59,13 +65,20 @@ public sealed class ImageRelayTests : IAsyncLifetime
     [Fact]
     public async Task A_sender_that_is_away_or_has_failed_before_is_replaced_by_another_one()
     {
-        var (failed, away) = (await AddAsync("n0", hasImage: true, needsImage: false), await AddAsync("n1", hasImage: true, needsImage: false));
+        var (failed, away) = (
+            await AddAsync("n0", hasImage: true, needsImage: false),
+            await AddAsync("n1", hasImage: true, needsImage: false)
+        );
         var last = await AddAsync("n2", hasImage: true, needsImage: false);
         var receiver = await AddAsync("n3", hasImage: false, needsImage: true);
         _away = away.Id;
         _mayFinish.Release();
 
-        var offer = await RequestAsync(new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance), receiver, failed.Id);
+        var offer = await RequestAsync(
+            new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance),
+            receiver,
+            failed.Id
+        );
 
         Assert.Equal(last.Id, offer.From);
         Assert.DoesNotContain(failed.Id, Senders());
@@ -77,7 +90,10 @@ public sealed class ImageRelayTests : IAsyncLifetime
         await AddAsync("n0", hasImage: true, needsImage: false);
         var curious = await AddAsync("n1", hasImage: false, needsImage: false);
 
-        var offer = await RequestAsync(new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance), curious);
+        var offer = await RequestAsync(
+            new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance),
+            curious
+        );
 
         Assert.Equal($"no task of this node uses {Image}", offer.Problem);
         Assert.Empty(Senders());
@@ -95,7 +111,8 @@ public sealed class ImageRelayTests : IAsyncLifetime
         }
     }
 
-    private static ImageInventory Inventory(Node node) => new(node.Id, [new NodeImage("sha256:1", 1) { Tags = [Image] }]);
+    private static ImageInventory Inventory(Node node) =>
+        new(node.Id, [new NodeImage("sha256:1", 1) { Tags = [Image] }]);
 
     private List<NodeId> Senders()
     {
@@ -119,7 +136,8 @@ public sealed class ImageRelayTests : IAsyncLifetime
                 tx.Put(SampleObjects.Revision(service.Id, 1) with { Container = new ContainerSpec(Image) });
                 tx.Put(_samples.Task(service, 1, node.Id, TaskState.Assigned));
             },
-            Ct);
+            Ct
+        );
         return node;
     }
 

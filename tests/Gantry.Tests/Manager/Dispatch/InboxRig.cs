@@ -12,7 +12,9 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Dispatch;
 
-/// <summary>A store with two nodes and one service, and the inbox that takes what workers report of its tasks.</summary>
+/// <summary>
+/// A store with two nodes and one service, and the inbox that takes what workers report of its tasks.
+/// </summary>
 internal sealed class InboxRig : IAsyncDisposable
 {
     private readonly SampleObjects _samples = new();
@@ -42,7 +44,16 @@ internal sealed class InboxRig : IAsyncDisposable
     public static async Task<InboxRig> OpenAsync()
     {
         var time = new ManualTime();
-        var rig = new InboxRig(await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(3), time, NullLogger<StateStore>.Instance, Ct), time);
+        var rig = new InboxRig(
+            await StateStore.OpenAsync(
+                new MemoryBackend(),
+                IdGenerator.CreateSeeded(3),
+                time,
+                NullLogger<StateStore>.Instance,
+                Ct
+            ),
+            time
+        );
         await rig.Store.UpdateAsync(
             tx =>
             {
@@ -51,7 +62,8 @@ internal sealed class InboxRig : IAsyncDisposable
                 tx.Put(rig.Service);
                 tx.Put(SampleObjects.Revision(rig.Service.Id, 1));
             },
-            Ct);
+            Ct
+        );
         return rig;
     }
 
@@ -62,8 +74,12 @@ internal sealed class InboxRig : IAsyncDisposable
         return task;
     }
 
-    public async Task ReportAsync(params (Node Node, ServiceTask Task, ObservedTaskStatus Observed)[] reported) => await Store.UpdateAsync(
-        tx => _inbox.Apply(tx, [.. reported.Select(s => (s.Node.Id, new ReportedTaskStatus(s.Task.Id, s.Observed)))]), Ct);
+    public async Task ReportAsync(params (Node Node, ServiceTask Task, ObservedTaskStatus Observed)[] reported) =>
+        await Store.UpdateAsync(
+            tx =>
+                _inbox.Apply(tx, [.. reported.Select(s => (s.Node.Id, new ReportedTaskStatus(s.Task.Id, s.Observed)))]),
+            Ct
+        );
 
     public async ValueTask DisposeAsync()
     {

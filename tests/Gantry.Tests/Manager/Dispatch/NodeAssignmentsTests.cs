@@ -44,12 +44,17 @@ public sealed class NodeAssignmentsTests
         var lastSent = NodeAssignments.Build(shared, _here.Id);
 
         Run(_db, _there, "10.128.64.130");
-        var next = NodeAssignments.Build(ClusterWideAssignments.Build(_tx.State, shared), _here.Id).ToIncrementalUpdate(lastSent, term: 1, version: 2);
+        var next = NodeAssignments
+            .Build(ClusterWideAssignments.Build(_tx.State, shared), _here.Id)
+            .ToIncrementalUpdate(lastSent, term: 1, version: 2);
 
         Assert.NotNull(next?.Networks);
         Assert.Equal([Back, Front], next.Networks.Select(n => n.Spec.Name));
         Assert.Null(next.Networks[1].Services);
-        Assert.Equal(["10.128.0.130", "10.128.64.130"], (next.Networks[0].Services ?? []).Single(s => s.Service == "db").Replicas.Select(r => r.Address));
+        Assert.Equal(
+            ["10.128.0.130", "10.128.64.130"],
+            (next.Networks[0].Services ?? []).Single(s => s.Service == "db").Replicas.Select(r => r.Address)
+        );
         Assert.Empty(next.Tasks);
     }
 
@@ -71,7 +76,8 @@ public sealed class NodeAssignmentsTests
         Assert.Empty(Describe(gone));
         Assert.Equal(["shop_db=2"], Describe(gone.ApplyTo(On(second, Back))));
 
-        static IEnumerable<string> Describe(AssignedNetwork network) => (network.Services ?? []).Select(s => $"{s.FullName}={s.Replicas.Count}");
+        static IEnumerable<string> Describe(AssignedNetwork network) =>
+            (network.Services ?? []).Select(s => $"{s.FullName}={s.Replicas.Count}");
     }
 
     [Fact]
@@ -92,7 +98,15 @@ public sealed class NodeAssignmentsTests
     {
         var (running, stopping) = (Run(_web, _here, address: null), Run(_web, _here, address: null));
         _tx.Put(stopping with { Desired = DesiredTaskState.Shutdown });
-        _tx.Put(_web with { FileSpec = _web.FileSpec with { Container = _web.FileSpec.Container with { StopGracePeriod = TimeSpan.FromMinutes(5) } } });
+        _tx.Put(
+            _web with
+            {
+                FileSpec = _web.FileSpec with
+                {
+                    Container = _web.FileSpec.Container with { StopGracePeriod = TimeSpan.FromMinutes(5) },
+                },
+            }
+        );
 
         var assigned = NodeAssignments.Build(ClusterWideAssignments.Build(_tx.State), _here.Id).Tasks;
 
@@ -126,7 +140,14 @@ public sealed class NodeAssignmentsTests
         var later = ClusterWideAssignments.Build(_tx.State, shared);
 
         Assert.False(lastSent.IsUpToDate(later, _here.Id));
-        Assert.Equal([(task.Id, DesiredTaskState.Shutdown)], NodeAssignments.Build(later, _here.Id).ToIncrementalUpdate(lastSent, term: 1, version: 2)?.Tasks.Select(t => (t.Id, t.Desired)) ?? []);
+        Assert.Equal(
+            [(task.Id, DesiredTaskState.Shutdown)],
+            NodeAssignments
+                .Build(later, _here.Id)
+                .ToIncrementalUpdate(lastSent, term: 1, version: 2)
+                ?.Tasks.Select(t => (t.Id, t.Desired))
+                ?? []
+        );
     }
 
     [Fact]
@@ -160,10 +181,15 @@ public sealed class NodeAssignmentsTests
     public void A_worker_of_the_release_before_is_told_all_subnets_of_a_changed_network()
     {
         var time = new ManualTime();
-        var updateBuilder = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time) { Version = WorkerProtocolVersion.Oldest };
+        var updateBuilder = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time)
+        {
+            Version = WorkerProtocolVersion.Oldest,
+        };
         updateBuilder.BuildNext(Spread("10.128.0.128/25", "10.128.64.128/25"), Ct);
 
-        var back = updateBuilder.BuildNext(Spread("10.128.0.128/25", "10.128.128.128/25"), Ct)?.Networks?.Single(n => n.Spec.Name == Back);
+        var back = updateBuilder
+            .BuildNext(Spread("10.128.0.128/25", "10.128.128.128/25"), Ct)
+            ?.Networks?.Single(n => n.Spec.Name == Back);
 
         Assert.Equal(["10.128.0.128/25", "10.128.128.128/25"], back?.Parts ?? []);
         Assert.Null(back?.GoneParts);
@@ -228,11 +254,18 @@ public sealed class NodeAssignmentsTests
 
                 return true;
             },
-            Ct, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            Ct,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
 
         for (var round = 0; round < rounds && !asking.IsCompleted; round++)
         {
-            var updateBuilder = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(TimeProvider.System), TimeProvider.System);
+            var updateBuilder = new AssignmentUpdateBuilder(
+                _here.Id,
+                new DnsUpdateThrottle(TimeProvider.System),
+                TimeProvider.System
+            );
             updateBuilder.BuildNext(before, Ct);
             updateBuilder.Acknowledge(1);
             Volatile.Write(ref current, updateBuilder);
@@ -262,20 +295,42 @@ public sealed class NodeAssignmentsTests
     /// <summary>Gives the network a subnet on each node.</summary>
     private ClusterWideAssignments Spread(string here, string there)
     {
-        _tx.Put(SampleObjects.Network(Back) with { Subnets = new Dictionary<NodeId, string> { [_here.Id] = here, [_there.Id] = there } });
+        _tx.Put(
+            SampleObjects.Network(Back) with
+            {
+                Subnets = new Dictionary<NodeId, string> { [_here.Id] = here, [_there.Id] = there },
+            }
+        );
         return ClusterWideAssignments.Build(_tx.State);
     }
 
     /// <returns>What the node here is told of the network.</returns>
     private AssignedNetwork OnBack(ClusterWideAssignments before, ClusterWideAssignments now) =>
-        Assert.IsType<Assignments>(NodeAssignments.Build(now, _here.Id).ToIncrementalUpdate(NodeAssignments.Build(before, _here.Id), term: 1, version: 2)).Networks?[0] ?? throw new InvalidOperationException("Nothing was told.");
+        Assert
+            .IsType<Assignments>(
+                NodeAssignments
+                    .Build(now, _here.Id)
+                    .ToIncrementalUpdate(NodeAssignments.Build(before, _here.Id), term: 1, version: 2)
+            )
+            .Networks?[0]
+        ?? throw new InvalidOperationException("Nothing was told.");
 
-    private AssignedNetwork On(ClusterWideAssignments shared, string network) => NodeAssignments.Build(shared, _here.Id).Networks.Single(n => n.Spec.Name == network);
+    private AssignedNetwork On(ClusterWideAssignments shared, string network) =>
+        NodeAssignments.Build(shared, _here.Id).Networks.Single(n => n.Spec.Name == network);
 
     private Service Service(string name, params string[] networks)
     {
         var created = _samples.Service(name);
-        var service = created with { FileSpec = created.FileSpec with { Container = created.FileSpec.Container with { Networks = [.. networks.Select(n => new NetworkAttachment(n, []))] } } };
+        var service = created with
+        {
+            FileSpec = created.FileSpec with
+            {
+                Container = created.FileSpec.Container with
+                {
+                    Networks = [.. networks.Select(n => new NetworkAttachment(n, []))],
+                },
+            },
+        };
         _tx.Put(service);
         _tx.Put(SampleObjects.Revision(service.Id, 1) with { Container = service.Container });
         foreach (var network in networks)
@@ -286,7 +341,18 @@ public sealed class NodeAssignmentsTests
     private ServiceTask Run(Service service, Node node, string? address)
     {
         var task = _samples.Task(service, 1, node.Id, TaskState.Running);
-        task = task with { Observed = task.Observed with { Addresses = [.. service.Container.Networks.Take(address is null ? 0 : 2).Select(n => new TaskAddress(n.Network, address ?? ""))] } };
+        task = task with
+        {
+            Observed = task.Observed with
+            {
+                Addresses =
+                [
+                    .. service
+                        .Container.Networks.Take(address is null ? 0 : 2)
+                        .Select(n => new TaskAddress(n.Network, address ?? "")),
+                ],
+            },
+        };
         _tx.Put(task);
         return task;
     }

@@ -24,15 +24,29 @@ public sealed class NodeFailureDetectorTests
     [Theory]
     [InlineData(true, NodeState.Ready)]
     [InlineData(false, NodeState.Down)]
-    internal async Task A_manager_that_was_stopped_itself_holds_nobodys_silence_against_them(bool isPaused, NodeState expected)
+    internal async Task A_manager_that_was_stopped_itself_holds_nobodys_silence_against_them(
+        bool isPaused,
+        NodeState expected
+    )
     {
-        await using var store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), _time, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(
+            new MemoryBackend(),
+            IdGenerator.CreateSeeded(1),
+            _time,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
         var node = new SampleObjects().Node("n1") with { State = NodeState.Ready };
         await store.UpdateAsync(tx => tx.Put(node), Ct);
         using var leadership = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var heartbeats = new NodeHeartbeatTracker(_time);
         heartbeats.RecordHeartbeat(node.Id);
-        var watching = new NodeFailureDetector(store, heartbeats, _time, NullLogger<NodeFailureDetector>.Instance).RunAsync(leadership.Token);
+        var watching = new NodeFailureDetector(
+            store,
+            heartbeats,
+            _time,
+            NullLogger<NodeFailureDetector>.Instance
+        ).RunAsync(leadership.Token);
         await AsleepAsync();
 
         if (isPaused)

@@ -14,7 +14,10 @@ public sealed class NodeLivenessDecisionTests
     [InlineData(15, NodeState.Suspected)]
     [InlineData(19.9, NodeState.Suspected)]
     [InlineData(20, NodeState.Down)]
-    internal void A_node_that_was_not_heard_since_the_manager_started_has_the_longer_grace(double secondsSinceStart, NodeState? expected)
+    internal void A_node_that_was_not_heard_since_the_manager_started_has_the_longer_grace(
+        double secondsSinceStart,
+        NodeState? expected
+    )
     {
         var changes = Turns(heartbeatAge: null, secondsSinceStart);
 
@@ -33,5 +36,12 @@ public sealed class NodeLivenessDecisionTests
     }
 
     private IReadOnlyList<NodeStateChange> Turns(TimeSpan? heartbeatAge, double secondsSinceStart) =>
-        NodeLivenessDecision.Decide([_samples.Node("n1") with { State = NodeState.Ready }], _ => heartbeatAge, TimeSpan.FromSeconds(secondsSinceStart), HeartbeatSettings.Default).Turns;
+        NodeLivenessDecision
+            .Decide(
+                [_samples.Node("n1") with { State = NodeState.Ready }],
+                _ => heartbeatAge,
+                TimeSpan.FromSeconds(secondsSinceStart),
+                HeartbeatSettings.Default
+            )
+            .Turns;
 }

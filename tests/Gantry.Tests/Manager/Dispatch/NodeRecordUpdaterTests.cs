@@ -34,10 +34,19 @@ public sealed class NodeRecordUpdaterTests : IAsyncLifetime
 
         await Registration.AdmitOwnAsync(id, "here", "192.0.2.9", Ct);
         var admitted = Rig.Store.Current.Find(id);
-        var helloResponse = await Registration.RegisterAsync(new WorkerHello(id, "here", "192.0.2.9", 1, 1, Rig.Here.Facts), Ct);
+        var helloResponse = await Registration.RegisterAsync(
+            new WorkerHello(id, "here", "192.0.2.9", 1, 1, Rig.Here.Facts),
+            Ct
+        );
 
-        Assert.Equal(("here", NodeState.Unknown, ReportedNodeProperties.Unknown, true), (admitted?.Name, admitted?.State, admitted?.Facts, admitted?.IsManager));
-        Assert.Equal(("here", NodeState.Ready, admitted?.Index, true), (helloResponse.Name, helloResponse.State, helloResponse.Index, helloResponse.IsManager));
+        Assert.Equal(
+            ("here", NodeState.Unknown, ReportedNodeProperties.Unknown, true),
+            (admitted?.Name, admitted?.State, admitted?.Facts, admitted?.IsManager)
+        );
+        Assert.Equal(
+            ("here", NodeState.Ready, admitted?.Index, true),
+            (helloResponse.Name, helloResponse.State, helloResponse.Index, helloResponse.IsManager)
+        );
     }
 
     [Fact]
@@ -71,7 +80,17 @@ public sealed class NodeRecordUpdaterTests : IAsyncLifetime
         await Registration.AdmitOwnAsync(own, "here", "192.0.2.9", Ct);
 
         var remove = new RemoveNodeOperation(Rig.Store, Rig.Time);
-        var outcomes = (await remove.RunAsync(earlier, force: false, NodeEtagPrecondition.None, new Actor("ann"), dryRun: false, Ct), await remove.RunAsync(own, force: true, NodeEtagPrecondition.None, new Actor("ann"), dryRun: false, Ct));
+        var outcomes = (
+            await remove.RunAsync(
+                earlier,
+                force: false,
+                NodeEtagPrecondition.None,
+                new Actor("ann"),
+                dryRun: false,
+                Ct
+            ),
+            await remove.RunAsync(own, force: true, NodeEtagPrecondition.None, new Actor("ann"), dryRun: false, Ct)
+        );
 
         Assert.IsType<ObjectChangeOutcome<Node>.Succeeded>(outcomes.Item1);
         Assert.IsType<ObjectChangeOutcome<Node>.Rejected>(outcomes.Item2);
@@ -80,11 +99,26 @@ public sealed class NodeRecordUpdaterTests : IAsyncLifetime
     [Fact]
     public async Task What_runs_on_a_node_is_unseen_while_its_worker_has_never_heard_its_engine()
     {
-        var seen = new NodeReport(Rig.Here.Id, Rig.Here.Facts with { Os = "linux" }, NodeResourceUsage.None, EngineProblem: null);
+        var seen = new NodeReport(
+            Rig.Here.Id,
+            Rig.Here.Facts with
+            {
+                Os = "linux",
+            },
+            NodeResourceUsage.None,
+            EngineProblem: null
+        );
 
         await Registration.ApplyReportAsync(seen with { EngineProblem = "it hangs" }, Ct);
         var hung = IsUnseen();
-        await Registration.ApplyReportAsync(seen with { EngineProblem = "it refuses", Facts = ReportedNodeProperties.Unknown }, Ct);
+        await Registration.ApplyReportAsync(
+            seen with
+            {
+                EngineProblem = "it refuses",
+                Facts = ReportedNodeProperties.Unknown,
+            },
+            Ct
+        );
         var rebooted = IsUnseen();
         await Registration.ApplyReportAsync(seen, Ct);
 

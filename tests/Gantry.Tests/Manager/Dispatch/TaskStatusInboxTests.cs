@@ -19,7 +19,10 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
         var (ended, other) = (await _rig.AddTaskAsync(1, _rig.Here), await _rig.AddTaskAsync(2, _rig.Here));
         await _rig.ReportAsync((_rig.Here, ended, Now(ended, TaskState.Failed)));
 
-        await _rig.ReportAsync((_rig.Here, ended, Now(ended, TaskState.Running)), (_rig.Here, other, Now(other, TaskState.Running)));
+        await _rig.ReportAsync(
+            (_rig.Here, ended, Now(ended, TaskState.Running)),
+            (_rig.Here, other, Now(other, TaskState.Running))
+        );
 
         Assert.Equal((TaskState.Failed, TaskState.Running), (GetState(ended), GetState(other)));
         Assert.Equal(1, _rig.Store.IllegalMoves);
@@ -38,11 +41,22 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
     [Fact]
     public async Task What_the_engine_leaves_out_is_told_once_for_a_node_and_revision_however_many_tasks_have_it()
     {
-        var (first, second, elsewhere) = (await _rig.AddTaskAsync(1, _rig.Here), await _rig.AddTaskAsync(2, _rig.Here), await _rig.AddTaskAsync(3, _rig.There));
-        await _rig.ReportAsync((_rig.Here, first, CreateWarningStatus(first)), (_rig.Here, second, CreateWarningStatus(second)), (_rig.There, elsewhere, CreateWarningStatus(elsewhere)));
+        var (first, second, elsewhere) = (
+            await _rig.AddTaskAsync(1, _rig.Here),
+            await _rig.AddTaskAsync(2, _rig.Here),
+            await _rig.AddTaskAsync(3, _rig.There)
+        );
+        await _rig.ReportAsync(
+            (_rig.Here, first, CreateWarningStatus(first)),
+            (_rig.Here, second, CreateWarningStatus(second)),
+            (_rig.There, elsewhere, CreateWarningStatus(elsewhere))
+        );
 
         var later = await _rig.AddTaskAsync(4, _rig.Here);
-        await _rig.ReportAsync((_rig.Here, later, CreateWarningStatus(later)), (_rig.Here, first, CreateWarningStatus(first)));
+        await _rig.ReportAsync(
+            (_rig.Here, later, CreateWarningStatus(later)),
+            (_rig.Here, first, CreateWarningStatus(first))
+        );
         Assert.Equal([_rig.Here.Id, _rig.There.Id], (await WarningsAsync()).Select(e => e.NodeId));
 
         var next = await _rig.AddTaskAsync(1, _rig.Here, revision: 2);
@@ -71,16 +85,29 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
                 tx.Put(new Volume("shop", new VolumeSpec("shop_data"), [_rig.Here.Id]) { IsRemoved = true });
                 tx.Put(_rig.Here with { MadeVolumes = [new VolumeSpec("shop_data"), new VolumeSpec("other_data")] });
             },
-            TestContext.Current.CancellationToken);
+            TestContext.Current.CancellationToken
+        );
 
-        await _rig.Store.UpdateAsync(tx => TaskStatusInbox.ForgetVolumes(tx, _rig.Here.Id, ["shop_data"]), TestContext.Current.CancellationToken);
+        await _rig.Store.UpdateAsync(
+            tx => TaskStatusInbox.ForgetVolumes(tx, _rig.Here.Id, ["shop_data"]),
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(["other_data"], _rig.Store.Current.Find(_rig.Here.Id)!.MadeVolumes!.Select(v => v.Name));
     }
 
-    private static ObservedTaskStatus CreateWarningStatus(ServiceTask task) => Now(task, TaskState.Starting) with { EngineWarnings = ["Weight discarded."] };
+    private static ObservedTaskStatus CreateWarningStatus(ServiceTask task) =>
+        Now(task, TaskState.Starting) with
+        {
+            EngineWarnings = ["Weight discarded."],
+        };
 
-    private async Task<List<ClusterEvent>> WarningsAsync() => [.. (await _rig.Store.ReadEventsAsync(new(default, 100), TestContext.Current.CancellationToken)).Select(e => e.Event).Where(e => e.Type == EventType.TaskEngineWarned)];
+    private async Task<List<ClusterEvent>> WarningsAsync() =>
+        [
+            .. (await _rig.Store.ReadEventsAsync(new(default, 100), TestContext.Current.CancellationToken))
+                .Select(e => e.Event)
+                .Where(e => e.Type == EventType.TaskEngineWarned),
+        ];
 
     private static ObservedTaskStatus Now(ServiceTask task, TaskState state) => task.Observed with { State = state };
 

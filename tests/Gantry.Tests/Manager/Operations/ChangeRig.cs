@@ -26,21 +26,49 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
     public StateStore Store => store;
 
     public static async Task<ChangeRig> OpenAsync() =>
-        new(await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, TestContext.Current.CancellationToken));
+        new(
+            await StateStore.OpenAsync(
+                new MemoryBackend(),
+                IdGenerator.CreateSeeded(1),
+                TimeProvider.System,
+                NullLogger<StateStore>.Instance,
+                TestContext.Current.CancellationToken
+            )
+        );
 
     public static DeployStackOperation Deployer(params ServerListeningPort[] reserved)
     {
         var cipher = new DataKeyCipher(new byte[32]);
         return new DeployStackOperation(
-            null!, new StackAdmissionChecks(reserved), cipher, new EncryptedRegistryLoginWriter(cipher, TimeProvider.System), null!, null!);
+            null!,
+            new StackAdmissionChecks(reserved),
+            cipher,
+            new EncryptedRegistryLoginWriter(cipher, TimeProvider.System),
+            null!,
+            null!
+        );
     }
 
-    public async Task<StackChangeOutcome> DeployAsync(StackSpec spec, StackEtagPrecondition? condition = null, params ServerListeningPort[] reserved) =>
-        await ApplyAsync(context => Deployer(reserved).Apply(context, new PreparedStackDeployment(spec, [], [], Prune: true, condition ?? StackEtagPrecondition.None)));
+    public async Task<StackChangeOutcome> DeployAsync(
+        StackSpec spec,
+        StackEtagPrecondition? condition = null,
+        params ServerListeningPort[] reserved
+    ) =>
+        await ApplyAsync(context =>
+            Deployer(reserved)
+                .Apply(
+                    context,
+                    new PreparedStackDeployment(spec, [], [], Prune: true, condition ?? StackEtagPrecondition.None)
+                )
+        );
 
     /// <param name="found">What registries said: a digest by the image's name.</param>
     public async Task<StackChangeOutcome> DeployAsync(
-        StackSpec spec, ImageTagResolutionMode resolve, IReadOnlyDictionary<string, string>? found = null, bool prune = true)
+        StackSpec spec,
+        ImageTagResolutionMode resolve,
+        IReadOnlyDictionary<string, string>? found = null,
+        bool prune = true
+    )
     {
         var request = new PreparedStackDeployment(spec, [], [], prune, StackEtagPrecondition.None)
         {
@@ -50,18 +78,43 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
         return await ApplyAsync(context => Deployer().Apply(context, request));
     }
 
-    public async Task AddNodeAsync(string name, ReportedNodeProperties properties) => await store.UpdateAsync(
-        tx => tx.Put(new Node(_ids.CreateNodeId(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1", properties, State.Nodes.Count(), ConvergedCluster.Now)),
-        TestContext.Current.CancellationToken);
+    public async Task AddNodeAsync(string name, ReportedNodeProperties properties) =>
+        await store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    new Node(
+                        _ids.CreateNodeId(),
+                        name,
+                        NodeState.Ready,
+                        NodeAvailability.Active,
+                        "192.0.2.1",
+                        properties,
+                        State.Nodes.Count(),
+                        ConvergedCluster.Now
+                    )
+                ),
+            TestContext.Current.CancellationToken
+        );
 
     /// <summary>As a worker's report does it.</summary>
-    public async Task PinAsync(string service, string image) => await store.UpdateAsync(
-        tx => tx.Put(tx.State.FindRevision(Service(service).Id, Service(service).Revision)! with { PinnedImage = image }),
-        TestContext.Current.CancellationToken);
+    public async Task PinAsync(string service, string image) =>
+        await store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    tx.State.FindRevision(Service(service).Id, Service(service).Revision)! with
+                    {
+                        PinnedImage = image,
+                    }
+                ),
+            TestContext.Current.CancellationToken
+        );
 
     public async Task<StackChangeOutcome> ApplyAsync(Func<ChangeContext, StackChangeOutcome> apply)
     {
-        var outcome = await store.UpdateAsync(tx => apply(new ChangeContext(tx, new Actor("ann"), ConvergedCluster.Now, _ids)), TestContext.Current.CancellationToken);
+        var outcome = await store.UpdateAsync(
+            tx => apply(new ChangeContext(tx, new Actor("ann"), ConvergedCluster.Now, _ids)),
+            TestContext.Current.CancellationToken
+        );
         await SettleAsync();
         return outcome;
     }

@@ -23,7 +23,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Operations;
 
-/// <summary>Every pair of operations, in both orders: both begin on one durable state, and the rules between objects hold.</summary>
+/// <summary>
+/// Every pair of operations, in both orders: both begin on one durable state, and the rules between objects hold.
+/// </summary>
 public sealed class SimultaneousOperationTests : IDisposable
 {
     private static readonly Actor Actor = new("ann");
@@ -33,20 +35,36 @@ public sealed class SimultaneousOperationTests : IDisposable
         ["join a"] = api => JoinAsync(api, token: 1, "a"),
         ["join a with another token"] = api => JoinAsync(api, token: 2, "a"),
         ["join b"] = api => JoinAsync(api, token: 3, "b"),
-        ["remove an admin"] = async api => await api.GetRequiredService<UserOperations>().RemoveAsync("ann", Actor, false, Ct),
-        ["demote the other admin"] = async api => await api.GetRequiredService<UserOperations>().StoreAsync("bob", new([new(Role.Viewer)], []), default, Actor, false, Ct),
-        ["demote the group of admins"] = async api => await api.GetRequiredService<UserOperations>().StoreGroupAsync("admins", new([new(Role.Viewer)]), default, Actor, false, Ct),
-        ["create a token"] = async api => await api.GetRequiredService<CredentialOperations>().CreateAsync("ann", new(CredentialKind.Token, "ci"), Actor, false, Ct),
-        ["add a member"] = async api => await api.GetRequiredService<UserOperations>().StoreAsync("eve", new(Groups: ["empty"]), default, Actor, false, Ct),
-        ["remove the group"] = async api => await api.GetRequiredService<UserOperations>().RemoveGroupAsync("empty", Actor, false, Ct),
-        ["remove the secret"] = async api => await api.GetRequiredService<RemoveSecretOperation>().RunAsync(SecretKind.Secret, "key", new(null, false), Actor, false, Ct),
-        ["remove the certificate"] = async api => await api.GetRequiredService<RemoveCertificateOperation>().RunAsync("site", Actor, false, Ct),
+        ["remove an admin"] = async api =>
+            await api.GetRequiredService<UserOperations>().RemoveAsync("ann", Actor, false, Ct),
+        ["demote the other admin"] = async api =>
+            await api.GetRequiredService<UserOperations>()
+                .StoreAsync("bob", new([new(Role.Viewer)], []), default, Actor, false, Ct),
+        ["demote the group of admins"] = async api =>
+            await api.GetRequiredService<UserOperations>()
+                .StoreGroupAsync("admins", new([new(Role.Viewer)]), default, Actor, false, Ct),
+        ["create a token"] = async api =>
+            await api.GetRequiredService<CredentialOperations>()
+                .CreateAsync("ann", new(CredentialKind.Token, "ci"), Actor, false, Ct),
+        ["add a member"] = async api =>
+            await api.GetRequiredService<UserOperations>()
+                .StoreAsync("eve", new(Groups: ["empty"]), default, Actor, false, Ct),
+        ["remove the group"] = async api =>
+            await api.GetRequiredService<UserOperations>().RemoveGroupAsync("empty", Actor, false, Ct),
+        ["remove the secret"] = async api =>
+            await api.GetRequiredService<RemoveSecretOperation>()
+                .RunAsync(SecretKind.Secret, "key", new(null, false), Actor, false, Ct),
+        ["remove the certificate"] = async api =>
+            await api.GetRequiredService<RemoveCertificateOperation>().RunAsync("site", Actor, false, Ct),
         ["use the secret"] = api => DeployAsync(api, "a", "secrets: [key]", "secrets: {key: {external: true}}"),
-        ["use the certificate"] = api => DeployAsync(api, "b", "x-gantry: {ingress: {host: a.test, port: 80, tls: site}}"),
+        ["use the certificate"] = api =>
+            DeployAsync(api, "b", "x-gantry: {ingress: {host: a.test, port: 80, tls: site}}"),
         ["publish a port"] = api => DeployAsync(api, "c", "ports: ['8080:80']"),
         ["publish it too"] = api => DeployAsync(api, "d", "ports: ['8080:81']"),
-        ["take a subnet"] = api => DeployAsync(api, "e", "", "networks: {default: {ipam: {config: [{subnet: 172.30.0.0/16}]}}}"),
-        ["take a part of it"] = api => DeployAsync(api, "f", "", "networks: {default: {ipam: {config: [{subnet: 172.30.1.0/24}]}}}"),
+        ["take a subnet"] = api =>
+            DeployAsync(api, "e", "", "networks: {default: {ipam: {config: [{subnet: 172.30.0.0/16}]}}}"),
+        ["take a part of it"] = api =>
+            DeployAsync(api, "f", "", "networks: {default: {ipam: {config: [{subnet: 172.30.1.0/24}]}}}"),
     };
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-pairs-");
@@ -96,19 +114,30 @@ public sealed class SimultaneousOperationTests : IDisposable
     {
         var revisions = state.Stacks.Select(stack => state.FindStackRevision(stack.Name, stack.Revision)!).ToList();
         var services = revisions.SelectMany(revision => revision.Services).ToList();
-        var roles = state.Users.SelectMany(user => user.Roles.Concat(user.Groups.SelectMany(name => state.FindUserGroup(name)?.Roles ?? [])));
+        var roles = state.Users.SelectMany(user =>
+            user.Roles.Concat(user.Groups.SelectMany(name => state.FindUserGroup(name)?.Roles ?? []))
+        );
         return new()
         {
             ["ranges are unique"] = state.Nodes.CountBy(node => node.Index).All(same => same.Value == 1),
             ["node names are unique"] = state.Nodes.CountBy(node => node.Name).All(same => same.Value == 1),
-            ["a join token is used once"] = state.Nodes.CountBy(node => $"{node.JoinedWith}").All(same => same.Value == 1),
+            ["a join token is used once"] = state
+                .Nodes.CountBy(node => $"{node.JoinedWith}")
+                .All(same => same.Value == 1),
             ["an admin is left"] = roles.Contains(new RoleGrant(Role.Admin)),
-            ["groups exist"] = state.Users.SelectMany(user => user.Groups).All(name => state.FindUserGroup(name) is not null),
+            ["groups exist"] = state
+                .Users.SelectMany(user => user.Groups)
+                .All(name => state.FindUserGroup(name) is not null),
             ["tokens have users"] = state.Credentials.All(token => state.FindUser(token.User) is not null),
-            ["secrets exist"] = services.SelectMany(s => s.Container.Secrets).All(s => state.FindSecret(SecretKind.Secret, s.Source) is not null),
-            ["certificates exist"] = services.SelectMany(s => s.Ingress).All(route => state.FindCertificate(route.Tls!) is not null),
+            ["secrets exist"] = services
+                .SelectMany(s => s.Container.Secrets)
+                .All(s => state.FindSecret(SecretKind.Secret, s.Source) is not null),
+            ["certificates exist"] = services
+                .SelectMany(s => s.Ingress)
+                .All(route => state.FindCertificate(route.Tls!) is not null),
             ["a port has one owner"] = services.Sum(s => s.Ports.Count) <= 1,
-            ["subnets do not overlap"] = revisions.SelectMany(r => r.Networks).Count(network => network.Subnet is not null) <= 1,
+            ["subnets do not overlap"] =
+                revisions.SelectMany(r => r.Networks).Count(network => network.Subnet is not null) <= 1,
         };
     }
 
@@ -125,18 +154,46 @@ public sealed class SimultaneousOperationTests : IDisposable
                 tx.Put(new StoredSecretVersion(SecretKind.Secret, "key", 1, [], "", default, "ann"));
                 tx.Put(new StoredIngressCertificate("site", IngressCertificateSource.File, default));
                 foreach (var number in (int[])[1, 2, 3])
-                    tx.Put(new JoinToken(GetTokenId(number), NodeRole.Worker, SHA256.HashData("secret"u8), default, DateTimeOffset.MaxValue, 1, "ann"));
+                    tx.Put(
+                        new JoinToken(
+                            GetTokenId(number),
+                            NodeRole.Worker,
+                            SHA256.HashData("secret"u8),
+                            default,
+                            DateTimeOffset.MaxValue,
+                            1,
+                            "ann"
+                        )
+                    );
             },
-            Ct);
+            Ct
+        );
         return store;
     }
 
     private ServiceProvider CreateOperations(StateStore store)
     {
-        var (ids, time, keys) = (IdGenerator.CreateSecure(), TimeProvider.System, EncryptionKeyStore.FromDataDirectory(_folder.FullName));
-        var streams = new WorkerStreamOpener((_, _, _) => throw new WorkerConnectionException("No worker is connected."), ids);
+        var (ids, time, keys) = (
+            IdGenerator.CreateSecure(),
+            TimeProvider.System,
+            EncryptionKeyStore.FromDataDirectory(_folder.FullName)
+        );
+        var streams = new WorkerStreamOpener(
+            (_, _, _) => throw new WorkerConnectionException("No worker is connected."),
+            ids
+        );
         var authority = ClusterCertificateAuthority.Open(keys, time.GetUtcNow());
-        return new ServiceCollection().AddFeatures().AddSingleton(store).AddSingleton(ids).AddSingleton(time).AddSingleton(streams).AddSingleton(authority).AddSingleton(new DataKeyCipher(new byte[32])).AddSingleton<Func<IReadOnlyList<string>>>(() => []).AddSingleton<IReadOnlyList<ServerListeningPort>>([]).BuildServiceProvider();
+        return new ServiceCollection()
+            .AddFeatures()
+            .AddSingleton(store)
+            .AddSingleton(ids)
+            .AddSingleton(time)
+            .AddSingleton(streams)
+            .AddSingleton(authority)
+            .AddSingleton(new DataKeyCipher(new byte[32]))
+            .AddSingleton<Func<IReadOnlyList<string>>>(() => [])
+            .AddSingleton<IReadOnlyList<ServerListeningPort>>([])
+            .BuildServiceProvider();
     }
 
     private static JoinTokenId GetTokenId(int number) => IdGenerator.CreateSeeded(number).CreateJoinTokenId();
@@ -145,9 +202,21 @@ public sealed class SimultaneousOperationTests : IDisposable
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var signingRequest = new CertificateRequest("CN=node", key, HashAlgorithmName.SHA256).CreateSigningRequestPem();
-        await api.GetRequiredService<JoinNodeOperation>().JoinAsync(new JoinRequest(GetTokenId(token), "secret", NodeRole.Worker, signingRequest, hostname, "192.0.2.1"), Ct);
+        await api.GetRequiredService<JoinNodeOperation>()
+            .JoinAsync(
+                new JoinRequest(GetTokenId(token), "secret", NodeRole.Worker, signingRequest, hostname, "192.0.2.1"),
+                Ct
+            );
     }
 
-    private static async Task DeployAsync(ServiceProvider api, string stack, string service, string topLevel = "") => await api.GetRequiredService<DeployStackOperation>().RunAsync(
-        stack, ApiRig.Compose($"services: {{web: {{image: web, {service}}}}}\n{topLevel}"), StackEtagPrecondition.None, new Caller("ann", AccessLevel.Admin), false, Ct);
+    private static async Task DeployAsync(ServiceProvider api, string stack, string service, string topLevel = "") =>
+        await api.GetRequiredService<DeployStackOperation>()
+            .RunAsync(
+                stack,
+                ApiRig.Compose($"services: {{web: {{image: web, {service}}}}}\n{topLevel}"),
+                StackEtagPrecondition.None,
+                new Caller("ann", AccessLevel.Admin),
+                false,
+                Ct
+            );
 }

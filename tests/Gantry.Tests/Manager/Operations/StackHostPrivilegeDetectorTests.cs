@@ -20,62 +20,120 @@ namespace Gantry.Tests.Manager.Operations;
 /// </summary>
 public sealed class StackHostPrivilegeDetectorTests
 {
-    private const string Plain = "services: {web: {image: a, environment: {A: b}, volumes: ['v:/v', '/anonymous', {type: tmpfs, target: /t}], cap_add: [CHOWN], cap_drop: [ALL], security_opt: ['no-new-privileges:true'], sysctls: {net.core.somaxconn: 1}, ipc: private, logging: {driver: local, options: {max-size: 1m}}, network_mode: none}, beside: {image: a, network_mode: 'service:web'}}\nvolumes: {v: {driver_opts: {type: tmpfs, device: tmpfs, o: 'size=1m,uid=1'}}}";
+    private const string Plain =
+        "services: {web: {image: a, environment: {A: b}, volumes: ['v:/v', '/anonymous', {type: tmpfs, target: /t}], cap_add: [CHOWN], cap_drop: [ALL], security_opt: ['no-new-privileges:true'], sysctls: {net.core.somaxconn: 1}, ipc: private, logging: {driver: local, options: {max-size: 1m}}, network_mode: none}, beside: {image: a, network_mode: 'service:web'}}\nvolumes: {v: {driver_opts: {type: tmpfs, device: tmpfs, o: 'size=1m,uid=1'}}}";
 
-    public static TheoryData<string, string> Reaching => new()
-    {
-        { Web("volumes: ['/:/h']"), "services.web.volumes: / of the node" },
-        { Web("volumes: ['/var/run/docker.sock:/s']"), "services.web.volumes: /var/run/docker.sock of the node" },
-        { Web("volumes: ['/etc/..//:/h']"), "services.web.volumes: / of the node" },
-        { Web("volumes: [{type: bind, source: /proc, target: /h}]"), "services.web.volumes: /proc of the node" },
-        { Web("volumes: ['~/x:/h']"), "services.web.volumes: /home/ann/x of the node" },
-        { Web("volumes: ['./x:/h']"), "services.web.volumes: /project/x of the node" },
-        { "services: {base: {image: a, volumes: ['/etc:/h']}, web: {extends: base}}", "services.web.volumes: /etc of the node" },
-        { Web("volumes: ['v:/v']") + "\n---\nservices: {web: {volumes: !override ['/etc:/h']}}", "services.web.volumes: /etc of the node" },
-        { "include: [f]", "services.web.volumes: /etc of the node" },
-        { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: none, o: bind, device: /}}}", "volumes.shop_v: driver local with device=/, o=bind, type=none" },
-        { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: overlay, device: overlay, o: 'lowerdir=/,upperdir=/u,workdir=/w'}}}", "volumes.shop_v: driver local" },
-        { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: nfs, o: addr=10.0.0.1, device: ':/'}}}", "volumes.shop_v: driver local" },
-        { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: tmpfs, o: bind, device: /srv}}}", "volumes.shop_v: driver local with device=/srv" },
-        { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: tmpfs, o: 'size=1m,rbind', device: tmpfs}}}", "volumes.shop_v: driver local" },
-        { Web("volumes: ['/srv:/h'], x-gantry: {cron: {schedule: '@daily'}}"), "services.web.volumes: /srv of the node" },
-        { Web("volumes: ['/srv:/h'], deploy: {mode: replicated-job}"), "services.web.volumes: /srv of the node" },
-        { Web("annotations: {team: blue}"), "services.web.annotations: team" },
-        { Web("networks: [n]") + "\nnetworks: {n: {ipam: {config: [{subnet: 192.0.2.0/24}]}}}", "networks.shop_n: subnet 192.0.2.0/24" },
-        { Web("cgroup: host"), "services.web.cgroup: host" },
-        { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver: plugin}}", "volumes.shop_v: driver plugin" },
-        { Web("secrets: [k]") + "\nsecrets: {k: {driver: vault, driver_opts: {path: root}}}", "services.web.secrets: of driver vault" },
-        { "services: {web: {image: 'localhost:5000/a'}}", "services.web.image: registry localhost:5000 on the node" },
-        { "services: {web: {image: '127.0.0.2:5000/a'}}", "services.web.image: registry 127.0.0.2:5000 on the node" },
-        { "services: {web: {image: '0.0.0.0:5000/a'}}", "services.web.image: registry 0.0.0.0:5000 on the node" },
-        { "services: {web: {image: '2130706433:5000/a'}}", "services.web.image: registry 2130706433:5000 on the node" },
-        { "services: {web: {image: '0x7f000001:5000/a'}}", "services.web.image: registry 0x7f000001:5000 on the node" },
-        { "services: {web: {image: 'registry.example/a'}}", "services.web.image: requests from the nodes to registry.example" },
-        { Web("logging: {driver: syslog, options: {syslog-address: 'tcp://127.0.0.1:514'}}"), "services.web.logging: driver syslog with syslog-address=tcp://127.0.0.1:514" },
-        { Web("logging: {driver: fluentd}"), "services.web.logging: driver fluentd" },
-        { Web("gpus: all"), "services.web.devices: of driver any" },
-        { Web("privileged: true"), "services.web.privileged: true" },
-        { Web("cap_add: [ALL]"), "services.web.cap_add: ALL" },
-        { Web("cap_add: [CAP_SYS_ADMIN]"), "SYS_ADMIN" },
-        { Web("security_opt: ['apparmor=unconfined']"), "services.web.security_opt: apparmor=unconfined" },
-        { Web("pid: host"), "services.web.pid: host" },
-        { Web("ipc: host"), "services.web.ipc: host" },
-        { Web("uts: host"), "services.web.uts: host" },
-        { Web("userns_mode: host"), "services.web.userns_mode: host" },
-        { Web("network_mode: host"), "services.web.network_mode: host" },
-        { Web("devices: ['/dev/sda']"), "services.web.devices: /dev/sda" },
-        { Web("device_cgroup_rules: ['b *:* rwm']"), "services.web.device_cgroup_rules: b *:* rwm" },
-        { Web("sysctls: {kernel.shmmax: 1}"), "services.web.sysctls: kernel.shmmax" },
-        { Web("cgroup_parent: /x"), "services.web.cgroup_parent: /x" },
-        { Web("runtime: other"), "services.web.runtime: other" },
-        { Web("pre_start: [{command: ['x'], privileged: true}]"), "services.web.pre_start.privileged: true" },
-        { Web("use_api_socket: true"), "/var/run/docker.sock" },
-        { Web("post_start: [{command: ['x'], privileged: true}]"), "services.web.post_start.privileged: true" },
-        { Web("pre_stop: [{command: ['x'], privileged: true}]"), "services.web.pre_stop.privileged: true" },
-        { Web("networks: [n]") + "\nnetworks: {n: {external: true, name: host}}", "networks.host: not created by Gantry" },
-        { Web("volumes: ['v:/v']") + "\nvolumes: {v: {external: true}}", "volumes.v: not created by Gantry" },
-        { Web("networks: [n]") + "\nnetworks: {n: {driver_opts: {com.docker.network.bridge.name: docker0}}}", "networks.shop_n: driver bridge with com.docker.network.bridge.name=docker0" },
-    };
+    public static TheoryData<string, string> Reaching =>
+        new()
+        {
+            { Web("volumes: ['/:/h']"), "services.web.volumes: / of the node" },
+            { Web("volumes: ['/var/run/docker.sock:/s']"), "services.web.volumes: /var/run/docker.sock of the node" },
+            { Web("volumes: ['/etc/..//:/h']"), "services.web.volumes: / of the node" },
+            { Web("volumes: [{type: bind, source: /proc, target: /h}]"), "services.web.volumes: /proc of the node" },
+            { Web("volumes: ['~/x:/h']"), "services.web.volumes: /home/ann/x of the node" },
+            { Web("volumes: ['./x:/h']"), "services.web.volumes: /project/x of the node" },
+            {
+                "services: {base: {image: a, volumes: ['/etc:/h']}, web: {extends: base}}",
+                "services.web.volumes: /etc of the node"
+            },
+            {
+                Web("volumes: ['v:/v']") + "\n---\nservices: {web: {volumes: !override ['/etc:/h']}}",
+                "services.web.volumes: /etc of the node"
+            },
+            { "include: [f]", "services.web.volumes: /etc of the node" },
+            {
+                Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: none, o: bind, device: /}}}",
+                "volumes.shop_v: driver local with device=/, o=bind, type=none"
+            },
+            {
+                Web("volumes: ['v:/v']")
+                    + "\nvolumes: {v: {driver_opts: {type: overlay, device: overlay, o: 'lowerdir=/,upperdir=/u,workdir=/w'}}}",
+                "volumes.shop_v: driver local"
+            },
+            {
+                Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: nfs, o: addr=10.0.0.1, device: ':/'}}}",
+                "volumes.shop_v: driver local"
+            },
+            {
+                Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver_opts: {type: tmpfs, o: bind, device: /srv}}}",
+                "volumes.shop_v: driver local with device=/srv"
+            },
+            {
+                Web("volumes: ['v:/v']")
+                    + "\nvolumes: {v: {driver_opts: {type: tmpfs, o: 'size=1m,rbind', device: tmpfs}}}",
+                "volumes.shop_v: driver local"
+            },
+            {
+                Web("volumes: ['/srv:/h'], x-gantry: {cron: {schedule: '@daily'}}"),
+                "services.web.volumes: /srv of the node"
+            },
+            { Web("volumes: ['/srv:/h'], deploy: {mode: replicated-job}"), "services.web.volumes: /srv of the node" },
+            { Web("annotations: {team: blue}"), "services.web.annotations: team" },
+            {
+                Web("networks: [n]") + "\nnetworks: {n: {ipam: {config: [{subnet: 192.0.2.0/24}]}}}",
+                "networks.shop_n: subnet 192.0.2.0/24"
+            },
+            { Web("cgroup: host"), "services.web.cgroup: host" },
+            { Web("volumes: ['v:/v']") + "\nvolumes: {v: {driver: plugin}}", "volumes.shop_v: driver plugin" },
+            {
+                Web("secrets: [k]") + "\nsecrets: {k: {driver: vault, driver_opts: {path: root}}}",
+                "services.web.secrets: of driver vault"
+            },
+            {
+                "services: {web: {image: 'localhost:5000/a'}}",
+                "services.web.image: registry localhost:5000 on the node"
+            },
+            {
+                "services: {web: {image: '127.0.0.2:5000/a'}}",
+                "services.web.image: registry 127.0.0.2:5000 on the node"
+            },
+            { "services: {web: {image: '0.0.0.0:5000/a'}}", "services.web.image: registry 0.0.0.0:5000 on the node" },
+            {
+                "services: {web: {image: '2130706433:5000/a'}}",
+                "services.web.image: registry 2130706433:5000 on the node"
+            },
+            {
+                "services: {web: {image: '0x7f000001:5000/a'}}",
+                "services.web.image: registry 0x7f000001:5000 on the node"
+            },
+            {
+                "services: {web: {image: 'registry.example/a'}}",
+                "services.web.image: requests from the nodes to registry.example"
+            },
+            {
+                Web("logging: {driver: syslog, options: {syslog-address: 'tcp://127.0.0.1:514'}}"),
+                "services.web.logging: driver syslog with syslog-address=tcp://127.0.0.1:514"
+            },
+            { Web("logging: {driver: fluentd}"), "services.web.logging: driver fluentd" },
+            { Web("gpus: all"), "services.web.devices: of driver any" },
+            { Web("privileged: true"), "services.web.privileged: true" },
+            { Web("cap_add: [ALL]"), "services.web.cap_add: ALL" },
+            { Web("cap_add: [CAP_SYS_ADMIN]"), "SYS_ADMIN" },
+            { Web("security_opt: ['apparmor=unconfined']"), "services.web.security_opt: apparmor=unconfined" },
+            { Web("pid: host"), "services.web.pid: host" },
+            { Web("ipc: host"), "services.web.ipc: host" },
+            { Web("uts: host"), "services.web.uts: host" },
+            { Web("userns_mode: host"), "services.web.userns_mode: host" },
+            { Web("network_mode: host"), "services.web.network_mode: host" },
+            { Web("devices: ['/dev/sda']"), "services.web.devices: /dev/sda" },
+            { Web("device_cgroup_rules: ['b *:* rwm']"), "services.web.device_cgroup_rules: b *:* rwm" },
+            { Web("sysctls: {kernel.shmmax: 1}"), "services.web.sysctls: kernel.shmmax" },
+            { Web("cgroup_parent: /x"), "services.web.cgroup_parent: /x" },
+            { Web("runtime: other"), "services.web.runtime: other" },
+            { Web("pre_start: [{command: ['x'], privileged: true}]"), "services.web.pre_start.privileged: true" },
+            { Web("use_api_socket: true"), "/var/run/docker.sock" },
+            { Web("post_start: [{command: ['x'], privileged: true}]"), "services.web.post_start.privileged: true" },
+            { Web("pre_stop: [{command: ['x'], privileged: true}]"), "services.web.pre_stop.privileged: true" },
+            {
+                Web("networks: [n]") + "\nnetworks: {n: {external: true, name: host}}",
+                "networks.host: not created by Gantry"
+            },
+            { Web("volumes: ['v:/v']") + "\nvolumes: {v: {external: true}}", "volumes.v: not created by Gantry" },
+            {
+                Web("networks: [n]") + "\nnetworks: {n: {driver_opts: {com.docker.network.bridge.name: docker0}}}",
+                "networks.shop_n: driver bridge with com.docker.network.bridge.name=docker0"
+            },
+        };
 
     [Theory]
     [MemberData(nameof(Reaching))]
@@ -88,7 +146,11 @@ public sealed class StackHostPrivilegeDetectorTests
         {
             using var denied = await PutAsync(rig, compose, query);
             Assert.Equal(HttpStatusCode.Forbidden, denied.StatusCode);
-            Assert.Contains(field, await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+            Assert.Contains(
+                field,
+                await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
+                StringComparison.Ordinal
+            );
         }
 
         Assert.Empty(rig.Store.Current.Stacks);
@@ -99,18 +161,40 @@ public sealed class StackHostPrivilegeDetectorTests
 
     [Theory]
     [MemberData(nameof(Reaching))]
-    public async Task The_rules_that_a_refusal_names_allow_the_deploy_until_they_are_removed(string compose, string field)
+    public async Task The_rules_that_a_refusal_names_allow_the_deploy_until_they_are_removed(
+        string compose,
+        string field
+    )
     {
         await using var rig = await ApiRig.StartAsync();
         var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "deployer:shop"));
         using var denied = await PutAsync(rig, compose, "?dryRun=true", dora);
-        var rejection = (await denied.Content.ReadFromJsonAsync(ApiJsonContext.Default.ApiProblem, TestContext.Current.CancellationToken))!.Detail;
+        var rejection = (
+            await denied.Content.ReadFromJsonAsync(
+                ApiJsonContext.Default.ApiProblem,
+                TestContext.Current.CancellationToken
+            )
+        )!.Detail;
         Assert.Contains(field, rejection, StringComparison.Ordinal);
         List<string> rules = [.. rejection.Split(" --allow-add ").Skip(1).Select(quoted => quoted.Trim('\''))];
 
-        foreach (var (change, expected) in new[] { (new PutUserRequest(AllowAdd: rules), HttpStatusCode.OK), (new PutUserRequest(AllowRemove: rules), HttpStatusCode.Forbidden) })
+        foreach (
+            var (change, expected) in new[]
+            {
+                (new PutUserRequest(AllowAdd: rules), HttpStatusCode.OK),
+                (new PutUserRequest(AllowRemove: rules), HttpStatusCode.Forbidden),
+            }
+        )
         {
-            (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", JsonSerializer.Serialize(change, ApiJsonContext.Default.PutUserRequest))).EnsureSuccessStatusCode().Dispose();
+            (
+                await rig.SendAsync(
+                    HttpMethod.Put,
+                    "/v1/users/dora",
+                    JsonSerializer.Serialize(change, ApiJsonContext.Default.PutUserRequest)
+                )
+            )
+                .EnsureSuccessStatusCode()
+                .Dispose();
             using var response = await PutAsync(rig, compose, "?dryRun=true", dora);
             Assert.Equal(expected, response.StatusCode);
         }
@@ -120,21 +204,44 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("volumes=/srv:rw", "volumes: ['/srv:/h:ro']", true)]
     [InlineData("volumes=/srv:ro", "volumes: ['/srv/:/h:ro']", true)]
     [InlineData("volumes=/srv:ro", "volumes: ['/srv:/h']", false)]
-    [InlineData("volumes=/srv:ro", "volumes: [{type: bind, source: /srv, target: /h, read_only: true, bind: {recursive: writable}}]", false)]
+    [InlineData(
+        "volumes=/srv:ro",
+        "volumes: [{type: bind, source: /srv, target: /h, read_only: true, bind: {recursive: writable}}]",
+        false
+    )]
     [InlineData("volumes=/srv:rw", "volumes: ['/srv/link:/h']", false)]
     [InlineData("volumes=/srv:rw", "volumes: ['/srv:/h'], privileged: true", false)]
     [InlineData("cap_add=NET_ADMIN", "cap_add: [cap_net_admin]", true)]
     [InlineData("cap_add=NET_ADMIN", "cap_add: [NET_ADMIN, SYS_ADMIN]", false)]
     [InlineData("external.networks=proxy", "networks: [proxy]", true)]
     [InlineData("external.networks=other", "networks: [proxy]", false)]
-    public async Task A_rule_of_a_group_allows_its_members_what_it_names_and_nothing_else(string rule, string setting, bool isAllowed)
+    public async Task A_rule_of_a_group_allows_its_members_what_it_names_and_nothing_else(
+        string rule,
+        string setting,
+        bool isAllowed
+    )
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/devs", $$"""{"roles":["deployer:shop"],"allowRules":["{{rule}}"]}""")).EnsureSuccessStatusCode().Dispose();
+        (
+            await rig.SendAsync(
+                HttpMethod.Put,
+                "/v1/groups/devs",
+                $$"""{"roles":["deployer:shop"],"allowRules":["{{rule}}"]}"""
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
         var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "viewer:shop"));
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"groups":["devs"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"groups":["devs"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
 
-        using var response = await PutAsync(rig, Web(setting) + "\nnetworks: {proxy: {external: true}}", "?dryRun=true", dora);
+        using var response = await PutAsync(
+            rig,
+            Web(setting) + "\nnetworks: {proxy: {external: true}}",
+            "?dryRun=true",
+            dora
+        );
 
         Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, response.StatusCode);
     }
@@ -180,12 +287,26 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("POST", "/v1/configs/script/rollback", "{}")]
     [InlineData("GET", "/v1/volumes/shop_v/archive", null)]
     [InlineData("GET", "/v1/volumes/shop_v/restore", null)]
-    public async Task What_runs_in_a_container_that_reaches_into_its_node_is_not_theirs_to_decide(string method, string path, string? body)
+    public async Task What_runs_in_a_container_that_reaches_into_its_node_is_not_theirs_to_decide(
+        string method,
+        string path,
+        string? body
+    )
     {
         await using var rig = await ApiRig.StartAsync();
         foreach (var value in (string[])["b2xk", "b2xkZXI="])
-            (await rig.SendAsync(HttpMethod.Put, "/v1/configs/script", $$"""{"value":"{{value}}"}""")).EnsureSuccessStatusCode().Dispose();
-        (await PutAsync(rig, "services: {web: {image: a, volumes: ['v:/v'], configs: [script]}, beside: {image: a, pid: 'service:web'}, plain: {image: a}}\nconfigs: {script: {external: true}}\nvolumes: {v: {driver_opts: {type: none, o: bind, device: /}}}", "")).EnsureSuccessStatusCode().Dispose();
+            (await rig.SendAsync(HttpMethod.Put, "/v1/configs/script", $$"""{"value":"{{value}}"}"""))
+                .EnsureSuccessStatusCode()
+                .Dispose();
+        (
+            await PutAsync(
+                rig,
+                "services: {web: {image: a, volumes: ['v:/v'], configs: [script]}, beside: {image: a, pid: 'service:web'}, plain: {image: a}}\nconfigs: {script: {external: true}}\nvolumes: {v: {driver_opts: {type: none, o: bind, device: /}}}",
+                ""
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
         await rig.WhenInServiceAsync("shop", 3);
         await rig.WhenThroughAsync();
         rig.Rights = AccessLevel.Write;
@@ -205,13 +326,25 @@ public sealed class StackHostPrivilegeDetectorTests
     [Theory]
     [InlineData("POST", "/v1/services/shop_web/scale", """{"replicas":2}""", HttpStatusCode.Accepted)]
     [InlineData("POST", "/v1/services/shop_plain/update", """{"image":"mine"}""", HttpStatusCode.Accepted)]
-    [InlineData("POST", "/v1/services/shop_plain/update", """{"image":"localhost:5000/mine"}""", HttpStatusCode.Forbidden)]
+    [InlineData(
+        "POST",
+        "/v1/services/shop_plain/update",
+        """{"image":"localhost:5000/mine"}""",
+        HttpStatusCode.Forbidden
+    )]
     [InlineData("POST", "/v1/services/shop_plain/run-once", """{"command":["sh"]}""", HttpStatusCode.OK)]
     [InlineData("GET", "/v1/tasks/shop_plain.1/exec", null, HttpStatusCode.BadRequest)]
-    public async Task What_does_not_reach_out_beside_it_stays_theirs(string method, string path, string? body, HttpStatusCode expected)
+    public async Task What_does_not_reach_out_beside_it_stays_theirs(
+        string method,
+        string path,
+        string? body,
+        HttpStatusCode expected
+    )
     {
         await using var rig = await ApiRig.StartAsync();
-        (await PutAsync(rig, "services: {web: {image: a, volumes: ['/:/h']}, plain: {image: a}}", "")).EnsureSuccessStatusCode().Dispose();
+        (await PutAsync(rig, "services: {web: {image: a, volumes: ['/:/h']}, plain: {image: a}}", ""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         await rig.WhenInServiceAsync("shop", 2);
         rig.Rights = AccessLevel.Write;
 
@@ -229,17 +362,31 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("localhost:5000/mine", false)]
     [InlineData("[::1]:5000/mine", false)]
     [InlineData("[::ffff:127.0.0.1]:5000/mine", false)]
-    public async Task They_send_the_nodes_only_to_registries_that_are_in_use_and_not_on_loopback(string image, bool isAllowed)
+    public async Task They_send_the_nodes_only_to_registries_that_are_in_use_and_not_on_loopback(
+        string image,
+        bool isAllowed
+    )
     {
         await using var rig = await ApiRig.StartAsync();
-        (await PutAsync(rig, "services: {web: {image: used.example/a}, local: {image: 'localhost:5000/a'}}", "")).EnsureSuccessStatusCode().Dispose();
+        (await PutAsync(rig, "services: {web: {image: used.example/a}, local: {image: 'localhost:5000/a'}}", ""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         await rig.WhenAsync(state => state.Services.Count() == 2);
         rig.Rights = AccessLevel.Write;
 
-        using var requested = await rig.SendAsync(HttpMethod.Get, $"/v1/images/digest?name={Uri.EscapeDataString(image)}");
-        using var updated = await rig.SendAsync(HttpMethod.Post, "/v1/services/shop_web/update?dryRun=true", $$"""{"image":"{{image}}"}""");
+        using var requested = await rig.SendAsync(
+            HttpMethod.Get,
+            $"/v1/images/digest?name={Uri.EscapeDataString(image)}"
+        );
+        using var updated = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/services/shop_web/update?dryRun=true",
+            $$"""{"image":"{{image}}"}"""
+        );
 
-        Assert.All([requested, updated], response => Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, response.StatusCode));
+        Assert.All([requested, updated], response =>
+            Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, response.StatusCode)
+        );
     }
 
     [Theory]
@@ -247,14 +394,36 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("new.example/mine", false, HttpStatusCode.UnprocessableEntity)]
     [InlineData("sha256:5000/mine", true, HttpStatusCode.UnprocessableEntity)]
     [InlineData("sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", true, HttpStatusCode.OK)]
-    public async Task An_image_from_the_client_is_named_by_its_id_and_so_by_no_registry(string image, bool isBuilt, HttpStatusCode expected)
+    public async Task An_image_from_the_client_is_named_by_its_id_and_so_by_no_registry(
+        string image,
+        bool isBuilt,
+        HttpStatusCode expected
+    )
     {
         await using var rig = await ApiRig.StartAsync();
         rig.Rights = AccessLevel.Write;
-        var (request, images) = (ApiRig.Compose(Web("environment: {A: b}")), new Dictionary<string, string> { ["web"] = image });
-        request = request with { Bundle = isBuilt ? request.Bundle with { BuiltImages = images } : request.Bundle with { LocalImages = images } };
+        var (request, images) = (
+            ApiRig.Compose(Web("environment: {A: b}")),
+            new Dictionary<string, string> { ["web"] = image }
+        );
+        request = request with
+        {
+            Bundle = isBuilt
+                ? request.Bundle with
+                {
+                    BuiltImages = images,
+                }
+                : request.Bundle with
+                {
+                    LocalImages = images,
+                },
+        };
 
-        using var response = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop?dryRun=true", JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest));
+        using var response = await rig.SendAsync(
+            HttpMethod.Put,
+            "/v1/stacks/shop?dryRun=true",
+            JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
+        );
 
         Assert.Equal(expected, response.StatusCode);
     }
@@ -301,15 +470,27 @@ public sealed class StackHostPrivilegeDetectorTests
             tx =>
             {
                 var web = tx.State.FindService("shop", "web")!;
-                tx.PutRevised(web with { FileSpec = web.FileSpec with { Container = web.FileSpec.Container with { Privileged = true } } }, TimeProvider.System.GetUtcNow());
+                tx.PutRevised(
+                    web with
+                    {
+                        FileSpec = web.FileSpec with { Container = web.FileSpec.Container with { Privileged = true } },
+                    },
+                    TimeProvider.System.GetUtcNow()
+                );
             },
-            TestContext.Current.CancellationToken);
+            TestContext.Current.CancellationToken
+        );
         await rig.WhenAsync(state => state.Tasks.Any(t => t.Revision == 3 && t.NodeId is not null));
 
         var state = rig.Store.Current;
-        var reported = NodeAssignments.Build(ClusterWideAssignments.Build(state), state.FindNode("n1")!.Id).Tasks.Values.Single(t => t.Revision == 3);
+        var reported = NodeAssignments
+            .Build(ClusterWideAssignments.Build(state), state.FindNode("n1")!.Id)
+            .Tasks.Values.Single(t => t.Revision == 3);
         Assert.Equal(["pid: host", "volumes: /srv of the node"], reported.GrantedAccess);
-        Assert.Contains("privileged: true", HostPrivilegeDetector.Detect(reported.Container).Select(p => p.Description));
+        Assert.Contains(
+            "privileged: true",
+            HostPrivilegeDetector.Detect(reported.Container).Select(p => p.Description)
+        );
     }
 
     [Theory]
@@ -319,31 +500,61 @@ public sealed class StackHostPrivilegeDetectorTests
     public async Task A_volume_that_is_a_folder_of_the_node_stays_one_when_others_name_it(string volume)
     {
         await using var rig = await ApiRig.StartAsync();
-        var folder = new Dictionary<string, string> { ["type"] = "none", ["o"] = "bind", ["device"] = "/etc" };
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("kept_v") { Options = folder }] }), TestContext.Current.CancellationToken);
-        (await rig.DeployAsync("other", "services: {web: {image: a, volumes: ['v:/v']}}\nvolumes: {v: {driver_opts: {type: none, o: bind, device: /etc}}}")).EnsureSuccessStatusCode().Dispose();
+        var folder = new Dictionary<string, string>
+        {
+            ["type"] = "none",
+            ["o"] = "bind",
+            ["device"] = "/etc",
+        };
+        await rig.Store.UpdateAsync(
+            tx =>
+                tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("kept_v") { Options = folder }] }),
+            TestContext.Current.CancellationToken
+        );
+        (
+            await rig.DeployAsync(
+                "other",
+                "services: {web: {image: a, volumes: ['v:/v']}}\nvolumes: {v: {driver_opts: {type: none, o: bind, device: /etc}}}"
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
         await rig.WhenInServiceAsync("other", 1);
         rig.Rights = AccessLevel.Write;
 
         using var denied = await PutAsync(rig, $"{Web("volumes: ['v:/v']")}\nvolumes: {{v: {volume}}}", "");
 
         Assert.Equal(HttpStatusCode.Forbidden, denied.StatusCode);
-        Assert.Contains("device=/etc", await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains(
+            "device=/etc",
+            await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task Nodes_are_told_which_volumes_and_networks_must_be_plain_until_an_operator_deploys_the_same()
     {
         await using var rig = await ApiRig.StartAsync();
-        foreach (var (rights, expected) in new[] { (AccessLevel.Write, ("shop_v", "shop_default")), (AccessLevel.Operate, default((string?, string?))) })
+        foreach (
+            var (rights, expected) in new[]
+            {
+                (AccessLevel.Write, ("shop_v", "shop_default")),
+                (AccessLevel.Operate, default((string?, string?))),
+            }
+        )
         {
             rig.Rights = rights;
-            (await PutAsync(rig, Web("volumes: ['v:/v']") + "\nvolumes: {v: {}}", "")).EnsureSuccessStatusCode().Dispose();
+            (await PutAsync(rig, Web("volumes: ['v:/v']") + "\nvolumes: {v: {}}", ""))
+                .EnsureSuccessStatusCode()
+                .Dispose();
             await rig.WhenInServiceAsync("shop", 1);
             await rig.WhenThroughAsync();
 
             var state = rig.Store.Current;
-            var task = NodeAssignments.Build(ClusterWideAssignments.Build(state), state.FindNode("n1")!.Id).Tasks.Values.Single();
+            var task = NodeAssignments
+                .Build(ClusterWideAssignments.Build(state), state.FindNode("n1")!.Id)
+                .Tasks.Values.Single();
             Assert.Equal(expected, (task.PlainVolumes?.Single(), task.PlainNetworks?.Single()));
         }
     }
@@ -356,7 +567,9 @@ public sealed class StackHostPrivilegeDetectorTests
 
         (await PutAsync(rig, Web("privileged: true"), "", ana)).EnsureSuccessStatusCode().Dispose();
 
-        Assert.Contains((await rig.GetAsync("/v1/events", ApiJsonContext.Default.ListResponseEventItem)).Items, e => e.Event is { Type: EventType.StackDeployed, Actor: "ana", Stack: "shop" });
+        Assert.Contains((await rig.GetAsync("/v1/events", ApiJsonContext.Default.ListResponseEventItem)).Items, e =>
+            e.Event is { Type: EventType.StackDeployed, Actor: "ana", Stack: "shop" }
+        );
         Assert.Equal(["privileged: true"], rig.Store.Current.FindStack("shop")?.GrantedAccess);
     }
 
@@ -367,13 +580,23 @@ public sealed class StackHostPrivilegeDetectorTests
     public async Task Nobody_shares_a_namespace_with_a_container_that_is_named_by_itself(string key)
     {
         await using var rig = await ApiRig.StartAsync();
-        foreach (var (rights, expected) in new[] { (AccessLevel.Write, HttpStatusCode.Forbidden), (AccessLevel.Admin, HttpStatusCode.UnprocessableEntity) })
+        foreach (
+            var (rights, expected) in new[]
+            {
+                (AccessLevel.Write, HttpStatusCode.Forbidden),
+                (AccessLevel.Admin, HttpStatusCode.UnprocessableEntity),
+            }
+        )
         {
             rig.Rights = rights;
             using var denied = await PutAsync(rig, Web($"{key}: 'container:other'"), "");
 
             Assert.Equal(expected, denied.StatusCode);
-            Assert.Contains($"{key}: container:other", await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+            Assert.Contains(
+                $"{key}: container:other",
+                await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
+                StringComparison.Ordinal
+            );
         }
     }
 
@@ -383,7 +606,9 @@ public sealed class StackHostPrivilegeDetectorTests
         await using var rig = await ApiRig.StartAsync();
         foreach (var line in (string[])["annotations: {team: blue}", "init: true"])
         {
-            (await PutAsync(rig, Web($"{line}, deploy: {{update_config: {{monitor: 0s}}}}"), "")).EnsureSuccessStatusCode().Dispose();
+            (await PutAsync(rig, Web($"{line}, deploy: {{update_config: {{monitor: 0s}}}}"), ""))
+                .EnsureSuccessStatusCode()
+                .Dispose();
             await rig.WhenThroughAsync();
         }
 
@@ -408,13 +633,20 @@ public sealed class StackHostPrivilegeDetectorTests
     {
         await using var rig = await ApiRig.StartAsync();
         var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "deployer"));
-        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
 
         using var response = await PutAsync(rig, Web(setting), "?dryRun=true", dora);
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"allowAdd":["user=root"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"allowAdd":["user=root"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         using var allowed = await PutAsync(rig, Web(setting), "?dryRun=true", dora);
 
-        Assert.Equal((isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, HttpStatusCode.OK), (response.StatusCode, allowed.StatusCode));
+        Assert.Equal(
+            (isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, HttpStatusCode.OK),
+            (response.StatusCode, allowed.StatusCode)
+        );
     }
 
     [Fact]
@@ -422,12 +654,20 @@ public sealed class StackHostPrivilegeDetectorTests
     {
         await using var rig = await ApiRig.StartAsync();
         const string Pair = "services: {web: {image: a, USER}, beside: {image: a, network_mode: 'service:web', USER}}";
-        (await PutAsync(rig, Pair.Replace(", USER", "", StringComparison.Ordinal), "")).EnsureSuccessStatusCode().Dispose();
+        (await PutAsync(rig, Pair.Replace(", USER", "", StringComparison.Ordinal), ""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         await rig.WhenInServiceAsync("shop", 2);
-        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         rig.Rights = AccessLevel.Write;
 
-        using var response = await PutAsync(rig, Pair.Replace("USER", "user: '1000', security_opt: [no-new-privileges]", StringComparison.Ordinal), "?dryRun=true");
+        using var response = await PutAsync(
+            rig,
+            Pair.Replace("USER", "user: '1000', security_opt: [no-new-privileges]", StringComparison.Ordinal),
+            "?dryRun=true"
+        );
 
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
@@ -437,7 +677,10 @@ public sealed class StackHostPrivilegeDetectorTests
     {
         await using var rig = await ApiRig.StartAsync();
         var options = new Dictionary<string, string> { ["com.docker.network.driver.mtu"] = "1400" };
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeNetworks = [new("shop_default") { Options = options }] }), TestContext.Current.CancellationToken);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(tx.State.FindNode("n1")! with { MadeNetworks = [new("shop_default") { Options = options }] }),
+            TestContext.Current.CancellationToken
+        );
         rig.Rights = AccessLevel.Write;
 
         using var denied = await PutAsync(rig, Web("init: true"), "");
@@ -447,7 +690,12 @@ public sealed class StackHostPrivilegeDetectorTests
 
     private static string Web(string line) => $"services: {{web: {{image: a, {line}}}}}";
 
-    private static Task<HttpResponseMessage> PutAsync(ApiRig rig, string compose, string query, params (string, string)[] headers)
+    private static Task<HttpResponseMessage> PutAsync(
+        ApiRig rig,
+        string compose,
+        string query,
+        params (string, string)[] headers
+    )
     {
         var request = ApiRig.Compose(compose);
         var bundle = request.Bundle with
@@ -456,6 +704,11 @@ public sealed class StackHostPrivilegeDetectorTests
             Variables = new Dictionary<string, string> { ["HOME"] = "/home/ann" },
             ProjectDirectory = "/project",
         };
-        return rig.SendAsync(HttpMethod.Put, $"/v1/stacks/shop{query}", JsonSerializer.Serialize(request with { Bundle = bundle }, ApiJsonContext.Default.DeployRequest), headers);
+        return rig.SendAsync(
+            HttpMethod.Put,
+            $"/v1/stacks/shop{query}",
+            JsonSerializer.Serialize(request with { Bundle = bundle }, ApiJsonContext.Default.DeployRequest),
+            headers
+        );
     }
 }

@@ -21,12 +21,21 @@ public sealed class MemoryStateStoreTests() : StateStoreContract(TestedBackend.M
         var commits = Enumerable.Range(0, 20).Select(n => HandIn($"s{n}")).ToList();
 
         foreach (var commit in commits)
-            Assert.Equal(StoreFailureReason.Lost, (await Assert.ThrowsAsync<StoreUnavailableException>(() => commit)).Trouble);
+            Assert.Equal(
+                StoreFailureReason.Lost,
+                (await Assert.ThrowsAsync<StoreUnavailableException>(() => commit)).Trouble
+            );
         Assert.Same(before, store.Current);
         Assert.Same(before, store.BeginAhead().Base);
 
         Task<StateStore> OpenAsync() =>
-            StateStore.OpenAsync(shared, IdGenerator.CreateSeeded(1), new ManualTime(), NullLogger<StateStore>.Instance, ct);
+            StateStore.OpenAsync(
+                shared,
+                IdGenerator.CreateSeeded(1),
+                new ManualTime(),
+                NullLogger<StateStore>.Instance,
+                ct
+            );
 
         Task<Snapshot> HandIn(string stack)
         {

@@ -55,7 +55,10 @@ public sealed class MonotonicClockTests
     [InlineData(1, 1)]
     [InlineData(-1, 0)]
     [InlineData(13, 0)]
-    public void A_manager_that_was_restarted_goes_on_after_the_newest_time_that_is_stored_unless_that_was_wrong_by_far(int storedAhead, int ahead)
+    public void A_manager_that_was_restarted_goes_on_after_the_newest_time_that_is_stored_unless_that_was_wrong_by_far(
+        int storedAhead,
+        int ahead
+    )
     {
         var clock = new MonotonicClock(_machine, _start + (storedAhead * Hour));
 

@@ -5,8 +5,8 @@ using Gantry.Model.Events;
 namespace Gantry.Tests.Manager.State;
 
 /// <summary>
-/// A backend that can be slow: while it is paused, commits are accepted but not durable, so an update that begins now is
-/// based on the state before them.
+/// A backend that can be slow: while it is paused, commits are accepted but not durable, so an update that begins now
+/// is based on the state before them.
 /// </summary>
 internal sealed class PausedBackend : IStateBackend
 {
@@ -27,9 +27,15 @@ internal sealed class PausedBackend : IStateBackend
         await _memory.CommitAsync(batch);
     }
 
-    public Task<IReadOnlyList<EventBatch>> ReadEventsAsync(EventQuery query, CancellationToken ct) => _memory.ReadEventsAsync(query, ct);
+    public Task<IReadOnlyList<EventBatch>> ReadEventsAsync(EventQuery query, CancellationToken ct) =>
+        _memory.ReadEventsAsync(query, ct);
 
-    public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(long after, long until, int limit, CancellationToken ct) => _memory.ReadEventRowsAsync(after, until, limit, ct);
+    public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(
+        long after,
+        long until,
+        int limit,
+        CancellationToken ct
+    ) => _memory.ReadEventRowsAsync(after, until, limit, ct);
 
     public Task RemoveEventsAsync(long until, CancellationToken ct) => _memory.RemoveEventsAsync(until, ct);
 

@@ -26,7 +26,15 @@ public sealed class ResourceUsageSeriesStoreTests
 
         var service = Assert.Single(_usages.History.GetHistory(web.Id, Hour).Points);
         Assert.Equal((3, 3000), (Math.Round(service.CpuCores, 2), service.MemoryBytes));
-        Assert.Equal((3, 6, 9, 12), (service.ReceivedBytesPerSecond, service.SentBytesPerSecond, service.ReadBytesPerSecond, service.WrittenBytesPerSecond));
+        Assert.Equal(
+            (3, 6, 9, 12),
+            (
+                service.ReceivedBytesPerSecond,
+                service.SentBytesPerSecond,
+                service.ReadBytesPerSecond,
+                service.WrittenBytesPerSecond
+            )
+        );
         Assert.Equal(2, Assert.Single(_usages.History.GetHistory(first.Id, Hour).Points).CpuCores, tolerance: 0.002);
         var cluster = Assert.Single(_usages.History.GetClusterHistory(Hour).Points);
         Assert.Equal((3, 2), (Math.Round(cluster.CpuCores, 2), Math.Round(cluster.MemoryBytes / 1048576.0, 2)));
@@ -130,6 +138,11 @@ public sealed class ResourceUsageSeriesStoreTests
         return task;
     }
 
-    private void Report(Node node, double cpuShare, IReadOnlyList<ServiceTask> tasks) => _usages.Put(
-        new NodeReport(node.Id, node.Facts, new NodeResourceUsage(cpuShare, 1 << 20), null) { Tasks = [.. tasks.Select(t => new TaskCgroupUsage(t.Id, 1, 1000) { Io = new IoRates(1, 2, 3, 4) })] });
+    private void Report(Node node, double cpuShare, IReadOnlyList<ServiceTask> tasks) =>
+        _usages.Put(
+            new NodeReport(node.Id, node.Facts, new NodeResourceUsage(cpuShare, 1 << 20), null)
+            {
+                Tasks = [.. tasks.Select(t => new TaskCgroupUsage(t.Id, 1, 1000) { Io = new IoRates(1, 2, 3, 4) })],
+            }
+        );
 }

@@ -31,7 +31,10 @@ public sealed class ResourceUsageSeriesTests
     {
         // A peak of one sample in each minute: one of six has 6 cores.
         for (var i = 0; i < 24 * 360; i++)
-            _series.Add(Start + TimeSpan.FromSeconds(10 * i), new ResourceUsageSample(i % 6 == 2 ? 6 : 0, 1 << 30, i % 6 == 2 ? 600 : 0, 2e9, 3, 0));
+            _series.Add(
+                Start + TimeSpan.FromSeconds(10 * i),
+                new ResourceUsageSample(i % 6 == 2 ? 6 : 0, 1 << 30, i % 6 == 2 ? 600 : 0, 2e9, 3, 0)
+            );
 
         var history = _series.Read(Start + TimeSpan.FromHours(24) - TimeSpan.FromSeconds(1), TimeSpan.FromHours(hours));
 
@@ -40,7 +43,10 @@ public sealed class ResourceUsageSeriesTests
         {
             Assert.Equal(1, point.CpuCores, tolerance: 0.001);
             Assert.Equal(1 << 30, point.MemoryBytes, tolerance: 1 << 20);
-            Assert.Equal((100, 3, 0), (point.ReceivedBytesPerSecond, point.ReadBytesPerSecond, point.WrittenBytesPerSecond));
+            Assert.Equal(
+                (100, 3, 0),
+                (point.ReceivedBytesPerSecond, point.ReadBytesPerSecond, point.WrittenBytesPerSecond)
+            );
             Assert.Equal(2e9, point.SentBytesPerSecond, tolerance: 1e6);
         });
     }
@@ -51,7 +57,11 @@ public sealed class ResourceUsageSeriesTests
         _series.Add(Start, Cores(1));
         _series.Add(Start + TimeSpan.FromSeconds(10), Cores(3));
 
-        Assert.Equal(2, Assert.Single(_series.Read(Start + TimeSpan.FromSeconds(15), TimeSpan.FromHours(24)).Points).CpuCores, tolerance: 0.002);
+        Assert.Equal(
+            2,
+            Assert.Single(_series.Read(Start + TimeSpan.FromSeconds(15), TimeSpan.FromHours(24)).Points).CpuCores,
+            tolerance: 0.002
+        );
     }
 
     [Fact]
@@ -62,12 +72,24 @@ public sealed class ResourceUsageSeriesTests
         _series.Add(Start + TimeSpan.FromSeconds(50), Cores(0));
         var now = Start + TimeSpan.FromSeconds(55);
 
-        Assert.Equal([0, 10, 50], _series.Read(now, TimeSpan.FromHours(1)).Points.Select(p => (p.At - Start).TotalSeconds));
-        Assert.Equal([0, 10, 50], _series.Read(now + TimeSpan.FromMinutes(59), TimeSpan.FromHours(1)).Points.Select(p => (p.At - Start).TotalSeconds));
+        Assert.Equal(
+            [0, 10, 50],
+            _series.Read(now, TimeSpan.FromHours(1)).Points.Select(p => (p.At - Start).TotalSeconds)
+        );
+        Assert.Equal(
+            [0, 10, 50],
+            _series
+                .Read(now + TimeSpan.FromMinutes(59), TimeSpan.FromHours(1))
+                .Points.Select(p => (p.At - Start).TotalSeconds)
+        );
         Assert.Empty(_series.Read(now + TimeSpan.FromHours(2), TimeSpan.FromHours(1)).Points);
 
         _series.Add(now + TimeSpan.FromHours(25), Cores(7));
-        Assert.Equal(7, Assert.Single(_series.Read(now + TimeSpan.FromHours(25), TimeSpan.FromHours(24)).Points).CpuCores, tolerance: 0.005);
+        Assert.Equal(
+            7,
+            Assert.Single(_series.Read(now + TimeSpan.FromHours(25), TimeSpan.FromHours(24)).Points).CpuCores,
+            tolerance: 0.005
+        );
     }
 
     [Fact]

@@ -22,10 +22,15 @@ internal sealed class SlowDiskBackend : IStateBackend
 
     public Task<StoredState> LoadAsync(CancellationToken ct) => _inner.LoadAsync(ct);
 
-    public Task<IReadOnlyList<EventBatch>> ReadEventsAsync(EventQuery query, CancellationToken ct) => _inner.ReadEventsAsync(query, ct);
+    public Task<IReadOnlyList<EventBatch>> ReadEventsAsync(EventQuery query, CancellationToken ct) =>
+        _inner.ReadEventsAsync(query, ct);
 
-    public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(long after, long until, int limit, CancellationToken ct) =>
-        _inner.ReadEventRowsAsync(after, until, limit, ct);
+    public Task<IReadOnlyList<EventBatchRow>> ReadEventRowsAsync(
+        long after,
+        long until,
+        int limit,
+        CancellationToken ct
+    ) => _inner.ReadEventRowsAsync(after, until, limit, ct);
 
     public Task RemoveEventsAsync(long until, CancellationToken ct) => _inner.RemoveEventsAsync(until, ct);
 

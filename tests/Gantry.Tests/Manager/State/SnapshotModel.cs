@@ -10,7 +10,9 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>The plainest thing that a snapshot must agree with: all objects in one dictionary, every answer worked out anew.</summary>
+/// <summary>
+/// The plainest thing that a snapshot must agree with: all objects in one dictionary, every answer worked out anew.
+/// </summary>
 internal sealed class SnapshotModel(Dictionary<StoredObjectKey, (object Noun, long ModifiedAt)> rows)
 {
     public static SnapshotModel Empty => new([]);
@@ -60,22 +62,41 @@ internal sealed class SnapshotModel(Dictionary<StoredObjectKey, (object Noun, lo
     {
         foreach (var stack in All<Stack>().Select(s => s.Name))
         {
-            Assert.Equal(All<Service>().Where(s => s.Stack == stack).OrderBy(s => s.Name, StringComparer.Ordinal), snapshot.GetServices(stack));
-            Assert.Equal(All<StackRevision>().Where(r => r.Stack == stack).OrderBy(r => r.Number), snapshot.GetRevisions(stack));
-            Assert.Equal(All<Network>().Where(n => n.Stack == stack).OrderBy(n => n.Name, StringComparer.Ordinal), snapshot.GetNetworks(stack));
-            Assert.Equal(All<Volume>().Where(v => v.Stack == stack).OrderBy(v => v.Name, StringComparer.Ordinal), snapshot.GetVolumes(stack));
-            Assert.Equal(All<Deployment>().Where(d => d.Stack == stack).OrderBy(d => d.CreatedAt).ThenBy(d => d.Id), snapshot.GetDeployments(stack));
+            Assert.Equal(
+                All<Service>().Where(s => s.Stack == stack).OrderBy(s => s.Name, StringComparer.Ordinal),
+                snapshot.GetServices(stack)
+            );
+            Assert.Equal(
+                All<StackRevision>().Where(r => r.Stack == stack).OrderBy(r => r.Number),
+                snapshot.GetRevisions(stack)
+            );
+            Assert.Equal(
+                All<Network>().Where(n => n.Stack == stack).OrderBy(n => n.Name, StringComparer.Ordinal),
+                snapshot.GetNetworks(stack)
+            );
+            Assert.Equal(
+                All<Volume>().Where(v => v.Stack == stack).OrderBy(v => v.Name, StringComparer.Ordinal),
+                snapshot.GetVolumes(stack)
+            );
+            Assert.Equal(
+                All<Deployment>().Where(d => d.Stack == stack).OrderBy(d => d.CreatedAt).ThenBy(d => d.Id),
+                snapshot.GetDeployments(stack)
+            );
         }
 
         var byService = All<ServiceTask>().ToLookup(t => t.ServiceId);
         Assert.Equal(
             All<Service>().Where(s => byService[s.Id].Any(t => t.WantsNode)).Select(s => s.Id).Order(),
-            snapshot.WaitingServices.Select(s => s.Id).Order());
+            snapshot.WaitingServices.Select(s => s.Id).Order()
+        );
         var byNode = All<ServiceTask>().ToLookup(t => t.NodeId);
         var revisions = All<ServiceRevision>().ToLookup(r => r.ServiceId);
         foreach (var service in All<Service>().Select(s => s.Id))
         {
-            Assert.Equal(byService[service].OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt).ThenBy(t => t.Id), snapshot.GetTasks(service));
+            Assert.Equal(
+                byService[service].OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt).ThenBy(t => t.Id),
+                snapshot.GetTasks(service)
+            );
             Assert.Equal(revisions[service].OrderBy(r => r.Number), snapshot.GetRevisions(service));
         }
 
@@ -85,7 +106,14 @@ internal sealed class SnapshotModel(Dictionary<StoredObjectKey, (object Noun, lo
             var holding = there.Where(t => t.HoldsResources).ToList();
             Assert.Equal(there, snapshot.GetTasksOnNode(node));
             Assert.Equal(holding.Count, snapshot.CountReservingTasks(node));
-            Assert.Equal(new ComputeResources(holding.Sum(t => t.Reservation.CpuNanos), holding.Sum(t => t.Reservation.MemoryBytes), holding.Sum(t => t.Reservation.Pids)), snapshot.GetReservedResources(node));
+            Assert.Equal(
+                new ComputeResources(
+                    holding.Sum(t => t.Reservation.CpuNanos),
+                    holding.Sum(t => t.Reservation.MemoryBytes),
+                    holding.Sum(t => t.Reservation.Pids)
+                ),
+                snapshot.GetReservedResources(node)
+            );
         }
     }
 

@@ -28,21 +28,34 @@ public sealed class SnapshotPropertyTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var store = await StateStore.OpenAsync(
-            new MemoryBackend(), IdGenerator.CreateSeeded(seed), new ManualTime(), NullLogger<StateStore>.Instance, ct);
+            new MemoryBackend(),
+            IdGenerator.CreateSeeded(seed),
+            new ManualTime(),
+            NullLogger<StateStore>.Instance,
+            ct
+        );
         var run = new Run(store, seed);
 
         for (var step = 0; step < 120; step++)
             await run.StepAsync(ct);
 
         run.AssertUntouched();
-        Assert.True(run.Conflicts > 0 && run.Rebased > 0, "The run met no conflict and no rebase: it proves too little.");
+        Assert.True(
+            run.Conflicts > 0 && run.Rebased > 0,
+            "The run met no conflict and no rebase: it proves too little."
+        );
     }
 
     private sealed class Run(StateStore store, int seed)
     {
         private readonly Random _random = new(seed);
         private readonly SampleObjects _samples = new(seed);
-        private readonly List<(Transaction Tx, SnapshotModel Base, SnapshotModel State, HashSet<StoredObjectKey> Touched)> _open = [];
+        private readonly List<(
+            Transaction Tx,
+            SnapshotModel Base,
+            SnapshotModel State,
+            HashSet<StoredObjectKey> Touched
+        )> _open = [];
         private readonly List<(Snapshot Snapshot, SnapshotModel Model)> _retained = [];
         private readonly SnapshotModel _model = SnapshotModel.Empty;
 
@@ -73,7 +86,13 @@ public sealed class SnapshotPropertyTests
                 model.AssertSameAs(snapshot);
         }
 
-        private async Task CommitAsync(Transaction tx, SnapshotModel @base, SnapshotModel state, HashSet<StoredObjectKey> touched, CancellationToken ct)
+        private async Task CommitAsync(
+            Transaction tx,
+            SnapshotModel @base,
+            SnapshotModel state,
+            HashSet<StoredObjectKey> touched,
+            CancellationToken ct
+        )
         {
             var clashes = touched.Any(key => _model.ModifiedAt(key) != @base.ModifiedAt(key));
             var isOld = !ReferenceEquals(tx.Base, store.Current);
@@ -100,7 +119,8 @@ public sealed class SnapshotPropertyTests
         private void Write(Transaction tx, SnapshotModel state, HashSet<StoredObjectKey> touched)
         {
             var keys = state.Keys.ToList();
-            var noun = keys.Count > 20 && _random.Next(3) > 0 ? Mutate(state, keys[_random.Next(keys.Count)]) : New(state);
+            var noun =
+                keys.Count > 20 && _random.Next(3) > 0 ? Mutate(state, keys[_random.Next(keys.Count)]) : New(state);
             if (noun is StoredObjectKey removed)
             {
                 tx.Remove(removed);
@@ -122,17 +142,38 @@ public sealed class SnapshotPropertyTests
         {
             switch (noun)
             {
-                case Stack stack: tx.Put(stack); break;
-                case StackRevision revision: tx.Put(revision); break;
-                case Service service: tx.Put(service); break;
-                case ServiceRevision revision: tx.Put(revision); break;
-                case ServiceTask task: tx.Put(task); break;
-                case Node node: tx.Put(node); break;
-                case Network network: tx.Put(network); break;
-                case Volume volume: tx.Put(volume); break;
-                case Deployment deployment: tx.Put(deployment); break;
-                case StoredRegistryLogin registry: tx.Put(registry); break;
-                default: throw new UnreachableException($"No noun: {noun}.");
+                case Stack stack:
+                    tx.Put(stack);
+                    break;
+                case StackRevision revision:
+                    tx.Put(revision);
+                    break;
+                case Service service:
+                    tx.Put(service);
+                    break;
+                case ServiceRevision revision:
+                    tx.Put(revision);
+                    break;
+                case ServiceTask task:
+                    tx.Put(task);
+                    break;
+                case Node node:
+                    tx.Put(node);
+                    break;
+                case Network network:
+                    tx.Put(network);
+                    break;
+                case Volume volume:
+                    tx.Put(volume);
+                    break;
+                case Deployment deployment:
+                    tx.Put(deployment);
+                    break;
+                case StoredRegistryLogin registry:
+                    tx.Put(registry);
+                    break;
+                default:
+                    throw new UnreachableException($"No noun: {noun}.");
             }
         }
 
@@ -147,8 +188,14 @@ public sealed class SnapshotPropertyTests
                 1 => SampleObjects.StackRevision(stack, any % 9),
                 2 => _samples.Service($"s{any}", stack),
                 3 => _samples.Node($"n{any}"),
-                4 => SampleObjects.Network($"net{any % 40}", any % 5 == 0 ? null : stack) with { IsRemoved = any % 3 == 0 },
-                5 => SampleObjects.Volume($"vol{any % 40}", any % 5 == 0 ? null : stack) with { IsRemoved = any % 2 == 0 },
+                4 => SampleObjects.Network($"net{any % 40}", any % 5 == 0 ? null : stack) with
+                {
+                    IsRemoved = any % 3 == 0,
+                },
+                5 => SampleObjects.Volume($"vol{any % 40}", any % 5 == 0 ? null : stack) with
+                {
+                    IsRemoved = any % 2 == 0,
+                },
                 6 => _samples.Deployment(stack, any % 10),
                 7 => SampleObjects.Registry($"host{any % 20}"),
                 8 when services.Count > 0 => SampleObjects.Revision(services[any % services.Count].Id, any % 30),
@@ -166,17 +213,22 @@ public sealed class SnapshotPropertyTests
             };
         }
 
-        private object? Mutate(SnapshotModel state, StoredObjectKey key) => state.Find(key) switch
-        {
-            _ when _random.Next(4) == 0 => key,
-            ServiceTask task when task.State < TaskState.Running && GetAll<Node>(state) is { Count: > 0 } nodes =>
-                SampleObjects.Moved(task, task.State + 1 + _random.Next(6), nodes[_random.Next(nodes.Count)].Id),
-            ServiceTask task => task with { RestartCount = task.RestartCount + 1 },
-            Node node => node with { Name = $"renamed{_random.Next(1_000_000)}" },
-            Service service => service with { Stack = Stacks[_random.Next(Stacks.Length)], Generation = service.Generation + 1 },
-            Network network => network with { Stack = network.Stack is null ? "shop" : null },
-            _ => null,
-        };
+        private object? Mutate(SnapshotModel state, StoredObjectKey key) =>
+            state.Find(key) switch
+            {
+                _ when _random.Next(4) == 0 => key,
+                ServiceTask task when task.State < TaskState.Running && GetAll<Node>(state) is { Count: > 0 } nodes =>
+                    SampleObjects.Moved(task, task.State + 1 + _random.Next(6), nodes[_random.Next(nodes.Count)].Id),
+                ServiceTask task => task with { RestartCount = task.RestartCount + 1 },
+                Node node => node with { Name = $"renamed{_random.Next(1_000_000)}" },
+                Service service => service with
+                {
+                    Stack = Stacks[_random.Next(Stacks.Length)],
+                    Generation = service.Generation + 1,
+                },
+                Network network => network with { Stack = network.Stack is null ? "shop" : null },
+                _ => null,
+            };
 
         private static List<T> GetAll<T>(SnapshotModel state) => [.. state.Keys.Select(state.Find).OfType<T>()];
     }

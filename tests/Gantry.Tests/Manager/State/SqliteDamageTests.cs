@@ -2,7 +2,9 @@ using Gantry.Manager.State;
 
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>A file that lost or changed some of its bytes: noticed at the start, and never read as something else.</summary>
+/// <summary>
+/// A file that lost or changed some of its bytes: noticed at the start, and never read as something else.
+/// </summary>
 public sealed class SqliteDamageTests : IDisposable
 {
     private readonly SqliteFileRig _file = new();
@@ -34,7 +36,9 @@ public sealed class SqliteDamageTests : IDisposable
     public async Task A_row_that_was_edited_by_hand_is_noticed()
     {
         await _file.FillAsync();
-        _file.Change(database => database.Execute("UPDATE objects SET value = replace(value, 'ada', 'eve') WHERE key = 's3'"));
+        _file.Change(database =>
+            database.Execute("UPDATE objects SET value = replace(value, 'ada', 'eve') WHERE key = 's3'")
+        );
 
         Assert.Contains("checksum", (await _file.RefusedUntouchedAsync()).Message);
     }

@@ -6,7 +6,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>A store in a file that a test may fill, copy as a crash would leave it, and change behind the store's back.</summary>
+/// <summary>
+/// A store in a file that a test may fill, copy as a crash would leave it, and change behind the store's back.
+/// </summary>
 internal sealed class SqliteFileRig : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -32,7 +34,13 @@ internal sealed class SqliteFileRig : IDisposable
     }
 
     public Task<StateStore> OpenAsync() =>
-        StateStore.OpenAsync(new SqliteBackend(Path), IdGenerator.CreateSeeded(1), new ManualTime(), NullLogger<StateStore>.Instance, Ct);
+        StateStore.OpenAsync(
+            new SqliteBackend(Path),
+            IdGenerator.CreateSeeded(1),
+            new ManualTime(),
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
 
     public async Task<string> ReadAsync()
     {
@@ -92,7 +100,13 @@ internal sealed class SqliteFileRig : IDisposable
     public SortedDictionary<string, string> FilesThere()
     {
         var files = Directory.GetFiles(Folder);
-        return new SortedDictionary<string, string>(files.ToDictionary(f => System.IO.Path.GetFileName(f), f => StableHash.ComputeSha256Hex(File.ReadAllBytes(f))), StringComparer.Ordinal);
+        return new SortedDictionary<string, string>(
+            files.ToDictionary(
+                f => System.IO.Path.GetFileName(f),
+                f => StableHash.ComputeSha256Hex(File.ReadAllBytes(f))
+            ),
+            StringComparer.Ordinal
+        );
     }
 
     public void CopyTo(string name)

@@ -20,8 +20,12 @@ public sealed class SqliteFileTests : IDisposable
         Assert.Equal("rwx------", GetMode(_file.Folder));
         Assert.All(Directory.GetFiles(_file.Folder), file => Assert.Equal("rw-------", GetMode(file)));
 
-        static string GetMode(string path) => string.Concat(
-            Enumerable.Range(0, 9).Select(bit => ((int)File.GetUnixFileMode(path) & (256 >> bit)) == 0 ? '-' : "rwxrwxrwx"[bit]));
+        static string GetMode(string path) =>
+            string.Concat(
+                Enumerable
+                    .Range(0, 9)
+                    .Select(bit => ((int)File.GetUnixFileMode(path) & (256 >> bit)) == 0 ? '-' : "rwxrwxrwx"[bit])
+            );
     }
 
     [Fact]
@@ -116,7 +120,9 @@ public sealed class SqliteFileTests : IDisposable
         var text = new string('x', 1_000_000);
 
         for (var n = 0; n < 90; n++)
-            await SqliteFileRig.WriteAsync(store, tx => tx.Put(SampleObjects.Registry($"r{n % 10}") with { Username = text + n }));
+            await SqliteFileRig.WriteAsync(store, tx =>
+                tx.Put(SampleObjects.Registry($"r{n % 10}") with { Username = text + n })
+            );
 
         Assert.InRange(new FileInfo(_file.Path + "-wal").Length, 1, 70L << 20);
     }

@@ -127,7 +127,9 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
         var task = Made.Task(Made.Service("web"), slot: 1, Made.Ids.CreateNodeId(), TaskState.Running);
         await WriteAsync(tx => tx.Put(task));
 
-        var rejected = Assert.Throws<InvalidOperationException>(() => Store.Begin().Put(SampleObjects.Moved(task, TaskState.Ready)));
+        var rejected = Assert.Throws<InvalidOperationException>(() =>
+            Store.Begin().Put(SampleObjects.Moved(task, TaskState.Ready))
+        );
         Assert.Contains("Running", rejected.Message);
         Assert.Contains("Ready", rejected.Message);
         Assert.Throws<InvalidOperationException>(() =>

@@ -15,8 +15,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.Tests.Manager.State;
 
 /// <summary>
-/// Stores of released versions, frozen: this version must read each of them. Never write one anew; a change of what is stored
-/// adds a folder of its own, made by the explicit test below.
+/// Stores of released versions, frozen: this version must read each of them. Never write one anew; a change of what is
+/// stored adds a folder of its own, made by the explicit test below.
 /// </summary>
 public sealed class StoreFixtureTests : IDisposable
 {
@@ -40,7 +40,10 @@ public sealed class StoreFixtureTests : IDisposable
 
         await using var store = await OpenAsync(_folder.File("read.db"));
 
-        Assert.Equal(await File.ReadAllTextAsync(System.IO.Path.Combine(Fixture(version), "expected.txt"), Ct), await DescribeAsync(store));
+        Assert.Equal(
+            await File.ReadAllTextAsync(System.IO.Path.Combine(Fixture(version), "expected.txt"), Ct),
+            await DescribeAsync(store)
+        );
     }
 
     [Theory]
@@ -52,7 +55,10 @@ public sealed class StoreFixtureTests : IDisposable
         File.Copy(released, _folder.File("gantry.db"));
         await using (var store = await OpenAsync(_folder.File("gantry.db")))
             Assert.NotEmpty(store.Current.Tasks);
-        Assert.Equal(await File.ReadAllBytesAsync(released, Ct), await File.ReadAllBytesAsync(_folder.File("gantry.db"), Ct));
+        Assert.Equal(
+            await File.ReadAllBytesAsync(released, Ct),
+            await File.ReadAllBytesAsync(_folder.File("gantry.db"), Ct)
+        );
 
         await using (var store = await OpenAsync(_folder.File("gantry.db")))
         {
@@ -78,15 +84,35 @@ public sealed class StoreFixtureTests : IDisposable
         AddRowOfTheFuture(path);
 
         await using (var store = await OpenAsync(path))
-            await File.WriteAllTextAsync(System.IO.Path.Combine(Fixture(Newest), "expected.txt"), await DescribeAsync(store), Ct);
+            await File.WriteAllTextAsync(
+                System.IO.Path.Combine(Fixture(Newest), "expected.txt"),
+                await DescribeAsync(store),
+                Ct
+            );
         File.Copy(path, System.IO.Path.Combine(Fixture(Newest), "gantry.db"), overwrite: false);
     }
 
     private static string Fixture(string version, [CallerFilePath] string here = "") =>
-        System.IO.Path.GetFullPath(System.IO.Path.Combine(System.IO.Path.GetDirectoryName(here) ?? "", "..", "..", "..", "Fixtures", "store", version));
+        System.IO.Path.GetFullPath(
+            System.IO.Path.Combine(
+                System.IO.Path.GetDirectoryName(here) ?? "",
+                "..",
+                "..",
+                "..",
+                "Fixtures",
+                "store",
+                version
+            )
+        );
 
     private static Task<StateStore> OpenAsync(string path) =>
-        StateStore.OpenAsync(new SqliteBackend(path), IdGenerator.CreateSeeded(1), new ManualTime(), NullLogger<StateStore>.Instance, Ct);
+        StateStore.OpenAsync(
+            new SqliteBackend(path),
+            IdGenerator.CreateSeeded(1),
+            new ManualTime(),
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
 
     private static async Task FillAsync(StateStore store)
     {
@@ -104,18 +130,41 @@ public sealed class StoreFixtureTests : IDisposable
         var running = samples.Task(service, slot: 1, node.Id, TaskState.Running);
         running = running with
         {
-            Observed = running.Observed with { ContainerId = "c0ffee", Health = TaskHealth.Healthy, Addresses = [new TaskAddress("shop_default", "10.128.0.2")] },
+            Observed = running.Observed with
+            {
+                ContainerId = "c0ffee",
+                Health = TaskHealth.Healthy,
+                Addresses = [new TaskAddress("shop_default", "10.128.0.2")],
+            },
         };
-        var failed = samples.Task(service, slot: 2, node.Id, TaskState.Failed) with { RestartCount = 2, NotBefore = SampleObjects.Time.AddSeconds(20) };
-        var deployment = samples.Deployment() with { Services = [new ServiceDeploymentProgress("web", DeploymentState.Running, 3, 1, "waits for a node")] };
+        var failed = samples.Task(service, slot: 2, node.Id, TaskState.Failed) with
+        {
+            RestartCount = 2,
+            NotBefore = SampleObjects.Time.AddSeconds(20),
+        };
+        var deployment = samples.Deployment() with
+        {
+            Services = [new ServiceDeploymentProgress("web", DeploymentState.Running, 3, 1, "waits for a node")],
+        };
 
         var tx = store.Begin();
         tx.Put(SampleObjects.Stack("shop") with { Labels = new Dictionary<string, string> { ["team"] = "blue" } });
-        tx.Put(SampleObjects.StackRevision("shop", 1) with { Services = [service.FileSpec], Networks = [new NetworkSpec("shop_default")] });
+        tx.Put(
+            SampleObjects.StackRevision("shop", 1) with
+            {
+                Services = [service.FileSpec],
+                Networks = [new NetworkSpec("shop_default")],
+            }
+        );
         tx.Put(service);
         tx.Put(SampleObjects.Revision(service.Id, 1) with { PinnedImage = "sha256:aa", IsLocalImage = true });
         tx.Put(node);
-        tx.Put(SampleObjects.Network("shop_default") with { Subnets = new Dictionary<NodeId, string> { [node.Id] = "10.128.0.0/25" } });
+        tx.Put(
+            SampleObjects.Network("shop_default") with
+            {
+                Subnets = new Dictionary<NodeId, string> { [node.Id] = "10.128.0.0/25" },
+            }
+        );
         tx.Put(SampleObjects.Volume("shop_data") with { Nodes = [node.Id] });
         tx.Put(deployment);
         tx.Put(SampleObjects.Registry("registry.test:5000"));
@@ -125,23 +174,47 @@ public sealed class StoreFixtureTests : IDisposable
         var second = store.Begin();
         second.Put(running);
         second.Put(failed);
-        second.AddEvent(SampleObjects.Event("Task shop_web.2 failed.") with { Type = "task.failed", TaskId = failed.Id, NodeId = node.Id });
+        second.AddEvent(
+            SampleObjects.Event("Task shop_web.2 failed.") with
+            {
+                Type = "task.failed",
+                TaskId = failed.Id,
+                NodeId = node.Id,
+            }
+        );
         await store.CommitAsync(second, Ct);
     }
 
-    /// <summary>What a later version may write under the same schema: a member and an enum text that this one does not know.</summary>
+    /// <summary>
+    /// What a later version may write under the same schema: a member and an enum text that this one does not know.
+    /// </summary>
     private static void AddRowOfTheFuture(string path)
     {
         using var database = DatabaseConnection.Open(path);
         var value = Encoding.UTF8.GetBytes(
-            """{"id":"aaaaaaaaaaaaaaaa","name":"later","state":"hibernating","availability":"active","address":"192.0.2.9","mood":{"good":true},"facts":{"os":"","architecture":"","engineVersion":"","engineApiVersion":"","cpus":0,"memoryBytes":0,"diskBytes":0},"index":1,"createdAt":"2030-01-01T00:00:00+00:00"}""");
+            """{"id":"aaaaaaaaaaaaaaaa","name":"later","state":"hibernating","availability":"active","address":"192.0.2.9","mood":{"good":true},"facts":{"os":"","architecture":"","engineVersion":"","engineApiVersion":"","cpus":0,"memoryBytes":0,"diskBytes":0},"index":1,"createdAt":"2030-01-01T00:00:00+00:00"}"""
+        );
         var name = SqliteRowKey.Create("", "aaaaaaaaaaaaaaaa", stackalloc byte[SqliteRowKey.MaxBytes]);
-        using (var insert = database.Prepare("INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (7, ?1, ?2, 3, ?3, ?4)"))
-            insert.Bind(1, name.Place).Bind(2, name.Key).Bind(3, RowChecksum.Compute(7, 3, name.Whole, value)).Bind(4, value).Run();
+        using (
+            var insert = database.Prepare(
+                "INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (7, ?1, ?2, 3, ?3, ?4)"
+            )
+        )
+            insert
+                .Bind(1, name.Place)
+                .Bind(2, name.Key)
+                .Bind(3, RowChecksum.Compute(7, 3, name.Whole, value))
+                .Bind(4, value)
+                .Run();
 
-        var revision = new ClusterRevision(database.ReadNumber("SELECT epoch FROM meta"), database.ReadNumber("SELECT revision FROM meta"));
+        var revision = new ClusterRevision(
+            database.ReadNumber("SELECT epoch FROM meta"),
+            database.ReadNumber("SELECT revision FROM meta")
+        );
         var objects = database.ReadNumber("SELECT count(*) FROM objects");
-        database.Execute($"UPDATE meta SET objects = {objects}, checksum = {Schema.ComputeMetaChecksum(revision, objects)}");
+        database.Execute(
+            $"UPDATE meta SET objects = {objects}, checksum = {Schema.ComputeMetaChecksum(revision, objects)}"
+        );
     }
 
     private static async Task<string> DescribeAsync(StateStore store)
@@ -149,19 +222,31 @@ public sealed class StoreFixtureTests : IDisposable
         var current = store.Current;
         object[] samples =
         [
-            current.Settings, .. current.Stacks, .. current.Stacks.SelectMany(s => current.GetRevisions(s.Name)), .. current.Services,
-            .. current.Services.SelectMany(s => current.GetRevisions(s.Id)), .. current.Tasks, .. current.Nodes, .. current.Networks, .. current.Volumes,
-            .. current.Deployments, .. current.Registries,
+            current.Settings,
+            .. current.Stacks,
+            .. current.Stacks.SelectMany(s => current.GetRevisions(s.Name)),
+            .. current.Services,
+            .. current.Services.SelectMany(s => current.GetRevisions(s.Id)),
+            .. current.Tasks,
+            .. current.Nodes,
+            .. current.Networks,
+            .. current.Volumes,
+            .. current.Deployments,
+            .. current.Registries,
         ];
         var text = new StringBuilder($"revision {current.Revision}\n");
         foreach (var stored in samples)
         {
             var key = StoredObjectKey.FromObject(stored);
-            text.Append($"{current.GetModifiedRevision(key)} {key} {Encoding.UTF8.GetString(ObjectTypeRegistry.GetDescriptor(key.Kind).Write(stored))}\n");
+            text.Append(
+                $"{current.GetModifiedRevision(key)} {key} {Encoding.UTF8.GetString(ObjectTypeRegistry.GetDescriptor(key.Kind).Write(stored))}\n"
+            );
         }
 
         foreach (var reported in await store.ReadEventsAsync(new EventQuery(ClusterRevision.None, 100), Ct))
-            text.Append($"{reported.Revision} event {reported.Event.Type} {reported.Event.Message} {reported.Event.TaskId} {reported.Event.Actor}\n");
+            text.Append(
+                $"{reported.Revision} event {reported.Event.Type} {reported.Event.Message} {reported.Event.TaskId} {reported.Event.Actor}\n"
+            );
         return text.ToString();
     }
 }

@@ -23,7 +23,10 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
 
         Assert.Equal([start.Number + 1, start.Number + 2, start.Number + 3], sets.Select(s => s.Revision.Number));
         Assert.Equal("made", Assert.Single(sets[0].Events).Message);
-        var changes = sets.Select(s => Assert.IsType<ObjectChange.Of<Gantry.Model.Stacks.Stack>>(Assert.Single(s.Changes))).ToList();
+        var changes = sets.Select(s =>
+                Assert.IsType<ObjectChange.Of<Gantry.Model.Stacks.Stack>>(Assert.Single(s.Changes))
+            )
+            .ToList();
         Assert.Equal([(null, 1), (1, 2), (2, null)], changes.Select(c => (c.Old?.Revision, c.New?.Revision)));
     }
 
@@ -51,8 +54,10 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
         await GoneAsync(current with { Epoch = 2 });
         await GoneAsync(current.Next);
 
-        async Task GoneAsync(ClusterRevision revision) => await Assert.ThrowsAsync<RevisionCompactedException>(
-            async () => await Store.WatchAsync(revision, Ct).FirstAsync(Ct));
+        async Task GoneAsync(ClusterRevision revision) =>
+            await Assert.ThrowsAsync<RevisionCompactedException>(async () =>
+                await Store.WatchAsync(revision, Ct).FirstAsync(Ct)
+            );
     }
 
     [Fact]
@@ -66,10 +71,34 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
         Assert.Equal("cde", await ReadAsync(new EventQuery(first.Revision, 100)));
         Assert.Equal("cd", await ReadAsync(new EventQuery(first.Revision, 2)));
         Assert.Equal("de", await ReadAsync(new EventQuery(ClusterRevision.None, 2) { Newest = true }));
-        Assert.Equal("cde", await ReadAsync(new EventQuery(ClusterRevision.None, 100) { Since = SampleObjects.Time.AddMinutes(second.Revision.Number) }));
-        Assert.Equal("ab", await ReadAsync(new EventQuery(ClusterRevision.None, 100) { Until = SampleObjects.Time.AddMinutes(second.Revision.Number) }));
-        Assert.Equal("b", await ReadAsync(new EventQuery(ClusterRevision.None, 1) { Newest = true, Wanted = e => e.Message is "a" or "b" }));
-        Assert.Equal("a", await ReadAsync(new EventQuery(ClusterRevision.None, 1) { Wanted = e => e.Message is "a" or "b" }));
+        Assert.Equal(
+            "cde",
+            await ReadAsync(
+                new EventQuery(ClusterRevision.None, 100)
+                {
+                    Since = SampleObjects.Time.AddMinutes(second.Revision.Number),
+                }
+            )
+        );
+        Assert.Equal(
+            "ab",
+            await ReadAsync(
+                new EventQuery(ClusterRevision.None, 100)
+                {
+                    Until = SampleObjects.Time.AddMinutes(second.Revision.Number),
+                }
+            )
+        );
+        Assert.Equal(
+            "b",
+            await ReadAsync(
+                new EventQuery(ClusterRevision.None, 1) { Newest = true, Wanted = e => e.Message is "a" or "b" }
+            )
+        );
+        Assert.Equal(
+            "a",
+            await ReadAsync(new EventQuery(ClusterRevision.None, 1) { Wanted = e => e.Message is "a" or "b" })
+        );
 
         await ReopenAsync();
         Assert.Equal("abcde", await ReadAsync(new EventQuery(ClusterRevision.None, 100)));
@@ -96,8 +125,14 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
         var second = await WriteEventsAsync("c");
         var third = await WriteEventsAsync("d");
 
-        Assert.Equal([(second.Revision.Number, 1), (third.Revision.Number, 1)], await RowsAsync(first.Revision.Number, third.Revision.Number, 100));
-        Assert.Equal([(first.Revision.Number, 2), (second.Revision.Number, 1)], await RowsAsync(0, second.Revision.Number, 100));
+        Assert.Equal(
+            [(second.Revision.Number, 1), (third.Revision.Number, 1)],
+            await RowsAsync(first.Revision.Number, third.Revision.Number, 100)
+        );
+        Assert.Equal(
+            [(first.Revision.Number, 2), (second.Revision.Number, 1)],
+            await RowsAsync(0, second.Revision.Number, 100)
+        );
         Assert.Equal([(first.Revision.Number, 2)], await RowsAsync(0, third.Revision.Number, 1));
         var row = Assert.Single(await Store.ReadEventRowsAsync(0, first.Revision.Number, 100, Ct));
         Assert.Equal(SampleObjects.Time.AddMinutes(first.Revision.Number), row.At);
@@ -120,11 +155,12 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
         Assert.Empty(Store.GetChangesAfter(last.Revision));
     }
 
-    private Task<Snapshot> WriteEventsAsync(params string[] messages) => WriteAsync(tx =>
-    {
-        foreach (var message in messages)
-            tx.AddEvent(SampleObjects.Event(message, TimeSpan.FromMinutes(Store.Current.Revision.Number + 1)));
-    });
+    private Task<Snapshot> WriteEventsAsync(params string[] messages) =>
+        WriteAsync(tx =>
+        {
+            foreach (var message in messages)
+                tx.AddEvent(SampleObjects.Event(message, TimeSpan.FromMinutes(Store.Current.Revision.Number + 1)));
+        });
 
     private async Task<IEnumerable<(long Revision, int Count)>> RowsAsync(long after, long until, int limit) =>
         (await Store.ReadEventRowsAsync(after, until, limit, Ct)).Select(r => (r.Revision, r.Count));

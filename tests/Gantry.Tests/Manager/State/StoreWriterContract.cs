@@ -15,7 +15,9 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
         second.Put(SampleObjects.Stack("shop", revision: 3));
 
         await Store.CommitAsync(first, Ct);
-        var rejected = await Assert.ThrowsAsync<StoreConflictException>(async () => await Store.CommitAsync(second, Ct));
+        var rejected = await Assert.ThrowsAsync<StoreConflictException>(async () =>
+            await Store.CommitAsync(second, Ct)
+        );
 
         Assert.Equal(StoredObjectKey.FromStack("shop"), rejected.Key);
         Assert.Contains("stack 'shop'", rejected.Message);
@@ -34,7 +36,9 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
 
         Assert.Equal(["blog", "shop"], after.Stacks.Select(s => s.Name));
         Assert.Equal(after.Revision, after.GetModifiedRevision(StoredObjectKey.FromStack("shop")));
-        Assert.True(after.Revision.IsAfter(after.GetModifiedRevision(StoredObjectKey.FromStack("blog")) ?? after.Revision));
+        Assert.True(
+            after.Revision.IsAfter(after.GetModifiedRevision(StoredObjectKey.FromStack("blog")) ?? after.Revision)
+        );
     }
 
     [Fact]
@@ -135,7 +139,12 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
             tx.Put(SampleObjects.Stack("shop", revision: -1));
             var rival = Store.Begin();
             rival.Put(SampleObjects.Stack("shop", revision: ++attempts));
-            return Store.CommitAsync(rival, Ct).AsTask().ContinueWith(_ => 0, TaskScheduler.Default).GetAwaiter().GetResult();
+            return Store
+                .CommitAsync(rival, Ct)
+                .AsTask()
+                .ContinueWith(_ => 0, TaskScheduler.Default)
+                .GetAwaiter()
+                .GetResult();
         }
     }
 
@@ -147,7 +156,9 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
         var tx = Store.Begin();
         tx.Put(SampleObjects.Stack("shop"));
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await Store.CommitAsync(tx, cancelled.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+            await Store.CommitAsync(tx, cancelled.Token)
+        );
 
         await WriteAsync(other => other.Put(SampleObjects.Stack("blog")));
         Assert.Equal(["blog"], Store.Current.Stacks.Select(s => s.Name));
@@ -158,11 +169,15 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     {
         var start = Store.Current.Revision.Number;
 
-        var commits = await Task.WhenAll(Enumerable.Range(0, 200).Select(n => WriteAsync(tx => tx.Put(SampleObjects.Stack($"s{n}")))));
+        var commits = await Task.WhenAll(
+            Enumerable.Range(0, 200).Select(n => WriteAsync(tx => tx.Put(SampleObjects.Stack($"s{n}"))))
+        );
 
         Assert.Equal(200, Store.Current.Stacks.Count());
         Assert.Equal(Enumerable.Range(1, 200).Select(n => start + n), commits.Select(c => c.Revision.Number).Order());
-        Assert.All(commits.Index(), c => Assert.Equal(c.Item.Revision, c.Item.GetModifiedRevision(StoredObjectKey.FromStack($"s{c.Index}"))));
+        Assert.All(commits.Index(), c =>
+            Assert.Equal(c.Item.Revision, c.Item.GetModifiedRevision(StoredObjectKey.FromStack($"s{c.Index}")))
+        );
         await ReopenAsync();
         Assert.Equal(200, Store.Current.Stacks.Count());
     }
@@ -177,7 +192,9 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
         List<Task<Snapshot>> commits = [];
 
         // So many that some become durable together: where a task's row lies changes within one batch.
-        HandIn(tx => tx.Put(GetStored(tx) with { NodeId = node, Observed = task.Observed with { State = TaskState.Assigned } }));
+        HandIn(tx =>
+            tx.Put(GetStored(tx) with { NodeId = node, Observed = task.Observed with { State = TaskState.Assigned } })
+        );
         for (var restarts = 1; restarts <= 50; restarts++)
             HandIn(tx => tx.Put(GetStored(tx) with { RestartCount = GetStored(tx).RestartCount + 1 }));
         var written = await Task.WhenAll(commits);
@@ -210,7 +227,12 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
             var updates = new TransactionPipeline(Store);
             List<Task> stored = [];
             for (var i = 0; i < 50; i++)
-                stored.Add(await updates.AddAsync(tx => tx.Put(SampleObjects.Stack("shop", tx.State.FindStack("shop")!.Revision + 1)), Ct));
+                stored.Add(
+                    await updates.AddAsync(
+                        tx => tx.Put(SampleObjects.Stack("shop", tx.State.FindStack("shop")!.Revision + 1)),
+                        Ct
+                    )
+                );
             await Task.WhenAll(stored);
         }
     }

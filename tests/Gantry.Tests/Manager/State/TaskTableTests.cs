@@ -6,7 +6,9 @@ namespace Gantry.Tests.Manager.State;
 
 public sealed class TaskTableTests
 {
-    /// <summary>Far more tasks come and go than there ever are at once, so that the table is made anew many times.</summary>
+    /// <summary>
+    /// Far more tasks come and go than there ever are at once, so that the table is made anew many times.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -30,9 +32,13 @@ public sealed class TaskTableTests
                     continue;
                 }
 
-                var task = tasks.Count > 0 && random.Next(2) == 0
-                    ? tasks.Values.ElementAt(random.Next(tasks.Count)) with { RestartCount = round }
-                    : samples.Task(service, change);
+                var task =
+                    tasks.Count > 0 && random.Next(2) == 0
+                        ? tasks.Values.ElementAt(random.Next(tasks.Count)) with
+                        {
+                            RestartCount = round,
+                        }
+                        : samples.Task(service, change);
                 tasks[task.Id.Value] = task;
                 table = table.With(new StoredRecord<ServiceTask>(task.Id.Value, task, round), edit);
             }
@@ -54,7 +60,9 @@ public sealed class TaskTableTests
         var added = Enumerable.Range(0, 20_000).Select(_ => ids.CreateTaskId().Value).ToList();
         var numbers = new TaskRowNumbers();
 
-        var specified = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() => added.ConvertAll(numbers.FindOrAdd))));
+        var specified = await Task.WhenAll(
+            Enumerable.Range(0, 4).Select(_ => Task.Run(() => added.ConvertAll(numbers.FindOrAdd)))
+        );
 
         Assert.All(specified, one => Assert.Equal(specified[0], one));
         Assert.Equal(Enumerable.Range(0, added.Count), specified[0].Order());

@@ -17,7 +17,10 @@ public sealed class WatchCacheTests
             window.Add(new ChangeSet(last.Next, [], []));
 
         Assert.Throws<RevisionCompactedException>(() => window.GetChangesAfter(Start, last));
-        Assert.Equal(last, Assert.Single(window.GetChangesAfter(last with { Number = last.Number - 1 }, last)).Revision);
+        Assert.Equal(
+            last,
+            Assert.Single(window.GetChangesAfter(last with { Number = last.Number - 1 }, last)).Revision
+        );
     }
 
     [Fact]

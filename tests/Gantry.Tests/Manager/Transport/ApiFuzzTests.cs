@@ -14,20 +14,86 @@ public sealed class ApiFuzzTests
 {
     private const string Secret = "canary-4711-canary";
 
-    private static readonly int Count = int.Parse(Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000", CultureInfo.InvariantCulture);
+    private static readonly int Count = int.Parse(
+        Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000",
+        CultureInfo.InvariantCulture
+    );
 
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly string[] Words =
     [
-        "shop", "web", "shop_web", "shop_web.1", "nightly", "n1", "n2", "ann", "ci", "old_data", "shop_default", "r.example", "true", "false", "0", "1", "-1", "2147483648", "1e400",
-        "1.1", "99.1", "2026-01-31T12:00:00Z", "9999-12-31T23:59:59Z", "0001-01-01", "*", "\"1.1\"", "", " ", ".", "..", "%2e%2e", "%2f", "%00", "%ff", "%0d%0a", "é", "\u202e", "a'b\"<c>&", "{{.Node.ID}}",
-        "${HOME}", "aaaaaaaaaaaaaaaa", "sha256:abc", "10.0.0.0/8", "::1", "9223372036854775807", new string('a', 300), new string('9', 40),
+        "shop",
+        "web",
+        "shop_web",
+        "shop_web.1",
+        "nightly",
+        "n1",
+        "n2",
+        "ann",
+        "ci",
+        "old_data",
+        "shop_default",
+        "r.example",
+        "true",
+        "false",
+        "0",
+        "1",
+        "-1",
+        "2147483648",
+        "1e400",
+        "1.1",
+        "99.1",
+        "2026-01-31T12:00:00Z",
+        "9999-12-31T23:59:59Z",
+        "0001-01-01",
+        "*",
+        "\"1.1\"",
+        "",
+        " ",
+        ".",
+        "..",
+        "%2e%2e",
+        "%2f",
+        "%00",
+        "%ff",
+        "%0d%0a",
+        "é",
+        "\u202e",
+        "a'b\"<c>&",
+        "{{.Node.ID}}",
+        "${HOME}",
+        "aaaaaaaaaaaaaaaa",
+        "sha256:abc",
+        "10.0.0.0/8",
+        "::1",
+        "9223372036854775807",
+        new string('a', 300),
+        new string('9', 40),
     ];
 
-    private static readonly string[] Headers = ["If-Match", "If-None-Match", "Idempotency-Key", "Last-Event-ID", "Accept", "Content-Type", "Authorization", "Cookie", "Origin"];
+    private static readonly string[] Headers =
+    [
+        "If-Match",
+        "If-None-Match",
+        "Idempotency-Key",
+        "Last-Event-ID",
+        "Accept",
+        "Content-Type",
+        "Authorization",
+        "Cookie",
+        "Origin",
+    ];
 
-    private static readonly AccessLevel[] Rights = [AccessLevel.Admin, AccessLevel.Admin, AccessLevel.Operate, AccessLevel.Write, AccessLevel.Read, AccessLevel.Self];
+    private static readonly AccessLevel[] Rights =
+    [
+        AccessLevel.Admin,
+        AccessLevel.Admin,
+        AccessLevel.Operate,
+        AccessLevel.Write,
+        AccessLevel.Read,
+        AccessLevel.Self,
+    ];
 
     [Fact]
     public async Task No_request_makes_the_server_fail()
@@ -41,8 +107,18 @@ public sealed class ApiFuzzTests
     {
         await using var rig = await DryRunTests.PrepareRigAsync();
         var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(Secret));
-        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/shop", $$"""{"value":"{{encoded}}"}""")).EnsureSuccessStatusCode().Dispose();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", $$"""{"username":"ann","password":"{{Secret}}"}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/shop", $$"""{"value":"{{encoded}}"}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        (
+            await rig.SendAsync(
+                HttpMethod.Put,
+                "/v1/registries/r.example",
+                $$"""{"username":"ann","password":"{{Secret}}"}"""
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
         var routes = ApiRoute.ListAll(rig);
         for (var i = 0; i < count; i++)
         {
@@ -57,33 +133,60 @@ public sealed class ApiFuzzTests
             if (route.Method != HttpMethod.Get)
                 request.Content = new StringContent(body, Encoding.UTF8, "application/json");
 
-            using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+            using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(
+                TestContext.Current.CancellationToken
+            );
             timeoutCts.CancelAfter(WaitTimeout);
-            using var response = await rig.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeoutCts.Token);
+            using var response = await rig.Http.SendAsync(
+                request,
+                HttpCompletionOption.ResponseHeadersRead,
+                timeoutCts.Token
+            );
 
             // 503 is the answer when no worker can be asked, as here.
             if ((int)response.StatusCode is >= 500 and not 503)
-                Assert.Fail($"Seed {seed}, request {i}: {route.Method} {request.RequestUri} answered {await response.Content.ReadAsStringAsync(timeoutCts.Token)}\n{request.Headers}\n{body}");
+                Assert.Fail(
+                    $"Seed {seed}, request {i}: {route.Method} {request.RequestUri} answered {await response.Content.ReadAsStringAsync(timeoutCts.Token)}\n{request.Headers}\n{body}"
+                );
             if (response.Content.Headers.ContentType?.MediaType is "application/json" or "application/problem+json")
                 AssertHidden(await response.Content.ReadAsStringAsync(timeoutCts.Token));
             if (i % 50 == 0 || i == count - 1)
-                Assert.All((await rig.Backend.LoadAsync(timeoutCts.Token)).Objects, stored => AssertHidden(Encoding.UTF8.GetString(stored.Bytes)));
+                Assert.All((await rig.Backend.LoadAsync(timeoutCts.Token)).Objects, stored =>
+                    AssertHidden(Encoding.UTF8.GetString(stored.Bytes))
+                );
         }
 
-        void AssertHidden(string text) => Assert.False(text.Contains(Secret, StringComparison.Ordinal) || text.Contains(encoded, StringComparison.Ordinal), $"Seed {seed}: {text}");
+        void AssertHidden(string text) =>
+            Assert.False(
+                text.Contains(Secret, StringComparison.Ordinal) || text.Contains(encoded, StringComparison.Ordinal),
+                $"Seed {seed}: {text}"
+            );
     }
 
-    private static string Path(Random random, ApiRoute route) => string.Join('/', (random.Next(3) > 0 ? route.Path : route.Pattern).Split('/')
-        .Select((part, index) => part.StartsWith('{') || (index > 1 && random.Next(40) == 0) ? PickEscapedWord(random) : part));
+    private static string Path(Random random, ApiRoute route) =>
+        string.Join(
+            '/',
+            (random.Next(3) > 0 ? route.Path : route.Pattern)
+                .Split('/')
+                .Select(
+                    (part, index) =>
+                        part.StartsWith('{') || (index > 1 && random.Next(40) == 0) ? PickEscapedWord(random) : part
+                )
+        );
 
     private static string Query(Random random, RouteMetadata metadata)
     {
-        var names = metadata.Query.Select(q => q.Name).Where(_ => random.Next(3) == 0).Concat(random.Next(20) == 0 ? ["nope"] : Array.Empty<string>()).ToList();
+        var names = metadata
+            .Query.Select(q => q.Name)
+            .Where(_ => random.Next(3) == 0)
+            .Concat(random.Next(20) == 0 ? ["nope"] : Array.Empty<string>())
+            .ToList();
         return names.Count == 0 ? "" : $"?{string.Join('&', names.Select(n => $"{n}={PickEscapedWord(random)}"))}";
     }
 
     // Some words are escaped already, and stay so.
-    private static string PickEscapedWord(Random random) => Words[random.Next(Words.Length)] is var word && word.StartsWith('%') ? word : Uri.EscapeDataString(word);
+    private static string PickEscapedWord(Random random) =>
+        Words[random.Next(Words.Length)] is var word && word.StartsWith('%') ? word : Uri.EscapeDataString(word);
 
     private static string Body(Random random, string valid)
     {
@@ -117,15 +220,16 @@ public sealed class ApiFuzzTests
         }
     }
 
-    private static JsonNode? Any(Random random, int depth) => random.Next(depth < 3 ? 9 : 6) switch
-    {
-        0 => null,
-        1 => random.Next(2) == 0,
-        2 => random.Next(-2, 100),
-        3 => long.MaxValue,
-        4 => 1e300,
-        5 => Words[random.Next(Words.Length)],
-        6 => new JsonArray(Any(random, depth + 1), Any(random, depth + 1)),
-        _ => new JsonObject { [Words[random.Next(Words.Length)]] = Any(random, depth + 1) },
-    };
+    private static JsonNode? Any(Random random, int depth) =>
+        random.Next(depth < 3 ? 9 : 6) switch
+        {
+            0 => null,
+            1 => random.Next(2) == 0,
+            2 => random.Next(-2, 100),
+            3 => long.MaxValue,
+            4 => 1e300,
+            5 => Words[random.Next(Words.Length)],
+            6 => new JsonArray(Any(random, depth + 1), Any(random, depth + 1)),
+            _ => new JsonObject { [Words[random.Next(Words.Length)]] = Any(random, depth + 1) },
+        };
 }

@@ -30,7 +30,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Transport;
 
-/// <summary>The control API on a real socket, with the real reconcile duty, a store in memory and workers that obey.</summary>
+/// <summary>
+/// The control API on a real socket, with the real reconcile duty, a store in memory and workers that obey.
+/// </summary>
 internal sealed class ApiRig : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopCts = new();
@@ -57,7 +59,8 @@ internal sealed class ApiRig : IAsyncDisposable
     public NodeId? Node { get; set; }
 
     /// <summary>What a worker answers on a stream; the default knows none.</summary>
-    public Func<WorkerStreamRequest, Stream> Worker { get; set; } = request => throw new WorkerConnectionException($"No worker for {request.Kind}.");
+    public Func<WorkerStreamRequest, Stream> Worker { get; set; } =
+        request => throw new WorkerConnectionException($"No worker for {request.Kind}.");
 
     public static IReadOnlyList<string> Managers => ["https://192.0.2.1:4000"];
 
@@ -68,19 +71,44 @@ internal sealed class ApiRig : IAsyncDisposable
     public static async Task<ApiRig> StartAsync()
     {
         var (ids, backend) = (IdGenerator.CreateSeeded(1), new MemoryBackend());
-        var rig = new ApiRig(backend, await StateStore.OpenAsync(backend, ids, TimeProvider.System, NullLogger<StateStore>.Instance, Ct));
+        var rig = new ApiRig(
+            backend,
+            await StateStore.OpenAsync(backend, ids, TimeProvider.System, NullLogger<StateStore>.Instance, Ct)
+        );
         await rig.AddNodeAsync(ids);
-        rig._loops.Add(new ReconcileLoop(rig.Store, (tx, scope, now) => ReconcileRound.Advance(tx, scope, now, ids), TimeProvider.System, NullLogger<ReconcileLoop>.Instance).RunAsync(rig._stopCts.Token));
+        rig._loops.Add(
+            new ReconcileLoop(
+                rig.Store,
+                (tx, scope, now) => ReconcileRound.Advance(tx, scope, now, ids),
+                TimeProvider.System,
+                NullLogger<ReconcileLoop>.Instance
+            ).RunAsync(rig._stopCts.Token)
+        );
         rig._loops.Add(rig.ObeyAsync());
         await rig.ListenAsync(ids);
         return rig;
     }
 
     public static DeployRequest Compose(string text) =>
-        new(new Bundle([new BundleFile("compose.yaml", text)], [], new Dictionary<string, string>(), []) { ProjectDirectory = "/srv/shop" });
+        new(
+            new Bundle([new BundleFile("compose.yaml", text)], [], new Dictionary<string, string>(), [])
+            {
+                ProjectDirectory = "/srv/shop",
+            }
+        );
 
-    public Task<HttpResponseMessage> DeployAsync(string stack, string compose, string query = "", params (string Name, string Value)[] headers) =>
-        SendAsync(HttpMethod.Put, $"/v1/stacks/{stack}{query}", JsonSerializer.Serialize(Compose(compose), ApiJsonContext.Default.DeployRequest), headers);
+    public Task<HttpResponseMessage> DeployAsync(
+        string stack,
+        string compose,
+        string query = "",
+        params (string Name, string Value)[] headers
+    ) =>
+        SendAsync(
+            HttpMethod.Put,
+            $"/v1/stacks/{stack}{query}",
+            JsonSerializer.Serialize(Compose(compose), ApiJsonContext.Default.DeployRequest),
+            headers
+        );
 
     public async Task<string> ETagAsync(string path)
     {
@@ -88,7 +116,12 @@ internal sealed class ApiRig : IAsyncDisposable
         return read.Headers.ETag!.Tag;
     }
 
-    public async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, string? body = null, params (string Name, string Value)[] headers)
+    public async Task<HttpResponseMessage> SendAsync(
+        HttpMethod method,
+        string path,
+        string? body = null,
+        params (string Name, string Value)[] headers
+    )
     {
         using var request = new HttpRequestMessage(method, path);
         if (body is not null)
@@ -119,7 +152,10 @@ internal sealed class ApiRig : IAsyncDisposable
     public static async Task<T> ReadAsync<T>(HttpResponseMessage response, JsonTypeInfo<T> type, bool mayFail = false)
     {
         var text = await response.Content.ReadAsStringAsync(Ct);
-        Assert.True(mayFail || response.IsSuccessStatusCode || typeof(T) == typeof(ApiProblem), $"{(int)response.StatusCode}: {text}");
+        Assert.True(
+            mayFail || response.IsSuccessStatusCode || typeof(T) == typeof(ApiProblem),
+            $"{(int)response.StatusCode}: {text}"
+        );
         return JsonSerializer.Deserialize(text, type)!;
     }
 
@@ -133,7 +169,9 @@ internal sealed class ApiRig : IAsyncDisposable
     }
 
     public Task WhenInServiceAsync(string stack, int tasks) =>
-        WhenAsync(state => state.GetServices(stack).SelectMany(s => state.GetTasks(s.Id)).Count(t => t.IsInService) == tasks);
+        WhenAsync(state =>
+            state.GetServices(stack).SelectMany(s => state.GetTasks(s.Id)).Count(t => t.IsInService) == tasks
+        );
 
     /// <summary>Stack shop with its one service web, at rest.</summary>
     public async Task DeployShopAsync()
@@ -144,7 +182,8 @@ internal sealed class ApiRig : IAsyncDisposable
     }
 
     /// <summary>Every deployment has succeeded.</summary>
-    public Task WhenThroughAsync() => WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
+    public Task WhenThroughAsync() =>
+        WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
 
     public async Task<WebSocket> ConnectAsync(string path, string? authorization = null)
     {
@@ -175,49 +214,117 @@ internal sealed class ApiRig : IAsyncDisposable
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenUnixSocket(SocketPath, listen => listen.Protocols = HttpProtocols.Http1));
+        builder.WebHost.ConfigureKestrel(kestrel =>
+            kestrel.ListenUnixSocket(SocketPath, listen => listen.Protocols = HttpProtocols.Http1)
+        );
         var streams = new WorkerStreamOpener((_, request, _) => Task.FromResult(Worker(request)), ids);
-        var authority = ClusterCertificateAuthority.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName), TimeProvider.System.GetUtcNow());
+        var authority = ClusterCertificateAuthority.Open(
+            EncryptionKeyStore.FromDataDirectory(_folder.FullName),
+            TimeProvider.System.GetUtcNow()
+        );
         var inbox = new TaskStatusInbox(Store, TimeProvider.System, NullLogger<TaskStatusInbox>.Instance);
         await inbox.StartAsync(Ct);
         _inbox = inbox;
         var sessions = new WorkerSessions(
-            Store, inbox, new NodeRecordUpdater(Store, TimeProvider.System), new NodeHeartbeatTracker(TimeProvider.System), Usages, new PendingWorkerStreams(), _ => null, value => value,
-            () => Managers, authority, new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance), TimeProvider.System);
+            Store,
+            inbox,
+            new NodeRecordUpdater(Store, TimeProvider.System),
+            new NodeHeartbeatTracker(TimeProvider.System),
+            Usages,
+            new PendingWorkerStreams(),
+            _ => null,
+            value => value,
+            () => Managers,
+            authority,
+            new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance),
+            TimeProvider.System
+        );
         var seals = EventSealSigner.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName));
         var node = Store.Current.Nodes.First().Id;
-        var system = new ServerRuntimeStatus("1.2.3", "memory", TimeProvider.System.GetUtcNow(), () => node, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([new ServerSelfCheckResult("engine", null)]));
+        var system = new ServerRuntimeStatus(
+            "1.2.3",
+            "memory",
+            TimeProvider.System.GetUtcNow(),
+            () => node,
+            _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([new ServerSelfCheckResult("engine", null)])
+        );
         var keys = EncryptionKeyStore.FromDataDirectory(_folder.FullName);
-        var api = new ControlApiDependencies(Store, streams, system, authority, sessions, Usages, () => Managers, TimeProvider.System);
-        builder.Services.AddControlApi(api, ids, keys, new DataKeyCipher([new byte[32]], _ => { }), [new ServerListeningPort(4000, "tcp", null, "the control API")]).AddSingleton(new EventIntegrityVerifier(Store, seals));
+        var api = new ControlApiDependencies(
+            Store,
+            streams,
+            system,
+            authority,
+            sessions,
+            Usages,
+            () => Managers,
+            TimeProvider.System
+        );
+        builder
+            .Services.AddControlApi(
+                api,
+                ids,
+                keys,
+                new DataKeyCipher([new byte[32]], _ => { }),
+                [new ServerListeningPort(4000, "tcp", null, "the control API")]
+            )
+            .AddSingleton(new EventIntegrityVerifier(Store, seals));
         App = builder.Build();
-        var authenticator = new RequestAuthenticator(AdminToken.Open(keys), App.Services.GetRequiredService<CredentialOperations>(), new NodeAuthenticator(authority, Store, TimeProvider.System));
-        App.MapControlApi(
-            http => http.Request.Headers["X-Caller"] == "nobody" ? null
-                : http.Request.Headers.Authorization.Count + http.Request.Headers.Cookie.Count > 0 ? authenticator.AuthenticateUser(http)
-                : new Caller("ann", Rights) { Node = Node });
+        var authenticator = new RequestAuthenticator(
+            AdminToken.Open(keys),
+            App.Services.GetRequiredService<CredentialOperations>(),
+            new NodeAuthenticator(authority, Store, TimeProvider.System)
+        );
+        App.MapControlApi(http =>
+            http.Request.Headers["X-Caller"] == "nobody" ? null
+            : http.Request.Headers.Authorization.Count + http.Request.Headers.Cookie.Count > 0
+                ? authenticator.AuthenticateUser(http)
+            : new Caller("ann", Rights) { Node = Node }
+        );
         await App.StartAsync(Ct);
         Http = new HttpClient(Handler()) { BaseAddress = new Uri("http://localhost") };
     }
 
-    private SocketsHttpHandler Handler() => new()
-    {
-        ConnectCallback = async (_, ct) =>
+    private SocketsHttpHandler Handler() =>
+        new()
         {
-            var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(SocketPath), ct);
-            return new NetworkStream(socket, ownsSocket: true);
-        },
-    };
+            ConnectCallback = async (_, ct) =>
+            {
+                var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+                await socket.ConnectAsync(new UnixDomainSocketEndPoint(SocketPath), ct);
+                return new NetworkStream(socket, ownsSocket: true);
+            },
+        };
 
     private async Task AddNodeAsync(IdGenerator ids) =>
         await Store.UpdateAsync(
             tx =>
             {
-                var properties = ReportedNodeProperties.Unknown with { Os = "linux", Architecture = "amd64", Cpus = 4, MemoryBytes = 4L << 30, EngineVersion = "20.10.24" };
-                tx.Put(new Node(ids.CreateNodeId(), "n1", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", properties, 0, TimeProvider.System.GetUtcNow()) { IsManager = true });
+                var properties = ReportedNodeProperties.Unknown with
+                {
+                    Os = "linux",
+                    Architecture = "amd64",
+                    Cpus = 4,
+                    MemoryBytes = 4L << 30,
+                    EngineVersion = "20.10.24",
+                };
+                tx.Put(
+                    new Node(
+                        ids.CreateNodeId(),
+                        "n1",
+                        NodeState.Ready,
+                        NodeAvailability.Active,
+                        "192.0.2.1",
+                        properties,
+                        0,
+                        TimeProvider.System.GetUtcNow()
+                    )
+                    {
+                        IsManager = true,
+                    }
+                );
             },
-            Ct);
+            Ct
+        );
 
     private async Task ObeyAsync()
     {
@@ -229,7 +336,8 @@ internal sealed class ApiRig : IAsyncDisposable
                 {
                     WorkerSimulator.Apply(tx, [.. tx.State.Tasks], TimeProvider.System.GetUtcNow());
                 },
-                _stopCts.Token);
+                _stopCts.Token
+            );
             await Store.WaitForChangeAsync(seenRevision, _stopCts.Token);
         }
     }

@@ -9,19 +9,26 @@ namespace Gantry.Tests.Manager.Transport;
 internal sealed record ApiRoute(HttpMethod Method, string Pattern, RouteMetadata Rule)
 {
     /// <summary>Null: none.</summary>
-    public string? Body => DryRunTests.Bodies.GetValueOrDefault($"{Method} {Pattern}") is { Length: > 0 } body ? body : null;
+    public string? Body =>
+        DryRunTests.Bodies.GetValueOrDefault($"{Method} {Pattern}") is { Length: > 0 } body ? body : null;
 
     /// <summary>Names what <see cref="DryRunTests.PrepareRigAsync"/> has made.</summary>
-    public string Path => DryRunTests.FillPattern(Pattern).Replace("{task}", "shop_web.1", StringComparison.Ordinal).Replace("{network}", "shop_default", StringComparison.Ordinal);
+    public string Path =>
+        DryRunTests
+            .FillPattern(Pattern)
+            .Replace("{task}", "shop_web.1", StringComparison.Ordinal)
+            .Replace("{network}", "shop_default", StringComparison.Ordinal);
 
     public static IReadOnlyList<ApiRoute> ListAll(ApiRig rig) =>
-    [
-        .. from endpoint in rig.App.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-           let rule = endpoint.Metadata.GetRequiredMetadata<RouteMetadata>()
-           from method in endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods
-           where method != HttpMethods.Connect && !rule.IsLink
-           select new ApiRoute(new HttpMethod(method), endpoint.RoutePattern.RawText!, rule),
-    ];
+        [
+            .. from endpoint in rig
+                .App.Services.GetRequiredService<EndpointDataSource>()
+                .Endpoints.OfType<RouteEndpoint>()
+            let rule = endpoint.Metadata.GetRequiredMetadata<RouteMetadata>()
+            from method in endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods
+            where method != HttpMethods.Connect && !rule.IsLink
+            select new ApiRoute(new HttpMethod(method), endpoint.RoutePattern.RawText!, rule),
+        ];
 
     public override string ToString() => $"{Method} {Pattern}";
 }

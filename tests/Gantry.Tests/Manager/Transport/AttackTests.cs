@@ -20,12 +20,16 @@ public sealed class AttackTests
 {
     private const string Password = "correct horse battery";
 
-    private const string Upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: gantry.exec.v1\r\n";
+    private const string Upgrade =
+        "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: gantry.exec.v1\r\n";
 
     /// <summary>Ends the connection after its answer.</summary>
-    private const string Last = "DELETE /v1/users/ann HTTP/1.1\r\nHost: localhost\r\nX-Caller: nobody\r\nConnection: close\r\n\r\n";
+    private const string Last =
+        "DELETE /v1/users/ann HTTP/1.1\r\nHost: localhost\r\nX-Caller: nobody\r\nConnection: close\r\n\r\n";
 
-    /// <summary>Changes for which <see cref="DryRunTests.PrepareRigAsync"/> may leave nothing to do, and one that only asks.</summary>
+    /// <summary>
+    /// Changes for which <see cref="DryRunTests.PrepareRigAsync"/> may leave nothing to do, and one that only asks.
+    /// </summary>
     private static readonly string[] NothingToDo =
     [
         "DELETE /v1/secrets/{name}",
@@ -61,7 +65,10 @@ public sealed class AttackTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    /// <summary>S01, S02 and S17 (a terminal is a route, and has no ticket): the whole matrix, as the running server answers to a token of each role. <c>UPDATE=1</c> rewrites the table.</summary>
+    /// <summary>
+    /// S01, S02 and S17 (a terminal is a route, and has no ticket): the whole matrix, as the running server answers to
+    /// a token of each role. <c>UPDATE=1</c> rewrites the table.
+    /// </summary>
     [Fact]
     public async Task Each_role_may_use_the_routes_of_the_documented_matrix_and_no_others()
     {
@@ -71,15 +78,28 @@ public sealed class AttackTests
         foreach (var role in roles)
             callers.Add(("Authorization", await UserTests.TokenAsync(rig, $"a-{role}", role)));
 
-        var table = new StringBuilder($"# Routes and roles\n\nWho may use which route of the API. A test asks a running server with a token of each role, and writes this table.\n\n| route | no login | {string.Join(" | ", roles)} |\n|---|---|---|---|---|---|\n");
-        foreach (var route in ApiRoute.ListAll(rig).OrderBy(r => r.Pattern, StringComparer.Ordinal).ThenBy(r => r.Method.Method, StringComparer.Ordinal))
+        var table = new StringBuilder(
+            $"# Routes and roles\n\nWho may use which route of the API. A test asks a running server with a token of each role, and writes this table.\n\n| route | no login | {string.Join(" | ", roles)} |\n|---|---|---|---|---|---|\n"
+        );
+        foreach (
+            var route in ApiRoute
+                .ListAll(rig)
+                .OrderBy(r => r.Pattern, StringComparer.Ordinal)
+                .ThenBy(r => r.Method.Method, StringComparer.Ordinal)
+        )
         {
             table.Append(CultureInfo.InvariantCulture, $"| `{route}` |");
             foreach (var caller in callers)
             {
                 // The parameter is refused once the caller is admitted: so nothing is changed, and no stream is opened.
                 using var response = await rig.SendAsync(route.Method, $"{route.Path}?unknown=1", route.Body, caller);
-                Assert.True(response.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden, $"{route} answered {(int)response.StatusCode}");
+                Assert.True(
+                    response.StatusCode
+                        is HttpStatusCode.BadRequest
+                            or HttpStatusCode.Unauthorized
+                            or HttpStatusCode.Forbidden,
+                    $"{route} answered {(int)response.StatusCode}"
+                );
                 table.Append(response.StatusCode == HttpStatusCode.BadRequest ? " yes |" : " |");
             }
 
@@ -97,7 +117,9 @@ public sealed class AttackTests
     public async Task A_role_in_one_stack_opens_nothing_of_another_on_any_route()
     {
         await using var rig = await DryRunTests.PrepareRigAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         var eve = await TokenAsync(rig, "eve");
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(rig, "/v1/me", eve));
         var revision = rig.Store.Current.Revision;
@@ -107,8 +129,15 @@ public sealed class AttackTests
             using var response = await rig.SendAsync(route.Method, route.Path, route.Body, eve);
 
             var text = await response.Content.ReadAsStringAsync(Ct);
-            Assert.True(response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.NotFound || route.Rule.ForStacks != StackScopedRoleAccess.None, $"{route} answered {(int)response.StatusCode}: {text}");
-            Assert.False(response.IsSuccessStatusCode && text.Contains("shop", StringComparison.Ordinal), $"{route} says {text}");
+            Assert.True(
+                response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.NotFound
+                    || route.Rule.ForStacks != StackScopedRoleAccess.None,
+                $"{route} answered {(int)response.StatusCode}: {text}"
+            );
+            Assert.False(
+                response.IsSuccessStatusCode && text.Contains("shop", StringComparison.Ordinal),
+                $"{route} says {text}"
+            );
         }
 
         // Only that eve tried is on record.
@@ -132,10 +161,14 @@ public sealed class AttackTests
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         var (name, token) = await TokenAsync(rig, "eve");
 
-        var answer = await rig.SendRawAsync($"{request} HTTP/1.1\r\nHost: localhost\r\n{name}: {token}\r\nX-HTTP-Method-Override: DELETE\r\nConnection: close\r\n\r\n");
+        var answer = await rig.SendRawAsync(
+            $"{request} HTTP/1.1\r\nHost: localhost\r\n{name}: {token}\r\nX-HTTP-Method-Override: DELETE\r\nConnection: close\r\n\r\n"
+        );
 
         Assert.StartsWith($"HTTP/1.1 {status} ", answer, StringComparison.Ordinal);
         Assert.Single(rig.Store.Current.Stacks);
@@ -151,35 +184,65 @@ public sealed class AttackTests
     public async Task A_stream_tells_a_role_in_one_stack_nothing_of_another(string list)
     {
         await using var rig = await ApiRig.StartAsync();
-        using var stream = await rig.SendAsync(HttpMethod.Get, $"/v1/{list}?watch=true", null, ("Authorization", await UserTests.TokenAsync(rig, "dora", "viewer:shop")));
-        using var lines = new StreamReader(await stream.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken));
+        using var stream = await rig.SendAsync(
+            HttpMethod.Get,
+            $"/v1/{list}?watch=true",
+            null,
+            ("Authorization", await UserTests.TokenAsync(rig, "dora", "viewer:shop"))
+        );
+        using var lines = new StreamReader(
+            await stream.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken)
+        );
 
         (await rig.DeployAsync("vault", "services: {web: {image: web:1}}")).EnsureSuccessStatusCode().Dispose();
         await rig.WhenInServiceAsync("vault", 1);
         await rig.DeployShopAsync();
 
-        for (var line = ""; !line.Contains("shop", StringComparison.Ordinal);)
+        for (var line = ""; !line.Contains("shop", StringComparison.Ordinal); )
         {
             line = await lines.ReadLineAsync(TestContext.Current.CancellationToken) ?? throw new EndOfStreamException();
             Assert.DoesNotContain("vault", line, StringComparison.Ordinal);
         }
     }
 
-    /// <summary>S06, S09, S13: what is no token. There are no signed tokens whose algorithm a caller could choose.</summary>
+    /// <summary>
+    /// S06, S09, S13: what is no token. There are no signed tokens whose algorithm a caller could choose.
+    /// </summary>
     [Fact]
     public async Task Nothing_but_the_token_itself_is_accepted()
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", """{"roles":["viewer"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", """{"roles":["viewer"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         var (name, header) = await TokenAsync(rig, "ann");
         var token = header["Bearer ".Length..];
         var rest = token["gantry-token".Length..];
 
-        foreach (var invalid in new[] { "", "x", "eyJhbGciOiJub25lIn0.eyJzdWIiOiJhZG1pbiJ9.", $"gantry-session{rest}", $"gantry-key{rest}", $"{token}0", token[..^1], token[..^1] + (token[^1] == '0' ? '1' : '0'), token.ToUpperInvariant() })
+        foreach (
+            var invalid in new[]
+            {
+                "",
+                "x",
+                "eyJhbGciOiJub25lIn0.eyJzdWIiOiJhZG1pbiJ9.",
+                $"gantry-session{rest}",
+                $"gantry-key{rest}",
+                $"{token}0",
+                token[..^1],
+                token[..^1] + (token[^1] == '0' ? '1' : '0'),
+                token.ToUpperInvariant(),
+            }
+        )
             Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, "/v1/me", (name, $"Bearer {invalid}")));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, "/v1/me", (name, $"Basic {token}")));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, "/v1/me", ("Cookie", $"__Host-gantry={token}")));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(rig, $"/v1/me?access_token={token}", (name, header)));
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync(rig, "/v1/me", ("Cookie", $"__Host-gantry={token}"))
+        );
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync(rig, $"/v1/me?access_token={token}", (name, header))
+        );
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(rig, "/v1/me", (name, header)));
 
         // S08: only the hash of a random secret is kept, so a copy of the store tells nothing of it.
@@ -197,17 +260,30 @@ public sealed class AttackTests
 
         foreach (var (headers, isOwn) in Pages)
         {
-            using var change = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale?dryRun=true", """{"replicas":2}""", [cookie, .. headers]);
-            Assert.True(change.StatusCode == (isOwn ? HttpStatusCode.OK : HttpStatusCode.Forbidden), $"{string.Join(", ", headers)}: {(int)change.StatusCode}");
+            using var change = await rig.SendAsync(
+                HttpMethod.Post,
+                "/v1/services/web/scale?dryRun=true",
+                """{"replicas":2}""",
+                [cookie, .. headers]
+            );
+            Assert.True(
+                change.StatusCode == (isOwn ? HttpStatusCode.OK : HttpStatusCode.Forbidden),
+                $"{string.Join(", ", headers)}: {(int)change.StatusCode}"
+            );
 
             // Refused before it becomes a web socket: "no worker" is what comes after that.
             var upgrade = string.Concat(headers.Prepend(cookie).Select(h => $"{h.Name}: {h.Value}\r\n"));
-            var answer = await rig.SendRawAsync($"GET /v1/tasks/web.1/exec HTTP/1.1\r\nHost: localhost\r\n{upgrade}{Upgrade}\r\n{Last}");
+            var answer = await rig.SendRawAsync(
+                $"GET /v1/tasks/web.1/exec HTTP/1.1\r\nHost: localhost\r\n{upgrade}{Upgrade}\r\n{Last}"
+            );
             Assert.StartsWith(isOwn ? "HTTP/1.1 503 " : "HTTP/1.1 403 ", answer, StringComparison.Ordinal);
         }
 
         // A form of another page can send text, but not JSON.
-        using var form = new HttpRequestMessage(HttpMethod.Post, "/v1/services/web/scale") { Content = new StringContent("""{"replicas":2}""", new MediaTypeHeaderValue("text/plain")) };
+        using var form = new HttpRequestMessage(HttpMethod.Post, "/v1/services/web/scale")
+        {
+            Content = new StringContent("""{"replicas":2}""", new MediaTypeHeaderValue("text/plain")),
+        };
         using var rejected = await rig.Http.SendAsync(form, Ct);
         Assert.Equal(HttpStatusCode.UnsupportedMediaType, rejected.StatusCode);
     }
@@ -219,7 +295,8 @@ public sealed class AttackTests
         await using var rig = await ApiRig.StartAsync();
 
         var answers = await rig.SendRawAsync(
-            $"GET /v1/tasks/web.1/exec HTTP/1.1\r\nHost: localhost\r\n{Upgrade}\r\n{Last}");
+            $"GET /v1/tasks/web.1/exec HTTP/1.1\r\nHost: localhost\r\n{Upgrade}\r\n{Last}"
+        );
 
         Assert.Equal(["404", "401"], answers.Split("HTTP/1.1 ").Skip(1).Select(a => a[..3]));
     }
@@ -236,7 +313,9 @@ public sealed class AttackTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        var answers = await rig.SendRawAsync($"POST /v1/join-tokens HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n{body}{Last}");
+        var answers = await rig.SendRawAsync(
+            $"POST /v1/join-tokens HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n{body}{Last}"
+        );
 
         Assert.Equal([status], answers.Split("HTTP/1.1 ").Skip(1).Select(a => a[..3]));
     }
@@ -248,8 +327,21 @@ public sealed class AttackTests
         await using var rig = await ApiRig.StartAsync();
         var session = await SessionAsync(rig);
 
-        using var own = await rig.SendAsync(HttpMethod.Get, "/v1/stacks", null, ("Host", "attacker.test"), ("Origin", "http://attacker.test"), ("Cookie", "theirs=1"));
-        using var across = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop", "{}", ("Origin", "http://attacker.test"), session);
+        using var own = await rig.SendAsync(
+            HttpMethod.Get,
+            "/v1/stacks",
+            null,
+            ("Host", "attacker.test"),
+            ("Origin", "http://attacker.test"),
+            ("Cookie", "theirs=1")
+        );
+        using var across = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/stacks/shop/stop",
+            "{}",
+            ("Origin", "http://attacker.test"),
+            session
+        );
 
         Assert.Equal((HttpStatusCode.Unauthorized, HttpStatusCode.Forbidden), (own.StatusCode, across.StatusCode));
     }
@@ -263,7 +355,9 @@ public sealed class AttackTests
         await using var rig = await ApiRig.StartAsync();
         var more = string.Concat(Enumerable.Range(0, headers).Select(i => $"X-{i}: a\r\n"));
 
-        var answer = await rig.SendRawAsync($"POST /v1/login HTTP/1.1\r\nHost: localhost\r\n{more}Content-Type: application/json\r\nContent-Length: {missingBytes + 1}\r\n\r\n{{");
+        var answer = await rig.SendRawAsync(
+            $"POST /v1/login HTTP/1.1\r\nHost: localhost\r\n{more}Content-Type: application/json\r\nContent-Length: {missingBytes + 1}\r\n\r\n{{"
+        );
 
         Assert.StartsWith($"HTTP/1.1 {status}", answer, StringComparison.Ordinal);
     }
@@ -292,15 +386,30 @@ public sealed class AttackTests
         await using var rig = await DryRunTests.PrepareRigAsync();
         const string Value = "canary-4711";
         var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(Value));
-        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/shop", $$"""{"value":"{{encoded}}"}""")).EnsureSuccessStatusCode().Dispose();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", $$"""{"username":"ann","password":"{{Value}}"}""")).EnsureSuccessStatusCode().Dispose();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", $$"""{"password":"{{Value}}"}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/shop", $$"""{"value":"{{encoded}}"}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        (
+            await rig.SendAsync(
+                HttpMethod.Put,
+                "/v1/registries/r.example",
+                $$"""{"username":"ann","password":"{{Value}}"}"""
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", $$"""{"password":"{{Value}}"}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
 
         foreach (var route in ApiRoute.ListAll(rig).Where(r => r.Method == HttpMethod.Get))
         {
             using var response = await rig.SendAsync(route.Method, route.Path);
             var text = await response.Content.ReadAsStringAsync(Ct);
-            Assert.False(text.Contains(Value, StringComparison.Ordinal) || text.Contains(encoded, StringComparison.Ordinal), $"{route} says {text}");
+            Assert.False(
+                text.Contains(Value, StringComparison.Ordinal) || text.Contains(encoded, StringComparison.Ordinal),
+                $"{route} says {text}"
+            );
         }
     }
 
@@ -312,11 +421,22 @@ public sealed class AttackTests
         List<string> silent = [];
 
         // What others need is removed after them.
-        foreach (var route in ApiRoute.ListAll(rig).Where(r => r.Method != HttpMethod.Get && r.Rule.Access > AccessLevel.Self).OrderBy(r => r.Method == HttpMethod.Delete).ThenBy(r => r.Pattern.Contains("/stacks/", StringComparison.Ordinal)))
+        foreach (
+            var route in ApiRoute
+                .ListAll(rig)
+                .Where(r => r.Method != HttpMethod.Get && r.Rule.Access > AccessLevel.Self)
+                .OrderBy(r => r.Method == HttpMethod.Delete)
+                .ThenBy(r => r.Pattern.Contains("/stacks/", StringComparison.Ordinal))
+        )
         {
             var before = rig.Store.Current.Revision;
             using var response = await rig.SendAsync(route.Method, route.Path, route.Body);
-            if (!response.IsSuccessStatusCode || rig.Store.GetChangesAfter(before).SelectMany(s => s.Events).All(e => (e.Actor, e.Address) != ("ann", "local")))
+            if (
+                !response.IsSuccessStatusCode
+                || rig.Store.GetChangesAfter(before)
+                    .SelectMany(s => s.Events)
+                    .All(e => (e.Actor, e.Address) != ("ann", "local"))
+            )
                 silent.Add($"{route}");
         }
 
@@ -328,7 +448,9 @@ public sealed class AttackTests
     public async Task A_refused_request_leaves_an_event_with_the_name_of_who_sent_it()
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         var vera = await TokenAsync(rig, "vera");
         var before = rig.Store.Current.Revision;
 
@@ -337,7 +459,10 @@ public sealed class AttackTests
         Assert.Equal(HttpStatusCode.Forbidden, rejected.StatusCode);
         await rig.WhenAsync(_ => rig.Store.GetChangesAfter(before).SelectMany(s => s.Events).Any());
         var clusterEvent = Assert.Single(rig.Store.GetChangesAfter(before).SelectMany(s => s.Events));
-        Assert.Equal((EventType.RequestRefused, "vera", "local"), (clusterEvent.Type, clusterEvent.Actor, clusterEvent.Address));
+        Assert.Equal(
+            (EventType.RequestRefused, "vera", "local"),
+            (clusterEvent.Type, clusterEvent.Actor, clusterEvent.Address)
+        );
         Assert.Contains("DELETE /v1/nodes/n1", clusterEvent.Message, StringComparison.Ordinal);
     }
 
@@ -349,14 +474,23 @@ public sealed class AttackTests
     public async Task A_stream_ends_when_its_user_may_no_longer_read_it(string method, string path, string? body)
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"],"allowAdd":["pid=host"]}""")).EnsureSuccessStatusCode().Dispose();
-        using var stream = await rig.SendAsync(HttpMethod.Get, "/v1/events?watch=true", null, await TokenAsync(rig, "vera"));
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"],"allowAdd":["pid=host"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        using var stream = await rig.SendAsync(
+            HttpMethod.Get,
+            "/v1/events?watch=true",
+            null,
+            await TokenAsync(rig, "vera")
+        );
         var events = await stream.Content.ReadAsStreamAsync(Ct);
         Assert.True(await events.ReadAsync(new byte[1], Ct) > 0);
 
         (await rig.SendAsync(new HttpMethod(method), path, body)).EnsureSuccessStatusCode().Dispose();
 
-        await Assert.ThrowsAnyAsync<IOException>(() => events.CopyToAsync(Stream.Null, Ct)).WaitAsync(TimeSpan.FromSeconds(30), Ct);
+        await Assert
+            .ThrowsAnyAsync<IOException>(() => events.CopyToAsync(Stream.Null, Ct))
+            .WaitAsync(TimeSpan.FromSeconds(30), Ct);
     }
 
     private static async Task<HttpStatusCode> StatusAsync(ApiRig rig, string path, params (string, string)[] headers)
@@ -369,14 +503,30 @@ public sealed class AttackTests
     private static async Task<(string, string)> TokenAsync(ApiRig rig, string user)
     {
         var request = new CreateCredentialRequest(CredentialKind.Token, "test", user);
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest));
-        return ("Authorization", $"Bearer {(await ApiRig.ReadAsync(response, ApiJsonContext.Default.NewCredential)).Text}");
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/credentials",
+            JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest)
+        );
+        return (
+            "Authorization",
+            $"Bearer {(await ApiRig.ReadAsync(response, ApiJsonContext.Default.NewCredential)).Text}"
+        );
     }
 
     private static async Task<(string Name, string Value)> SessionAsync(ApiRig rig)
     {
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", $$"""{"roles":["deployer"],"password":"{{Password}}"}""")).EnsureSuccessStatusCode().Dispose();
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(new LoginRequest("ann", Password, Browser: true), ApiJsonContext.Default.LoginRequest));
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", $$"""{"roles":["deployer"],"password":"{{Password}}"}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/login",
+            JsonSerializer.Serialize(
+                new LoginRequest("ann", Password, Browser: true),
+                ApiJsonContext.Default.LoginRequest
+            )
+        );
         return ("Cookie", response.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
     }
 }

@@ -24,33 +24,83 @@ public sealed class ControlApiDependenciesTests
         var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         await rig.WhenAsync(state => state.Find(change.DeploymentId!.Value)?.State == DeploymentState.Succeeded);
 
-        var service = Assert.Single((await rig.GetAsync("/v1/services?stack=shop", ApiJsonContext.Default.ListResponseServiceItem)).Items);
-        Assert.Equal(("shop_web", "running", 2, 2), (service.FullName, service.State, service.Wanted, service.InService));
-        Assert.Equal(["shop_web.1", "shop_web.2"], (await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem)).Items.Select(t => t.Name));
+        var service = Assert.Single(
+            (await rig.GetAsync("/v1/services?stack=shop", ApiJsonContext.Default.ListResponseServiceItem)).Items
+        );
+        Assert.Equal(
+            ("shop_web", "running", 2, 2),
+            (service.FullName, service.State, service.Wanted, service.InService)
+        );
+        Assert.Equal(
+            ["shop_web.1", "shop_web.2"],
+            (await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem)).Items.Select(t =>
+                t.Name
+            )
+        );
         Assert.Equal("running", (await rig.GetAsync("/v1/stacks/shop", ApiJsonContext.Default.StackItem)).State);
-        Assert.Equal(2, Assert.Single((await rig.GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem)).Items).Tasks);
-        Assert.Equal(DeploymentState.Succeeded, (await rig.GetAsync($"/v1/deployments/{change.DeploymentId}", ApiJsonContext.Default.Deployment)).State);
-        Assert.Equal(2, Assert.Single((await rig.GetAsync("/v1/deployments", ApiJsonContext.Default.ListResponseDeployment)).Items).Tasks.Count);
-        Assert.Empty(Assert.Single((await rig.GetAsync("/v1/deployments?brief=true", ApiJsonContext.Default.ListResponseDeployment)).Items).Tasks);
-        Assert.Contains((await rig.GetAsync("/v1/events?stack=shop", ApiJsonContext.Default.ListResponseEventItem)).Items, e => e.Event.Type == "stack.deployed");
-        Assert.Equal("web:1", Assert.Single((await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items).Reference);
+        Assert.Equal(
+            2,
+            Assert.Single((await rig.GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem)).Items).Tasks
+        );
+        Assert.Equal(
+            DeploymentState.Succeeded,
+            (await rig.GetAsync($"/v1/deployments/{change.DeploymentId}", ApiJsonContext.Default.Deployment)).State
+        );
+        Assert.Equal(
+            2,
+            Assert
+                .Single((await rig.GetAsync("/v1/deployments", ApiJsonContext.Default.ListResponseDeployment)).Items)
+                .Tasks.Count
+        );
+        Assert.Empty(
+            Assert
+                .Single(
+                    (
+                        await rig.GetAsync("/v1/deployments?brief=true", ApiJsonContext.Default.ListResponseDeployment)
+                    ).Items
+                )
+                .Tasks
+        );
+        Assert.Contains(
+            (await rig.GetAsync("/v1/events?stack=shop", ApiJsonContext.Default.ListResponseEventItem)).Items,
+            e => e.Event.Type == "stack.deployed"
+        );
+        Assert.Equal(
+            "web:1",
+            Assert
+                .Single((await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items)
+                .Reference
+        );
     }
 
     [Fact]
     public async Task An_image_is_listed_once_though_one_of_its_services_has_not_run_yet()
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.DeployAsync("shop", "services: {web: {image: web:1}, later: {image: web:1, deploy: {replicas: 0}}}")).Dispose();
+        (
+            await rig.DeployAsync(
+                "shop",
+                "services: {web: {image: web:1}, later: {image: web:1, deploy: {replicas: 0}}}"
+            )
+        ).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
         await rig.Store.UpdateAsync(
             tx =>
             {
-                tx.Put(tx.State.FindRevision(tx.State.FindService("shop", "web")!.Id, 1)! with { PinnedImage = "sha256:ab12" });
+                tx.Put(
+                    tx.State.FindRevision(tx.State.FindService("shop", "web")!.Id, 1)! with
+                    {
+                        PinnedImage = "sha256:ab12",
+                    }
+                );
                 return true;
             },
-            TestContext.Current.CancellationToken);
+            TestContext.Current.CancellationToken
+        );
 
-        var image = Assert.Single((await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items);
+        var image = Assert.Single(
+            (await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items
+        );
 
         Assert.Equal(["shop_later", "shop_web"], image.UsedBy);
     }
@@ -60,7 +110,10 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        var change = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.StackChangeResponse);
+        var change = await ApiRig.ReadAsync(
+            await rig.DeployAsync("shop", Web),
+            ApiJsonContext.Default.StackChangeResponse
+        );
 
         var service = Assert.Single(change.Plan.Services);
         Assert.Equal(("web", PlannedChangeType.Create), (service.Service, service.Kind));
@@ -72,7 +125,10 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        var change = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, "", ("Prefer", "return=minimal")), ApiJsonContext.Default.StackChangeResponse);
+        var change = await ApiRig.ReadAsync(
+            await rig.DeployAsync("shop", Web, "", ("Prefer", "return=minimal")),
+            ApiJsonContext.Default.StackChangeResponse
+        );
 
         Assert.NotNull(change.DeploymentId);
         Assert.Equal(("shop", 0), (change.Plan.Stack, change.Plan.Services.Count));
@@ -100,10 +156,18 @@ public sealed class ControlApiDependenciesTests
     public async Task The_same_services_in_another_order_change_nothing()
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.DeployAsync("shop", "services: {a: {image: 'a:1', networks: [x, y]}, b: {image: 'b:1'}}\nnetworks: {x: {}, y: {}}")).Dispose();
+        (
+            await rig.DeployAsync(
+                "shop",
+                "services: {a: {image: 'a:1', networks: [x, y]}, b: {image: 'b:1'}}\nnetworks: {x: {}, y: {}}"
+            )
+        ).Dispose();
         await rig.WhenThroughAsync();
 
-        using var response = await rig.DeployAsync("shop", "services: {b: {image: 'b:1'}, a: {image: 'a:1', networks: [x, y]}}\nnetworks: {y: {}, x: {}}");
+        using var response = await rig.DeployAsync(
+            "shop",
+            "services: {b: {image: 'b:1'}, a: {image: 'a:1', networks: [x, y]}}\nnetworks: {y: {}, x: {}}"
+        );
 
         Assert.Null((await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).DeploymentId);
     }
@@ -119,7 +183,12 @@ public sealed class ControlApiDependenciesTests
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
         var revision = rig.Store.Current.Revision;
-        var body = hasBody ? System.Text.Json.JsonSerializer.Serialize(ApiRig.Compose(Web.Replace("web:1", "web:2", StringComparison.Ordinal)), ApiJsonContext.Default.DeployRequest) : null;
+        var body = hasBody
+            ? System.Text.Json.JsonSerializer.Serialize(
+                ApiRig.Compose(Web.Replace("web:1", "web:2", StringComparison.Ordinal)),
+                ApiJsonContext.Default.DeployRequest
+            )
+            : null;
 
         using var response = await rig.SendAsync(new HttpMethod(method), path, body);
 
@@ -181,8 +250,14 @@ public sealed class ControlApiDependenciesTests
         using var stale = await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop", null, seen);
 
         Assert.Equal(
-            [HttpStatusCode.Accepted, HttpStatusCode.PreconditionFailed, HttpStatusCode.Accepted, HttpStatusCode.PreconditionFailed],
-            new[] { removal, tooLate, anew, stale }.Select(response => response.StatusCode));
+            [
+                HttpStatusCode.Accepted,
+                HttpStatusCode.PreconditionFailed,
+                HttpStatusCode.Accepted,
+                HttpStatusCode.PreconditionFailed,
+            ],
+            new[] { removal, tooLate, anew, stale }.Select(response => response.StatusCode)
+        );
     }
 
     [Theory]
@@ -205,8 +280,18 @@ public sealed class ControlApiDependenciesTests
         await DeployShopAsync(rig);
         var etag = await rig.ETagAsync("/v1/services/shop_web");
 
-        using var first = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":3}""", ("If-Match", etag));
-        using var second = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":4}""", ("If-Match", etag));
+        using var first = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/services/web/scale",
+            """{"replicas":3}""",
+            ("If-Match", etag)
+        );
+        using var second = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/services/web/scale",
+            """{"replicas":4}""",
+            ("If-Match", etag)
+        );
 
         Assert.Equal(HttpStatusCode.Accepted, first.StatusCode);
         Assert.Equal(HttpStatusCode.PreconditionFailed, second.StatusCode);
@@ -219,7 +304,9 @@ public sealed class ControlApiDependenciesTests
         await DeployShopAsync(rig);
         for (var replicas = 3; replicas < 8; replicas++)
         {
-            (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", $$"""{"replicas":{{replicas}}}""")).Dispose();
+            (
+                await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", $$"""{"replicas":{{replicas}}}""")
+            ).Dispose();
             Assert.Equal(replicas, (await rig.GetAsync("/v1/services/web", ApiJsonContext.Default.ServiceItem)).Wanted);
         }
     }
@@ -230,9 +317,20 @@ public sealed class ControlApiDependenciesTests
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
 
-        var first = await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart", null, ("Idempotency-Key", "k1")), ApiJsonContext.Default.StackChangeResponse);
-        var second = await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart", null, ("Idempotency-Key", "k1")), ApiJsonContext.Default.StackChangeResponse);
-        using var other = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""", ("Idempotency-Key", "k1"));
+        var first = await ApiRig.ReadAsync(
+            await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart", null, ("Idempotency-Key", "k1")),
+            ApiJsonContext.Default.StackChangeResponse
+        );
+        var second = await ApiRig.ReadAsync(
+            await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart", null, ("Idempotency-Key", "k1")),
+            ApiJsonContext.Default.StackChangeResponse
+        );
+        using var other = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/services/web/scale",
+            """{"replicas":1}""",
+            ("Idempotency-Key", "k1")
+        );
 
         Assert.Equal(first.DeploymentId, second.DeploymentId);
         Assert.Equal(1, rig.Store.Current.FindService("shop", "web")!.Generation);
@@ -296,9 +394,15 @@ public sealed class ControlApiDependenciesTests
         var tasks = await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem);
         Assert.All(tasks.Items, task => Assert.Equal(["replicas 3 (file: 2)"], task.Overrides));
 
-        var change = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, query), ApiJsonContext.Default.StackChangeResponse);
+        var change = await ApiRig.ReadAsync(
+            await rig.DeployAsync("shop", Web, query),
+            ApiJsonContext.Default.StackChangeResponse
+        );
 
-        Assert.Equal(["shop_web: replicas 3 (set by scale or update) replaced by 2 from the compose file."], change.Warnings);
+        Assert.Equal(
+            ["shop_web: replicas 3 (set by scale or update) replaced by 2 from the compose file."],
+            change.Warnings
+        );
         Assert.Equal(["replicas: 3 (override) → 2"], Assert.Single(change.Plan.Services).Reasons);
     }
 
@@ -307,7 +411,11 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"drain","labelAdd":{"zone":"eu"}}""");
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/nodes/n1/update",
+            """{"availability":"drain","labelAdd":{"zone":"eu"}}"""
+        );
 
         var node = await ApiRig.ReadAsync(response, ApiJsonContext.Default.NodeItem);
         Assert.Equal((Model.Nodes.NodeAvailability.Drain, "eu"), (node.Availability, node.Labels["zone"]));

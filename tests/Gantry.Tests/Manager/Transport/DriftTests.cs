@@ -27,15 +27,24 @@ public sealed class DriftTests
         var changed = await StrictAsync(rig);
         await rig.WhenThroughAsync();
         var again = await StrictAsync(rig);
-        var planned = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web, "?dryRun=true"), ApiJsonContext.Default.StackChangeResponse);
+        var planned = await ApiRig.ReadAsync(
+            await rig.DeployAsync("shop", Web, "?dryRun=true"),
+            ApiJsonContext.Default.StackChangeResponse
+        );
 
         Assert.Null(again.DeploymentId);
         Assert.All([changed, again, planned], response =>
         {
             Assert.Equal(2, response.Warnings.Count);
-            Assert.Matches(@"shop_back .* n1 \(internal: false → true; options: \+com.docker.network.driver.mtu\).*'gantry stack rm shop'", response.Warnings[0]);
+            Assert.Matches(
+                @"shop_back .* n1 \(internal: false → true; options: \+com.docker.network.driver.mtu\).*'gantry stack rm shop'",
+                response.Warnings[0]
+            );
             Wording.Check(response.Warnings[0], "network");
-            Assert.Matches(@"shop_data .* n1 \(options: \+o \+type\).*'gantry stack rm --volumes shop'", response.Warnings[1]);
+            Assert.Matches(
+                @"shop_data .* n1 \(options: \+o \+type\).*'gantry stack rm --volumes shop'",
+                response.Warnings[1]
+            );
             Wording.Check(response.Warnings[1], "volume");
             var (network, volume) = (Assert.Single(response.Plan.Networks), Assert.Single(response.Plan.Volumes));
             Assert.Equal(PlannedChangeType.None, volume.Kind);
@@ -54,12 +63,21 @@ public sealed class DriftTests
         await rig.WhenThroughAsync();
 
         var network = await rig.GetAsync("/v1/networks/shop_back", ApiJsonContext.Default.NetworkItem);
-        var volume = Assert.Single((await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items);
+        var volume = Assert.Single(
+            (await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items
+        );
 
         Assert.Equal("internal: false → true; options: +com.docker.network.driver.mtu", network.Drift["n1"]);
         Assert.Equal("options: +o +type", volume.Drift["n1"]);
 
-        await ReportAsync(rig, rig.Store.Current.FindNetwork("shop_back")!.Spec with { Subnet = "10.128.0.0/25" }, rig.Store.Current.FindVolume("shop_data")!.Spec);
+        await ReportAsync(
+            rig,
+            rig.Store.Current.FindNetwork("shop_back")!.Spec with
+            {
+                Subnet = "10.128.0.0/25",
+            },
+            rig.Store.Current.FindVolume("shop_data")!.Spec
+        );
 
         Assert.Empty((await rig.GetAsync("/v1/networks/shop_back", ApiJsonContext.Default.NetworkItem)).Drift);
         Assert.Empty((await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Drift);
@@ -72,18 +90,36 @@ public sealed class DriftTests
         await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
 
         var response = await ApiRig.ReadAsync(
-            await rig.DeployAsync("shop", "services: {web: {image: web:1, networks: [back], tmpfs: /data}}\nnetworks: {back: {ipam: {config: [{subnet: 10.20.0.0/24}]}}}"),
-            ApiJsonContext.Default.StackChangeResponse);
+            await rig.DeployAsync(
+                "shop",
+                "services: {web: {image: web:1, networks: [back], tmpfs: /data}}\nnetworks: {back: {ipam: {config: [{subnet: 10.20.0.0/24}]}}}"
+            ),
+            ApiJsonContext.Default.StackChangeResponse
+        );
 
-        Assert.Contains("(subnet: 10.128.0.0/25 → 10.20.0.0/24)", Assert.Single(response.Warnings), StringComparison.Ordinal);
+        Assert.Contains(
+            "(subnet: 10.128.0.0/25 → 10.20.0.0/24)",
+            Assert.Single(response.Warnings),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task A_volume_of_somebody_else_is_theirs_to_remove()
     {
-        await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume with { Labels = new Dictionary<string, string> { ["theirs"] = "1" } }, "shop_data");
+        await using var rig = await CreateRigAsync(
+            PlainNetwork,
+            PlainVolume with
+            {
+                Labels = new Dictionary<string, string> { ["theirs"] = "1" },
+            },
+            "shop_data"
+        );
 
-        var response = await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.StackChangeResponse);
+        var response = await ApiRig.ReadAsync(
+            await rig.DeployAsync("shop", Web),
+            ApiJsonContext.Default.StackChangeResponse
+        );
 
         Assert.Contains("on n1 (options: +o +type)", response.Warnings[1], StringComparison.Ordinal);
         Assert.Contains("'docker volume rm shop_data' on n1", response.Warnings[1], StringComparison.Ordinal);
@@ -92,7 +128,12 @@ public sealed class DriftTests
     private static async Task<ApiRig> CreateRigAsync(NetworkSpec network, VolumeSpec volume, params string[] foreign)
     {
         var rig = await ApiRig.StartAsync();
-        (await rig.DeployAsync("shop", "services: {web: {image: web:1, networks: [back], volumes: [data:/data]}}\nnetworks: {back: {}}\nvolumes: {data: {}}")).Dispose();
+        (
+            await rig.DeployAsync(
+                "shop",
+                "services: {web: {image: web:1, networks: [back], volumes: [data:/data]}}\nnetworks: {back: {}}\nvolumes: {data: {}}"
+            )
+        ).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
         await rig.WhenThroughAsync();
         await ReportAsync(rig, network, volume, foreign);
@@ -100,12 +141,37 @@ public sealed class DriftTests
     }
 
     /// <summary>As a heartbeat does it.</summary>
-    private static async Task ReportAsync(ApiRig rig, NetworkSpec network, VolumeSpec volume, params string[] foreign) => await rig.Store.UpdateAsync(
-        tx => tx.Put(tx.State.FindNode("n1")! with { MadeNetworks = [network], MadeVolumes = [volume], ForeignVolumes = foreign }), Ct);
+    private static async Task ReportAsync(
+        ApiRig rig,
+        NetworkSpec network,
+        VolumeSpec volume,
+        params string[] foreign
+    ) =>
+        await rig.Store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    tx.State.FindNode("n1")! with
+                    {
+                        MadeNetworks = [network],
+                        MadeVolumes = [volume],
+                        ForeignVolumes = foreign,
+                    }
+                ),
+            Ct
+        );
 
     private static async Task<StackChangeResponse> StrictAsync(ApiRig rig)
     {
-        var body = JsonSerializer.Serialize(ApiRig.Compose(Web) with { Strict = true }, ApiJsonContext.Default.DeployRequest);
-        return await ApiRig.ReadAsync(await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body), ApiJsonContext.Default.StackChangeResponse);
+        var body = JsonSerializer.Serialize(
+            ApiRig.Compose(Web) with
+            {
+                Strict = true,
+            },
+            ApiJsonContext.Default.DeployRequest
+        );
+        return await ApiRig.ReadAsync(
+            await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body),
+            ApiJsonContext.Default.StackChangeResponse
+        );
     }
 }

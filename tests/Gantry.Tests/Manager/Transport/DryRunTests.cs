@@ -24,7 +24,10 @@ public sealed partial class DryRunTests
     /// <summary>What each is asked. A new route stands here too, or the test says that it is missing.</summary>
     internal static readonly IReadOnlyDictionary<string, string> Bodies = new Dictionary<string, string>
     {
-        ["PUT /v1/stacks/{name}"] = JsonSerializer.Serialize(ApiRig.Compose("services: {web: {image: web:2}}"), ApiJsonContext.Default.DeployRequest),
+        ["PUT /v1/stacks/{name}"] = JsonSerializer.Serialize(
+            ApiRig.Compose("services: {web: {image: web:2}}"),
+            ApiJsonContext.Default.DeployRequest
+        ),
         ["DELETE /v1/stacks/{name}"] = "",
         ["POST /v1/stacks/{name}/stop"] = "",
         ["POST /v1/stacks/{name}/start"] = "",
@@ -52,7 +55,10 @@ public sealed partial class DryRunTests
         ["POST /v1/rebalance"] = """{"moves":3}""",
         ["PUT /v1/registries/{host}"] = """{"username":"ann","password":"new"}""",
         ["DELETE /v1/registries/{host}"] = "",
-        ["PUT /v1/certificates/{name}"] = JsonSerializer.Serialize(TestCertificate.Create("a.test"), ApiJsonContext.Default.PutCertificateRequest),
+        ["PUT /v1/certificates/{name}"] = JsonSerializer.Serialize(
+            TestCertificate.Create("a.test"),
+            ApiJsonContext.Default.PutCertificateRequest
+        ),
         ["DELETE /v1/certificates/{name}"] = "",
         ["POST /v1/services/{service}/ingress/pause"] = "",
         ["POST /v1/services/{service}/ingress/resume"] = "",
@@ -91,18 +97,39 @@ public sealed partial class DryRunTests
 
         foreach (var (method, pattern) in Changes(rig))
         {
-            Assert.True(Bodies.TryGetValue($"{method} {pattern}", out var body), $"{method} {pattern} has no body here");
+            Assert.True(
+                Bodies.TryGetValue($"{method} {pattern}", out var body),
+                $"{method} {pattern} has no body here"
+            );
             if (pattern.EndsWith("/start", StringComparison.Ordinal))
                 await StopAsync(rig);
             var revision = rig.Store.Current.Revision;
 
-            using var response = await rig.SendAsync(method, $"{FillPattern(pattern)}?dryRun=true", body.Length > 0 ? body : null);
+            using var response = await rig.SendAsync(
+                method,
+                $"{FillPattern(pattern)}?dryRun=true",
+                body.Length > 0 ? body : null
+            );
 
             var text = await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-            Assert.True(response.StatusCode == (NeedsHistory(pattern) || NeedsTrouble(method, pattern) ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.OK), $"{method} {pattern} answered {(int)response.StatusCode}: {text}");
-            Assert.True(revision == rig.Store.Current.Revision, $"{method} {pattern} moved the store from {revision} to {rig.Store.Current.Revision}");
+            Assert.True(
+                response.StatusCode
+                    == (
+                        NeedsHistory(pattern) || NeedsTrouble(method, pattern)
+                            ? HttpStatusCode.UnprocessableEntity
+                            : HttpStatusCode.OK
+                    ),
+                $"{method} {pattern} answered {(int)response.StatusCode}: {text}"
+            );
+            Assert.True(
+                revision == rig.Store.Current.Revision,
+                $"{method} {pattern} moved the store from {revision} to {rig.Store.Current.Revision}"
+            );
             if (text.Contains("\"plan\"", StringComparison.Ordinal))
-                Assert.False(JsonSerializer.Deserialize(text, ApiJsonContext.Default.StackChangeResponse)!.Plan.IsEmpty, $"{method} {pattern} says that nothing would change");
+                Assert.False(
+                    JsonSerializer.Deserialize(text, ApiJsonContext.Default.StackChangeResponse)!.Plan.IsEmpty,
+                    $"{method} {pattern} says that nothing would change"
+                );
         }
     }
 
@@ -111,10 +138,13 @@ public sealed partial class DryRunTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        Assert.Equal(Bodies.Keys.Order(StringComparer.Ordinal), Changes(rig).Select(c => $"{c.Method} {c.Pattern}").Order(StringComparer.Ordinal));
-        Assert.All(
-            Endpoints(rig).Where(e => e.Methods.Any(IsChange)),
-            e => Assert.Contains("dryRun", e.Rule.Query.Select(q => q.Name)));
+        Assert.Equal(
+            Bodies.Keys.Order(StringComparer.Ordinal),
+            Changes(rig).Select(c => $"{c.Method} {c.Pattern}").Order(StringComparer.Ordinal)
+        );
+        Assert.All(Endpoints(rig).Where(e => e.Methods.Any(IsChange)), e =>
+            Assert.Contains("dryRun", e.Rule.Query.Select(q => q.Name))
+        );
     }
 
     [Fact]
@@ -122,7 +152,11 @@ public sealed partial class DryRunTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update?dryRun=true", Bodies["POST /v1/nodes/{node}/update"]);
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/nodes/n1/update?dryRun=true",
+            Bodies["POST /v1/nodes/{node}/update"]
+        );
 
         var shown = await ApiRig.ReadAsync(response, ApiJsonContext.Default.NodeItem);
         Assert.Equal((NodeAvailability.Drain, "eu"), (shown.Availability, shown.Labels["zone"]));
@@ -140,8 +174,16 @@ public sealed partial class DryRunTests
             return new MemoryStream();
         };
 
-        using var response = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example?dryRun=true", """{"username":"ann","password":"new"}""");
-        using var invalid = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r$example?dryRun=true", """{"username":"ann","password":"new"}""");
+        using var response = await rig.SendAsync(
+            HttpMethod.Put,
+            "/v1/registries/r.example?dryRun=true",
+            """{"username":"ann","password":"new"}"""
+        );
+        using var invalid = await rig.SendAsync(
+            HttpMethod.Put,
+            "/v1/registries/r$example?dryRun=true",
+            """{"username":"ann","password":"new"}"""
+        );
 
         Assert.Equal("ann", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.RegistryItem)).Username);
         Assert.Equal(HttpStatusCode.UnprocessableEntity, invalid.StatusCode);
@@ -155,40 +197,90 @@ public sealed partial class DryRunTests
     internal static async Task<ApiRig> PrepareRigAsync()
     {
         var rig = await ApiRig.StartAsync();
-        rig.Worker = request => new MemoryStream(request.Kind == WorkerStreamType.ResolveImage ? JsonWithoutDefaults.WriteBytes(new ResolvedImage($"sha256:{new string('1', 64)}", Problem: null)) : []);
+        rig.Worker = request => new MemoryStream(
+            request.Kind == WorkerStreamType.ResolveImage
+                ? JsonWithoutDefaults.WriteBytes(new ResolvedImage($"sha256:{new string('1', 64)}", Problem: null))
+                : []
+        );
         await rig.DeployShopAsync();
-        (await rig.DeployAsync("shop", "services: {web: {image: web:1, x-gantry: {ingress: {host: a.test, port: 80}}}, nightly: {image: web:1, deploy: {placement: {constraints: [node.hostname == none]}}, x-gantry: {ingress: {host: b.test, port: 80}, cron: {schedule: '@yearly'}}}}")).Dispose();
+        (
+            await rig.DeployAsync(
+                "shop",
+                "services: {web: {image: web:1, x-gantry: {ingress: {host: a.test, port: 80}}}, nightly: {image: web:1, deploy: {placement: {constraints: [node.hostname == none]}}, x-gantry: {ingress: {host: b.test, port: 80}, cron: {schedule: '@yearly'}}}}"
+            )
+        ).Dispose();
         await rig.WhenThroughAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"old"}""")).EnsureSuccessStatusCode().Dispose();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/staff", Bodies["PUT /v1/groups/{group}"])).EnsureSuccessStatusCode().Dispose();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", """{"roles":["viewer"],"password":"old password"}""")).EnsureSuccessStatusCode().Dispose();
-        (await rig.SendAsync(HttpMethod.Post, "/v1/credentials", Bodies["POST /v1/credentials"])).EnsureSuccessStatusCode().Dispose();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/certificates/shop", Bodies["PUT /v1/certificates/{name}"])).EnsureSuccessStatusCode().Dispose();
-        foreach (var (kind, value) in from kind in (string[])["secrets", "configs"] from value in (string[])["b2xk", "b2xkZXI="] select (kind, value))
-            (await rig.SendAsync(HttpMethod.Put, $"/v1/{kind}/shop", $$"""{"value":"{{value}}"}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"old"}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/staff", Bodies["PUT /v1/groups/{group}"]))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", """{"roles":["viewer"],"password":"old password"}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        (await rig.SendAsync(HttpMethod.Post, "/v1/credentials", Bodies["POST /v1/credentials"]))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/certificates/shop", Bodies["PUT /v1/certificates/{name}"]))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        foreach (
+            var (kind, value) in from kind in (string[])["secrets", "configs"]
+            from value in (string[])["b2xk", "b2xkZXI="]
+            select (kind, value)
+        )
+            (await rig.SendAsync(HttpMethod.Put, $"/v1/{kind}/shop", $$"""{"value":"{{value}}"}"""))
+                .EnsureSuccessStatusCode()
+                .Dispose();
         await rig.Store.UpdateAsync(
             tx =>
             {
-                var gone = tx.State.FindNode("n1")! with { Id = NodeId.Parse("bbbbbbbbbbbbbbbb"), Name = "n2", Index = 1, State = NodeState.Down, KeyHash = "ab" };
+                var gone = tx.State.FindNode("n1")! with
+                {
+                    Id = NodeId.Parse("bbbbbbbbbbbbbbbb"),
+                    Name = "n2",
+                    Index = 1,
+                    State = NodeState.Down,
+                    KeyHash = "ab",
+                };
                 tx.Put(gone);
                 tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("old_data")] });
             },
-            TestContext.Current.CancellationToken);
+            TestContext.Current.CancellationToken
+        );
         await rig.Store.UpdateAsync(
-            tx => tx.Put(new JoinToken(JoinTokenId.Parse(Token), NodeRole.Worker, [], TimeProvider.System.GetUtcNow(), TimeProvider.System.GetUtcNow(), 1, "ann")),
-            TestContext.Current.CancellationToken);
+            tx =>
+                tx.Put(
+                    new JoinToken(
+                        JoinTokenId.Parse(Token),
+                        NodeRole.Worker,
+                        [],
+                        TimeProvider.System.GetUtcNow(),
+                        TimeProvider.System.GetUtcNow(),
+                        1,
+                        "ann"
+                    )
+                ),
+            TestContext.Current.CancellationToken
+        );
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/nightly/runs")).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenAsync(state => state.Tasks.Any(t => t.Run == 1 && t.Observed.Message != TaskStatusMessages.NoNodeYet));
+        await rig.WhenAsync(state =>
+            state.Tasks.Any(t => t.Run == 1 && t.Observed.Message != TaskStatusMessages.NoNodeYet)
+        );
         return rig;
     }
 
     // There is no earlier version and no update in progress here: release-paused.txt and ReleaseTests have them.
-    private static bool NeedsHistory(string pattern) => pattern == "/v1/services/{service}/rollback" || pattern.Contains("{deployment}", StringComparison.Ordinal);
+    private static bool NeedsHistory(string pattern) =>
+        pattern == "/v1/services/{service}/rollback" || pattern.Contains("{deployment}", StringComparison.Ordinal);
 
     private static async Task StopAsync(ApiRig rig)
     {
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop")).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded) && state.Tasks.All(t => t.HasEnded));
+        await rig.WhenAsync(state =>
+            state.Deployments.All(d => d.State == DeploymentState.Succeeded) && state.Tasks.All(t => t.HasEnded)
+        );
     }
 
     private static IEnumerable<(HttpMethod Method, string Pattern)> Changes(ApiRig rig) =>
@@ -200,26 +292,33 @@ public sealed partial class DryRunTests
     // CONNECT is HTTP/2's way to begin exec's web socket: a stream, not a change of the store.
     private static bool IsChange(string method) => method != HttpMethods.Get && method != HttpMethods.Connect;
 
-    private static IEnumerable<(string Pattern, IReadOnlyList<string> Methods, RouteMetadata Rule)> Endpoints(ApiRig rig) =>
+    private static IEnumerable<(string Pattern, IReadOnlyList<string> Methods, RouteMetadata Rule)> Endpoints(
+        ApiRig rig
+    ) =>
         from endpoint in rig.App.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
         let rule = endpoint.Metadata.GetRequiredMetadata<RouteMetadata>()
         where !rule.IsLink
 
         // A login cannot be tried without being made.
         where !endpoint.RoutePattern.RawText!.StartsWith("/v1/log", StringComparison.Ordinal)
-        select (endpoint.RoutePattern.RawText!, endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods, rule);
+        select (
+            endpoint.RoutePattern.RawText!,
+            endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods,
+            rule
+        );
 
-    internal static string FillPattern(string pattern) => pattern
-        .Replace("{name}", "shop", StringComparison.Ordinal)
-        .Replace("{deployment}", "shop", StringComparison.Ordinal)
-        .Replace("{service}", JobVerb().IsMatch(pattern) ? "nightly" : "web", StringComparison.Ordinal)
-        .Replace("{joinToken}", Token, StringComparison.Ordinal)
-        .Replace("{user}", "ann", StringComparison.Ordinal)
-        .Replace("{group}", "staff", StringComparison.Ordinal)
-        .Replace("{credential}", "ci", StringComparison.Ordinal)
-        .Replace("{node}", "n2", StringComparison.Ordinal)
-        .Replace("{volume}", "old_data", StringComparison.Ordinal)
-        .Replace("{host}", "r.example", StringComparison.Ordinal);
+    internal static string FillPattern(string pattern) =>
+        pattern
+            .Replace("{name}", "shop", StringComparison.Ordinal)
+            .Replace("{deployment}", "shop", StringComparison.Ordinal)
+            .Replace("{service}", JobVerb().IsMatch(pattern) ? "nightly" : "web", StringComparison.Ordinal)
+            .Replace("{joinToken}", Token, StringComparison.Ordinal)
+            .Replace("{user}", "ann", StringComparison.Ordinal)
+            .Replace("{group}", "staff", StringComparison.Ordinal)
+            .Replace("{credential}", "ci", StringComparison.Ordinal)
+            .Replace("{node}", "n2", StringComparison.Ordinal)
+            .Replace("{volume}", "old_data", StringComparison.Ordinal)
+            .Replace("{host}", "r.example", StringComparison.Ordinal);
 
     [GeneratedRegex("/(runs|runs/cancel|suspend|resume)$")]
     private static partial Regex JobVerb();

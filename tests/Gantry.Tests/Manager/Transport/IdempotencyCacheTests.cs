@@ -99,9 +99,15 @@ public sealed class IdempotencyCacheTests
     {
         using var stopCts = new CancellationTokenSource();
         var never = new TaskCompletionSource<ApiResponse>();
-        var first = _requests.ExecuteOnceAsync(Request("k", client: stopCts), () => CountAsync(never.Task.WaitAsync(stopCts.Token)));
-        var retry = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(Task.FromResult(new ApiResponse(202, []))));
-        var anotherRetry = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(Task.FromResult(new ApiResponse(202, []))));
+        var first = _requests.ExecuteOnceAsync(Request("k", client: stopCts), () =>
+            CountAsync(never.Task.WaitAsync(stopCts.Token))
+        );
+        var retry = _requests.ExecuteOnceAsync(Request("k"), () =>
+            CountAsync(Task.FromResult(new ApiResponse(202, [])))
+        );
+        var anotherRetry = _requests.ExecuteOnceAsync(Request("k"), () =>
+            CountAsync(Task.FromResult(new ApiResponse(202, [])))
+        );
 
         await stopCts.CancelAsync();
 
@@ -166,7 +172,9 @@ public sealed class IdempotencyCacheTests
     }
 
     private Task<ApiResponse> ChangeAsync(string key, string path = "/change", string caller = "ann", int bytes = 10) =>
-        _requests.ExecuteOnceAsync(Request(key, path, caller), () => CountAsync(Task.FromResult(new ApiResponse(200, new byte[bytes]))));
+        _requests.ExecuteOnceAsync(Request(key, path, caller), () =>
+            CountAsync(Task.FromResult(new ApiResponse(200, new byte[bytes])))
+        );
 
     private Task<ApiResponse> CountAsync(Task<ApiResponse> response)
     {
@@ -174,7 +182,12 @@ public sealed class IdempotencyCacheTests
         return response;
     }
 
-    private static MutatingApiRequest Request(string key, string path = "/change", string caller = "ann", CancellationTokenSource? client = null)
+    private static MutatingApiRequest Request(
+        string key,
+        string path = "/change",
+        string caller = "ann",
+        CancellationTokenSource? client = null
+    )
     {
         var http = new DefaultHttpContext { RequestAborted = client?.Token ?? CancellationToken.None };
         (http.Request.Method, http.Request.Path, http.Request.Headers["Idempotency-Key"]) = ("POST", path, key);

@@ -12,12 +12,34 @@ public sealed class NameTests
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.Store.UpdateAsync(tx => Rename(tx, "vm1.example.com"), TestContext.Current.CancellationToken);
-        (await rig.DeployAsync("shop", "services: {peer0.org1.example.com: {image: a}, every.where: {image: a, deploy: {mode: global}}, Web: {image: a}}")).EnsureSuccessStatusCode().Dispose();
+        (
+            await rig.DeployAsync(
+                "shop",
+                "services: {peer0.org1.example.com: {image: a}, every.where: {image: a, deploy: {mode: global}}, Web: {image: a}}"
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
         await rig.WhenInServiceAsync("shop", 3);
 
-        foreach (var name in (string[])["shop_peer0.org1.example.com.1", "peer0.org1.example.com.1", "shop_every.where.vm1.example.com", "shop_Web.1"])
-            Assert.EndsWith(name, (await rig.GetAsync($"/v1/tasks/{name}", ApiJsonContext.Default.TaskItem)).Name, StringComparison.Ordinal);
-        Assert.Equal("peer0.org1.example.com", (await rig.GetAsync("/v1/services/shop_peer0.org1.example.com", ApiJsonContext.Default.ServiceItem)).Name);
+        foreach (
+            var name in (string[])
+                [
+                    "shop_peer0.org1.example.com.1",
+                    "peer0.org1.example.com.1",
+                    "shop_every.where.vm1.example.com",
+                    "shop_Web.1",
+                ]
+        )
+            Assert.EndsWith(
+                name,
+                (await rig.GetAsync($"/v1/tasks/{name}", ApiJsonContext.Default.TaskItem)).Name,
+                StringComparison.Ordinal
+            );
+        Assert.Equal(
+            "peer0.org1.example.com",
+            (await rig.GetAsync("/v1/services/shop_peer0.org1.example.com", ApiJsonContext.Default.ServiceItem)).Name
+        );
     }
 
     [Theory]

@@ -12,9 +12,14 @@ public sealed partial class ProblemCodeTableTests
     [Fact]
     public void Every_problem_of_the_source_is_in_the_table_with_its_status_and_the_other_way_round()
     {
-        var listed = TableRow().Matches(File.ReadAllText(Document())).Select(m => $"{m.Groups[1].Value} {m.Groups[2].Value}");
+        var listed = TableRow()
+            .Matches(File.ReadAllText(Document()))
+            .Select(m => $"{m.Groups[1].Value} {m.Groups[2].Value}");
 
-        Assert.Equal(Known().Select(p => $"{p.Status} {p.Code}").Distinct().Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            Known().Select(p => $"{p.Status} {p.Code}").Distinct().Order(StringComparer.Ordinal),
+            listed.Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -22,18 +27,24 @@ public sealed partial class ProblemCodeTableTests
     {
         var rows = TableRow().Matches(File.ReadAllText(Document()));
 
-        Assert.All(rows, row => Assert.True(row.Groups[3].Value.Length > 10 && row.Groups[4].Value.Length > 10, row.Value));
+        Assert.All(rows, row =>
+            Assert.True(row.Groups[3].Value.Length > 10 && row.Groups[4].Value.Length > 10, row.Value)
+        );
     }
 
     /// <summary>One of each that the source can make.</summary>
     internal static IEnumerable<ApiProblem> Known() =>
         from maker in typeof(ApiProblemFactory).GetMethods(BindingFlags.Public | BindingFlags.Static)
         where maker.ReturnType == typeof(ApiProblemException) && maker.Name != nameof(ApiProblemFactory.Create)
-        let arguments = maker.GetParameters().Select(p => p.ParameterType == typeof(string) ? (object)"x" : Array.Empty<string>())
+        let arguments = maker
+            .GetParameters()
+            .Select(p => p.ParameterType == typeof(string) ? (object)"x" : Array.Empty<string>())
         select ((ApiProblemException)maker.Invoke(null, [.. arguments])!).Problem;
 
     private static string Document([CallerFilePath] string here = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..", "..", "docs", "problem-codes.md"));
+        Path.GetFullPath(
+            Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "..", "..", "docs", "problem-codes.md")
+        );
 
     [GeneratedRegex(@"^\| (\d+) \| `([a-z_]+)` \| ([^|]*) \| ([^|]*) \|$", RegexOptions.Multiline)]
     private static partial Regex TableRow();

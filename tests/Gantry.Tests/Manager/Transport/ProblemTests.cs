@@ -23,7 +23,13 @@ public sealed class ProblemTests
     [InlineData("GET", "/v1/stacks?token=secret", null, 401, "unauthorized")]
     [InlineData("POST", "/v1/nodes/n1/update", """{"availability":"asleep"}""", 422, "refused")]
     [InlineData("GET", "/v1/tasks/zzz/exec", null, 404, "not_found")]
-    public async Task What_goes_wrong_is_said_in_one_form(string method, string path, string? body, int status, string code)
+    public async Task What_goes_wrong_is_said_in_one_form(
+        string method,
+        string path,
+        string? body,
+        int status,
+        string code
+    )
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -62,7 +68,10 @@ public sealed class ProblemTests
     public async Task A_body_that_is_too_large_is_refused(bool saysItsLength)
     {
         await using var rig = await ApiRig.StartAsync();
-        using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/stacks/shop") { Content = new ByteArrayContent(new byte[(16 << 20) + 1]) };
+        using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/stacks/shop")
+        {
+            Content = new ByteArrayContent(new byte[(16 << 20) + 1]),
+        };
         request.Headers.TransferEncodingChunked = !saysItsLength;
         request.Headers.ExpectContinue = true;
 
@@ -79,7 +88,12 @@ public sealed class ProblemTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var response = await rig.SendAsync(HttpMethod.Post, path, new string(' ', 65_537), ("X-Caller", "nobody"));
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            path,
+            new string(' ', 65_537),
+            ("X-Caller", "nobody")
+        );
 
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
     }
@@ -109,7 +123,10 @@ public sealed class ProblemTests
         foreach (var (method, path) in routes)
         {
             using var response = await rig.SendAsync(method, path, "{}", ("X-Caller", "nobody"));
-            Assert.True(response.StatusCode == HttpStatusCode.Unauthorized, $"{method} {path} answered {(int)response.StatusCode}");
+            Assert.True(
+                response.StatusCode == HttpStatusCode.Unauthorized,
+                $"{method} {path} answered {(int)response.StatusCode}"
+            );
             Assert.Equal("Bearer", response.Headers.WwwAuthenticate.ToString());
         }
     }
@@ -123,7 +140,10 @@ public sealed class ProblemTests
         foreach (var (method, path) in Routes(rig.App, AccessLevel.Read))
         {
             using var response = await rig.SendAsync(method, path, "{}");
-            Assert.True(response.StatusCode == HttpStatusCode.Forbidden, $"{method} {path} answered {(int)response.StatusCode}");
+            Assert.True(
+                response.StatusCode == HttpStatusCode.Forbidden,
+                $"{method} {path} answered {(int)response.StatusCode}"
+            );
         }
 
         using var list = await rig.SendAsync(HttpMethod.Get, "/v1/stacks");
@@ -143,5 +163,8 @@ public sealed class ProblemTests
         from endpoint in ((IEndpointRouteBuilder)app).DataSources.SelectMany(s => s.Endpoints).OfType<RouteEndpoint>()
         from method in endpoint.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods
         where method != HttpMethods.Connect && endpoint.Metadata.GetRequiredMetadata<RouteMetadata>().Access > above
-        select (new HttpMethod(method), string.Join('/', endpoint.RoutePattern.RawText!.Split('/').Select(s => s.StartsWith('{') ? "any" : s)));
+        select (
+            new HttpMethod(method),
+            string.Join('/', endpoint.RoutePattern.RawText!.Split('/').Select(s => s.StartsWith('{') ? "any" : s))
+        );
 }

@@ -13,13 +13,21 @@ public sealed class SingleItemTests
     {
         await using var rig = await ApiRig.StartAsync();
         rig.Worker = _ => new MemoryStream();
-        (await rig.DeployAsync("shop", "services: {web: {image: web:1, volumes: [data:/data]}}\nvolumes: {data: {}}")).Dispose();
+        (
+            await rig.DeployAsync("shop", "services: {web: {image: web:1, volumes: [data:/data]}}\nvolumes: {data: {}}")
+        ).Dispose();
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/localhost:5000", Login)).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
         Assert.Equal("shop", (await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Stack);
-        Assert.Equal("shop", (await rig.GetAsync("/v1/networks/shop_default", ApiJsonContext.Default.NetworkItem)).Stack);
-        Assert.Equal("ann", (await rig.GetAsync("/v1/registries/localhost:5000", ApiJsonContext.Default.RegistryItem)).Username);
+        Assert.Equal(
+            "shop",
+            (await rig.GetAsync("/v1/networks/shop_default", ApiJsonContext.Default.NetworkItem)).Stack
+        );
+        Assert.Equal(
+            "ann",
+            (await rig.GetAsync("/v1/registries/localhost:5000", ApiJsonContext.Default.RegistryItem)).Username
+        );
     }
 
     [Theory]
@@ -43,9 +51,24 @@ public sealed class SingleItemTests
         await using var rig = await ApiRig.StartAsync();
         var etag = await rig.ETagAsync("/v1/nodes/n1");
 
-        using var first = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"drain"}""", ("If-Match", etag));
-        using var second = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"active"}""", ("If-Match", etag));
-        using var asDryRun = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update?dryRun=true", """{"availability":"active"}""", ("If-Match", etag));
+        using var first = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/nodes/n1/update",
+            """{"availability":"drain"}""",
+            ("If-Match", etag)
+        );
+        using var second = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/nodes/n1/update",
+            """{"availability":"active"}""",
+            ("If-Match", etag)
+        );
+        using var asDryRun = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/nodes/n1/update?dryRun=true",
+            """{"availability":"active"}""",
+            ("If-Match", etag)
+        );
 
         Assert.Equal(HttpStatusCode.OK, first.StatusCode);
         Assert.Equal((412, "precondition_failed"), await ProblemAsync(second));
@@ -64,7 +87,8 @@ public sealed class SingleItemTests
                 var node = tx.State.FindNode("n1")!;
                 tx.Put(node with { Usage = node.Usage with { CpuShare = 0.5 }, Problem = "The engine is slow." });
             },
-            TestContext.Current.CancellationToken);
+            TestContext.Current.CancellationToken
+        );
 
         Assert.Equal(etag, await rig.ETagAsync("/v1/nodes/n1"));
     }
@@ -94,7 +118,12 @@ public sealed class SingleItemTests
         Assert.Equal(deployments, rig.Store.Current.Deployments.Count());
         Assert.Equal(tasks, rig.Store.Current.Tasks.Select(t => t.Id));
 
-        using var fresh = await rig.SendAsync(new HttpMethod(method), path, body, ("If-Match", await rig.ETagAsync("/v1/services/shop_web")));
+        using var fresh = await rig.SendAsync(
+            new HttpMethod(method),
+            path,
+            body,
+            ("If-Match", await rig.ETagAsync("/v1/services/shop_web"))
+        );
 
         Assert.Equal(HttpStatusCode.Accepted, fresh.StatusCode);
     }
@@ -110,7 +139,12 @@ public sealed class SingleItemTests
         await rig.WhenInServiceAsync("shop", 0);
         await rig.WhenThroughAsync();
 
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/start", null, ("If-Match", await rig.ETagAsync("/v1/stacks/shop")));
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/stacks/shop/start",
+            null,
+            ("If-Match", await rig.ETagAsync("/v1/stacks/shop"))
+        );
 
         Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
         await rig.WhenInServiceAsync("shop", 2);
@@ -126,8 +160,18 @@ public sealed class SingleItemTests
 
         using var first = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", Login, ("If-Match", etag));
         using var second = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", Login, ("If-Match", etag));
-        using var fresh = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", Login, ("If-None-Match", "*"));
-        using var removal = await rig.SendAsync(HttpMethod.Delete, "/v1/registries/r.example", null, ("If-Match", etag));
+        using var fresh = await rig.SendAsync(
+            HttpMethod.Put,
+            "/v1/registries/r.example",
+            Login,
+            ("If-None-Match", "*")
+        );
+        using var removal = await rig.SendAsync(
+            HttpMethod.Delete,
+            "/v1/registries/r.example",
+            null,
+            ("If-Match", etag)
+        );
 
         Assert.Equal(HttpStatusCode.OK, first.StatusCode);
         Assert.Equal((412, "precondition_failed"), await ProblemAsync(second));

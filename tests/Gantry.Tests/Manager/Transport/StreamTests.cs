@@ -23,7 +23,10 @@ public sealed class StreamTests
 
         using var response = await rig.SendAsync(HttpMethod.Get, "/v1/services/web/logs");
 
-        var lines = (await response.Content.ReadAsStringAsync(Ct)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => JsonSerializer.Deserialize(l, ApiJsonContext.Default.LogLine)!).ToList();
+        var lines = (await response.Content.ReadAsStringAsync(Ct))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(l => JsonSerializer.Deserialize(l, ApiJsonContext.Default.LogLine)!)
+            .ToList();
         Assert.Equal("application/x-ndjson", response.Content.Headers.ContentType?.MediaType);
         Assert.Equal(["a", "b", "c", "d"], lines.Select(l => l.Text));
         Assert.Equal(["shop_web.1", "shop_web.2", "shop_web.1", "shop_web.2"], lines.Select(l => l.Task));
@@ -34,7 +37,8 @@ public sealed class StreamTests
     {
         await using var rig = await CreateDeployedRigAsync();
         var first = rig.Store.Current.Tasks.Single(t => t.Slot == 1).Id;
-        rig.Worker = request => request.TaskId == first ? Lines([("a", 1)]) : throw new WorkerConnectionException("away");
+        rig.Worker = request =>
+            request.TaskId == first ? Lines([("a", 1)]) : throw new WorkerConnectionException("away");
 
         var text = await rig.Http.GetStringAsync("/v1/services/web/logs", Ct);
 
@@ -56,7 +60,10 @@ public sealed class StreamTests
             return near;
         };
 
-        Assert.Equal("", await rig.Http.GetStringAsync("/v1/services/web/logs", Ct).WaitAsync(TimeSpan.FromSeconds(10), Ct));
+        Assert.Equal(
+            "",
+            await rig.Http.GetStringAsync("/v1/services/web/logs", Ct).WaitAsync(TimeSpan.FromSeconds(10), Ct)
+        );
     }
 
     [Fact]
@@ -71,7 +78,10 @@ public sealed class StreamTests
 
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":3}""")).Dispose();
 
-        Assert.Equal("shop_web.3", JsonSerializer.Deserialize((await reader.ReadLineAsync(Ct))!, ApiJsonContext.Default.LogLine)!.Task);
+        Assert.Equal(
+            "shop_web.3",
+            JsonSerializer.Deserialize((await reader.ReadLineAsync(Ct))!, ApiJsonContext.Default.LogLine)!.Task
+        );
     }
 
     [Fact]
@@ -98,7 +108,10 @@ public sealed class StreamTests
         using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/tasks/{task}/logs?follow=true");
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(Ct));
         var lines = new List<string>();
-        while (lines.LastOrDefault() != "f" && await reader.ReadLineAsync(Ct).AsTask().WaitAsync(TimeSpan.FromSeconds(30), Ct) is { } line)
+        while (
+            lines.LastOrDefault() != "f"
+            && await reader.ReadLineAsync(Ct).AsTask().WaitAsync(TimeSpan.FromSeconds(30), Ct) is { } line
+        )
             lines.Add(JsonSerializer.Deserialize(line, ApiJsonContext.Default.LogLine)!.Text);
 
         Assert.Equal(["a", "b", "c", "d", "e", "f"], lines);
@@ -110,13 +123,18 @@ public sealed class StreamTests
     {
         await using var rig = await CreateDeployedRigAsync();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
-        rig.Worker = request => rig.Store.Current.Find(task)!.HasEnded ? Lines([("a", 1), ("last words", 5)]) : Lines([("a", 1)]);
+        rig.Worker = request =>
+            rig.Store.Current.Find(task)!.HasEnded ? Lines([("a", 1), ("last words", 5)]) : Lines([("a", 1)]);
         using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/tasks/{task}/logs?follow=true");
 
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
 
         var text = await response.Content.ReadAsStringAsync(Ct).WaitAsync(TimeSpan.FromSeconds(30), Ct);
-        Assert.Equal(["a", "last words"], text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => JsonSerializer.Deserialize(l, ApiJsonContext.Default.LogLine)!.Text));
+        Assert.Equal(
+            ["a", "last words"],
+            text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(l => JsonSerializer.Deserialize(l, ApiJsonContext.Default.LogLine)!.Text)
+        );
     }
 
     [Fact]
@@ -132,7 +150,8 @@ public sealed class StreamTests
                 var ended = tx.State.Find(task)!;
                 tx.Put(ended with { Observed = ended.Observed with { IsContainerGone = true } });
             },
-            Ct);
+            Ct
+        );
 
         using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/tasks/{task}/logs");
 
@@ -154,7 +173,10 @@ public sealed class StreamTests
             return Lines([("last words", 5)]);
         };
 
-        var text = await rig.Http.GetStringAsync($"/v1/tasks/{task}/logs?since=2030-01-01T00:00:00Z&until=2030-01-01T01:00:00Z&tail=5", Ct);
+        var text = await rig.Http.GetStringAsync(
+            $"/v1/tasks/{task}/logs?since=2030-01-01T00:00:00Z&until=2030-01-01T01:00:00Z&tail=5",
+            Ct
+        );
 
         var request = Assert.Single(requested);
         var from = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -183,15 +205,26 @@ public sealed class StreamTests
     {
         await using var rig = await CreateDeployedRigAsync();
         var dora = await UserTests.TokenAsync(rig, "dora", "deployer");
-        rig.Worker = request => request.Kind == WorkerStreamType.Exec ? DuplexStream.CreatePair().Item1 : Lines([("a", 1)]);
-        using var logs = await rig.SendAsync(HttpMethod.Get, "/v1/stacks/shop/logs?follow=true", null, ("Authorization", dora));
+        rig.Worker = request =>
+            request.Kind == WorkerStreamType.Exec ? DuplexStream.CreatePair().Item1 : Lines([("a", 1)]);
+        using var logs = await rig.SendAsync(
+            HttpMethod.Get,
+            "/v1/stacks/shop/logs?follow=true",
+            null,
+            ("Authorization", dora)
+        );
         var lines = await logs.Content.ReadAsStreamAsync(Ct);
         Assert.True(await lines.ReadAsync(new byte[1], Ct) > 0);
         using var shell = await rig.ConnectAsync("/v1/tasks/shop_web.1/exec", dora);
 
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"roles":["viewer:other"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"roles":["viewer:other"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
 
-        await Task.WhenAll(Assert.ThrowsAnyAsync<IOException>(() => lines.CopyToAsync(Stream.Null, Ct)), Assert.ThrowsAsync<WebSocketException>(() => ReceiveAsync(shell)))
+        await Task.WhenAll(
+                Assert.ThrowsAnyAsync<IOException>(() => lines.CopyToAsync(Stream.Null, Ct)),
+                Assert.ThrowsAsync<WebSocketException>(() => ReceiveAsync(shell))
+            )
             .WaitAsync(TimeSpan.FromSeconds(5), Ct);
     }
 
@@ -218,7 +251,10 @@ public sealed class StreamTests
 
         // S51: who had a shell, and where.
         var events = await rig.GetAsync("/v1/events?type=task.exec", ApiJsonContext.Default.ListResponseEventItem);
-        Assert.Equal(("ann", "shop", "web"), (Assert.Single(events.Items).Event.Actor, events.Items[0].Event.Stack, events.Items[0].Event.Service));
+        Assert.Equal(
+            ("ann", "shop", "web"),
+            (Assert.Single(events.Items).Event.Actor, events.Items[0].Event.Stack, events.Items[0].Event.Service)
+        );
         Assert.Contains("'cat'", events.Items[0].Event.Message, StringComparison.Ordinal);
     }
 
@@ -258,7 +294,10 @@ public sealed class StreamTests
         var explanation = await rig.GetAsync("/v1/tasks/shop_web.1/explanation", ApiJsonContext.Default.Explanation);
 
         Assert.Equal(["last words"], explanation.LastLogLines);
-        Assert.Equal("running", (await rig.GetAsync("/v1/services/web/explanation", ApiJsonContext.Default.Explanation)).State);
+        Assert.Equal(
+            "running",
+            (await rig.GetAsync("/v1/services/web/explanation", ApiJsonContext.Default.Explanation)).State
+        );
     }
 
     [Fact]
@@ -274,7 +313,9 @@ public sealed class StreamTests
         Assert.All(operations, o => Assert.False(string.IsNullOrEmpty(o.Value.GetProperty("summary").GetString())));
         var deploy = paths.GetProperty("/v1/stacks/{name}").GetProperty("put");
         Assert.True(deploy.TryGetProperty("requestBody", out _));
-        Assert.Contains(deploy.GetProperty("parameters").EnumerateArray(), p => p.GetProperty("name").GetString() == "dryRun");
+        Assert.Contains(deploy.GetProperty("parameters").EnumerateArray(), p =>
+            p.GetProperty("name").GetString() == "dryRun"
+        );
     }
 
     private static async Task<ApiRig> CreateDeployedRigAsync()
@@ -285,20 +326,52 @@ public sealed class StreamTests
         return rig;
     }
 
-    private static MemoryStream Lines(IEnumerable<(string Text, int Second)> lines) => new(Encoding.UTF8.GetBytes(string.Concat(lines.Select(l =>
-        JsonSerializer.Serialize(new LogLine("worker's name", "stdout", DateTimeOffset.UnixEpoch.AddSeconds(l.Second), l.Text), ApiJsonContext.Default.LogLine) + "\n"))));
+    private static MemoryStream Lines(IEnumerable<(string Text, int Second)> lines) =>
+        new(
+            Encoding.UTF8.GetBytes(
+                string.Concat(
+                    lines.Select(l =>
+                        JsonSerializer.Serialize(
+                            new LogLine(
+                                "worker's name",
+                                "stdout",
+                                DateTimeOffset.UnixEpoch.AddSeconds(l.Second),
+                                l.Text
+                            ),
+                            ApiJsonContext.Default.LogLine
+                        ) + "\n"
+                    )
+                )
+            )
+        );
 
     private static async Task<ExecRequest> EchoAsync(Stream worker)
     {
-        var request = JsonSerializer.Deserialize((await ExecFrame.ReadFromAsync(worker, Ct))!.Value.Payload.Span, ApiJsonContext.Default.ExecControlMessage)!.Start!;
+        var request = JsonSerializer
+            .Deserialize(
+                (await ExecFrame.ReadFromAsync(worker, Ct))!.Value.Payload.Span,
+                ApiJsonContext.Default.ExecControlMessage
+            )!
+            .Start!;
         while (await ExecFrame.ReadFromAsync(worker, Ct) is { Channel: ExecChannel.Stdin } typed)
             await new ExecFrame(ExecChannel.Stdout, typed.Payload).WriteToAsync(worker, Ct);
-        await new ExecFrame(ExecChannel.Control, JsonSerializer.SerializeToUtf8Bytes(new ExecControlMessage(ExitCode: 7), ApiJsonContext.Default.ExecControlMessage)).WriteToAsync(worker, Ct);
+        await new ExecFrame(
+            ExecChannel.Control,
+            JsonSerializer.SerializeToUtf8Bytes(
+                new ExecControlMessage(ExitCode: 7),
+                ApiJsonContext.Default.ExecControlMessage
+            )
+        ).WriteToAsync(worker, Ct);
         return request;
     }
 
     private static Task SendTextAsync(WebSocket socket, ExecControlMessage control) =>
-        socket.SendAsync(JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage), WebSocketMessageType.Text, endOfMessage: true, Ct);
+        socket.SendAsync(
+            JsonSerializer.SerializeToUtf8Bytes(control, ApiJsonContext.Default.ExecControlMessage),
+            WebSocketMessageType.Text,
+            endOfMessage: true,
+            Ct
+        );
 
     private static async Task<(WebSocketMessageType, byte[])> ReceiveAsync(WebSocket socket)
     {

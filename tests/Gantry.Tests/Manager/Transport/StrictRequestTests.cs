@@ -11,17 +11,42 @@ public sealed class StrictRequestTests
     [InlineData("DELETE", "/v1/stacks/shop?volume=true", null, "volume|dryRun, volumes")]
     [InlineData("GET", "/v1/services?stacks=shop", null, "stacks|stack, watch, since")]
     [InlineData("GET", "/v1/stacks/shop?watch=true", null, "watch")]
-    [InlineData("POST", "/v1/services/web/update", """{"envRm":["A"]}""", "envRm|image, replicas, envAdd, envRemove, force, registryLogins")]
+    [InlineData(
+        "POST",
+        "/v1/services/web/update",
+        """{"envRm":["A"]}""",
+        "envRm|image, replicas, envAdd, envRemove, force, registryLogins"
+    )]
     [InlineData("POST", "/v1/services/web/scale", """{"Replicas":3}""", "Replicas|replicas")]
     [InlineData("POST", "/v1/nodes/n1/update", """{"drain":true}""", "drain|availability, labelAdd, labelRemove")]
-    [InlineData("PUT", "/v1/registries/r.example", """{"username":"a","password":"b","email":"c"}""", "email|username, password")]
-    [InlineData("PUT", "/v1/stacks/shop", """{"bundle":{"composeFiles":[{"path":"a","content":"b","mode":1}]}}""", "bundle.composeFiles[0].mode|bundle, prune, strict, message, resolveImage")]
+    [InlineData(
+        "PUT",
+        "/v1/registries/r.example",
+        """{"username":"a","password":"b","email":"c"}""",
+        "email|username, password"
+    )]
+    [InlineData(
+        "PUT",
+        "/v1/stacks/shop",
+        """{"bundle":{"composeFiles":[{"path":"a","content":"b","mode":1}]}}""",
+        "bundle.composeFiles[0].mode|bundle, prune, strict, message, resolveImage"
+    )]
     [InlineData("POST", "/v1/services/web/update", """{"envRemove":[null]}""", "envRemove[0]")]
     [InlineData("POST", "/v1/services/web/update", """{"envAdd":{"A":"1","B":null}}""", "envAdd.B")]
     [InlineData("POST", "/v1/nodes/n1/update", """{"labelAdd":{"a":null}}""", "labelAdd.a")]
     [InlineData("POST", "/v1/nodes/n1/update", """{"labelRemove":["a",null]}""", "labelRemove[1]")]
-    [InlineData("PUT", "/v1/stacks/shop", """{"bundle":{"composeFiles":[null],"files":[],"variables":{},"profiles":[]}}""", "bundle.composeFiles[0]")]
-    [InlineData("PUT", "/v1/stacks/shop", """{"bundle":{"composeFiles":[],"files":[],"variables":{},"profiles":[],"registryLogins":[null]}}""", "bundle.registryLogins[0]")]
+    [InlineData(
+        "PUT",
+        "/v1/stacks/shop",
+        """{"bundle":{"composeFiles":[null],"files":[],"variables":{},"profiles":[]}}""",
+        "bundle.composeFiles[0]"
+    )]
+    [InlineData(
+        "PUT",
+        "/v1/stacks/shop",
+        """{"bundle":{"composeFiles":[],"files":[],"variables":{},"profiles":[],"registryLogins":[null]}}""",
+        "bundle.registryLogins[0]"
+    )]
     [InlineData("POST", "/v1/stacks/shop/stop", """{"dryRun":true}""", "body")]
     [InlineData("PUT", "/v1/registries/r.example", """{"username":null,"password":"b"}""", "username")]
     [InlineData("PUT", "/v1/registries/r.example", """{"username":"a"}""", "password|username, password")]
@@ -29,15 +54,40 @@ public sealed class StrictRequestTests
     [InlineData("PUT", "/v1/registries/r.example", "[]", "an object")]
     [InlineData("PUT", "/v1/registries/r.example", "null", "username, password")]
     [InlineData("PUT", "/v1/stacks/shop", """{"bundle":null}""", "bundle")]
-    [InlineData("PUT", "/v1/stacks/shop", """{"bundle":{"composeFiles":[{"path":"a"}],"files":[],"variables":{},"profiles":[]}}""", "bundle.composeFiles[0].content|bundle.composeFiles[0]|path, content, isBase64")]
-    [InlineData("PUT", "/v1/stacks/shop", """{"bundle":{"composeFiles":[{"path":"a","content":null}],"files":[],"variables":{},"profiles":[]}}""", "bundle.composeFiles[0].content")]
-    [InlineData("PUT", "/v1/stacks/shop", """{"bundle":{"composeFiles":{},"files":[],"variables":{},"profiles":[]}}""", "bundle.composeFiles|a list")]
+    [InlineData(
+        "PUT",
+        "/v1/stacks/shop",
+        """{"bundle":{"composeFiles":[{"path":"a"}],"files":[],"variables":{},"profiles":[]}}""",
+        "bundle.composeFiles[0].content|bundle.composeFiles[0]|path, content, isBase64"
+    )]
+    [InlineData(
+        "PUT",
+        "/v1/stacks/shop",
+        """{"bundle":{"composeFiles":[{"path":"a","content":null}],"files":[],"variables":{},"profiles":[]}}""",
+        "bundle.composeFiles[0].content"
+    )]
+    [InlineData(
+        "PUT",
+        "/v1/stacks/shop",
+        """{"bundle":{"composeFiles":{},"files":[],"variables":{},"profiles":[]}}""",
+        "bundle.composeFiles|a list"
+    )]
     [InlineData("POST", "/v1/services/web/scale", """{"replicas":null}""", "replicas")]
     [InlineData("POST", "/v1/services/web/scale", """{"replicas":"three"}""", "replicas|a whole number")]
-    [InlineData("POST", "/v1/services/web/scale", """{"replicas":99999999999}""", "replicas|a whole number up to 2147483647")]
+    [InlineData(
+        "POST",
+        "/v1/services/web/scale",
+        """{"replicas":99999999999}""",
+        "replicas|a whole number up to 2147483647"
+    )]
     [InlineData("POST", "/v1/services/web/update", """{"force":"yes"}""", "force|true or false")]
     [InlineData("POST", "/v1/nodes/n1/update", """{"availability":7}""", "availability|a string")]
-    public async Task What_is_not_known_is_refused_by_name_and_nothing_is_done(string method, string path, string? body, string named)
+    public async Task What_is_not_known_is_refused_by_name_and_nothing_is_done(
+        string method,
+        string path,
+        string? body,
+        string named
+    )
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
@@ -88,9 +138,15 @@ public sealed class StrictRequestTests
         (await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop")).Dispose();
         await rig.WhenAsync(state => state.FindStack("shop") is null);
 
-        Assert.NotEmpty((await rig.GetAsync("/v1/events?stack=shop", ApiJsonContext.Default.ListResponseEventItem)).Items);
-        Assert.Empty((await rig.GetAsync("/v1/events?stack=nosuch", ApiJsonContext.Default.ListResponseEventItem)).Items);
-        Assert.Empty((await rig.GetAsync("/v1/deployments?stack=nosuch", ApiJsonContext.Default.ListResponseDeployment)).Items);
+        Assert.NotEmpty(
+            (await rig.GetAsync("/v1/events?stack=shop", ApiJsonContext.Default.ListResponseEventItem)).Items
+        );
+        Assert.Empty(
+            (await rig.GetAsync("/v1/events?stack=nosuch", ApiJsonContext.Default.ListResponseEventItem)).Items
+        );
+        Assert.Empty(
+            (await rig.GetAsync("/v1/deployments?stack=nosuch", ApiJsonContext.Default.ListResponseDeployment)).Items
+        );
     }
 
     [Fact]
@@ -115,8 +171,12 @@ public sealed class StrictRequestTests
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop")).Dispose();
         (await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"drain"}""")).Dispose();
 
-        var last = Assert.Single((await rig.GetAsync("/v1/events?limit=1", ApiJsonContext.Default.ListResponseEventItem)).Items);
-        var found = Assert.Single((await rig.GetAsync($"/v1/events?limit=1&{query}", ApiJsonContext.Default.ListResponseEventItem)).Items);
+        var last = Assert.Single(
+            (await rig.GetAsync("/v1/events?limit=1", ApiJsonContext.Default.ListResponseEventItem)).Items
+        );
+        var found = Assert.Single(
+            (await rig.GetAsync($"/v1/events?limit=1&{query}", ApiJsonContext.Default.ListResponseEventItem)).Items
+        );
 
         Assert.NotEqual(newest, last.Event.Type);
         Assert.StartsWith(newest[..newest.IndexOf('.')], found.Event.Type, StringComparison.Ordinal);

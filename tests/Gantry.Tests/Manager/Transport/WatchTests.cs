@@ -24,7 +24,10 @@ public sealed class WatchTests
 
         Assert.Equal("list", list.EventType);
         Assert.Empty(JsonSerializer.Deserialize(list.Data, ApiJsonContext.Default.ListResponseStackItem)!.Items);
-        Assert.Equal(("change", "shop"), (change.EventType, JsonSerializer.Deserialize(change.Data, ApiJsonContext.Default.WatchEventStackItem)!.Id));
+        Assert.Equal(
+            ("change", "shop"),
+            (change.EventType, JsonSerializer.Deserialize(change.Data, ApiJsonContext.Default.WatchEventStackItem)!.Id)
+        );
     }
 
     [Fact]
@@ -36,8 +39,12 @@ public sealed class WatchTests
 
         (await rig.DeployAsync("shop", "services: {web: {image: web:1, network_mode: none}}")).Dispose();
 
-        var change = await NextAsync(events).WaitAsync(TimeSpan.FromSeconds(30), TimeProvider.System, TestContext.Current.CancellationToken);
-        Assert.Equal(1, JsonSerializer.Deserialize(change.Data, ApiJsonContext.Default.WatchEventNodeItem)!.Item!.Tasks);
+        var change = await NextAsync(events)
+            .WaitAsync(TimeSpan.FromSeconds(30), TimeProvider.System, TestContext.Current.CancellationToken);
+        Assert.Equal(
+            1,
+            JsonSerializer.Deserialize(change.Data, ApiJsonContext.Default.WatchEventNodeItem)!.Item!.Tasks
+        );
     }
 
     [Theory]
@@ -49,9 +56,17 @@ public sealed class WatchTests
     public async Task A_watch_of_anything_begins_with_what_its_list_shows(string noun, string item)
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.DeployAsync("shop", "{services: {web: {image: web:1, volumes: ['data:/data']}}, volumes: {data: {}}}")).Dispose();
+        (
+            await rig.DeployAsync(
+                "shop",
+                "{services: {web: {image: web:1, volumes: ['data:/data']}}, volumes: {data: {}}}"
+            )
+        ).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
-        await rig.Store.UpdateAsync(tx => tx.Put(new StoredRegistryLogin("registry.test", "ada", [1], TimeProvider.System.GetUtcNow())), Ct);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(new StoredRegistryLogin("registry.test", "ada", [1], TimeProvider.System.GetUtcNow())),
+            Ct
+        );
         using var listed = JsonDocument.Parse(await rig.Http.GetStringAsync($"/v1/{noun}", Ct));
         await using var events = await OpenAsync(rig, $"/v1/{noun}?watch=true");
 
@@ -71,11 +86,19 @@ public sealed class WatchTests
         (await rig.DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        await using var events = await OpenAsync(rig, "/v1/tasks", ("Accept", "text/event-stream"), ("Last-Event-ID", seen));
+        await using var events = await OpenAsync(
+            rig,
+            "/v1/tasks",
+            ("Accept", "text/event-stream"),
+            ("Last-Event-ID", seen)
+        );
         var change = await NextAsync(events);
 
         Assert.Equal("change", change.EventType);
-        Assert.Equal("shop_web.1", JsonSerializer.Deserialize(change.Data, ApiJsonContext.Default.WatchEventTaskItem)!.Item!.Name);
+        Assert.Equal(
+            "shop_web.1",
+            JsonSerializer.Deserialize(change.Data, ApiJsonContext.Default.WatchEventTaskItem)!.Item!.Name
+        );
     }
 
     [Fact]
@@ -91,12 +114,23 @@ public sealed class WatchTests
         var third = await NextAsync(events);
 
         Assert.Equal((null, null), (first.EventId, second.EventId));
-        await using var again = await OpenAsync(rig, "/v1/tasks", ("Accept", "text/event-stream"), ("Last-Event-ID", list.EventId!));
-        HashSet<string?> reported = [GetId(await NextAsync(again)), GetId(await NextAsync(again)), GetId(await NextAsync(again))];
+        await using var again = await OpenAsync(
+            rig,
+            "/v1/tasks",
+            ("Accept", "text/event-stream"),
+            ("Last-Event-ID", list.EventId!)
+        );
+        HashSet<string?> reported =
+        [
+            GetId(await NextAsync(again)),
+            GetId(await NextAsync(again)),
+            GetId(await NextAsync(again)),
+        ];
         Assert.Equal([GetId(first), GetId(second), GetId(third)], reported);
         Assert.NotNull(third.EventId);
 
-        static string? GetId(SseItem<string> item) => JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.WatchEventTaskItem)!.Id;
+        static string? GetId(SseItem<string> item) =>
+            JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.WatchEventTaskItem)!.Id;
     }
 
     [Fact]
@@ -112,7 +146,8 @@ public sealed class WatchTests
                 tx.AddEvent(new ClusterEvent(TimeProvider.System.GetUtcNow(), "test.first", "One."));
                 tx.AddEvent(new ClusterEvent(TimeProvider.System.GetUtcNow(), "test.second", "Two."));
             },
-            Ct);
+            Ct
+        );
 
         var first = await NextAsync(events);
         var second = await NextAsync(events);
@@ -128,12 +163,17 @@ public sealed class WatchTests
         (await rig.DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
         await using var events = await OpenAsync(rig, "/v1/services?watch=true&stack=shop");
-        var list = JsonSerializer.Deserialize((await NextAsync(events)).Data, ApiJsonContext.Default.ListResponseServiceItem)!;
+        var list = JsonSerializer.Deserialize(
+            (await NextAsync(events)).Data,
+            ApiJsonContext.Default.ListResponseServiceItem
+        )!;
 
         (await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop")).Dispose();
         WatchEvent<ServiceItem> change;
-        do
-            change = JsonSerializer.Deserialize((await NextAsync(events)).Data, ApiJsonContext.Default.WatchEventServiceItem)!;
+        do change = JsonSerializer.Deserialize(
+            (await NextAsync(events)).Data,
+            ApiJsonContext.Default.WatchEventServiceItem
+        )!;
         while (change.Type != "removed");
 
         Assert.Equal(list.Items[0].Id.ToString(), change.Id);
@@ -145,7 +185,12 @@ public sealed class WatchTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/events?watch=true", null, ("Last-Event-ID", "7.1"));
+        using var response = await rig.SendAsync(
+            HttpMethod.Get,
+            "/v1/events?watch=true",
+            null,
+            ("Last-Event-ID", "7.1")
+        );
 
         Assert.Equal(HttpStatusCode.Gone, response.StatusCode);
         Assert.Equal("revision_gone", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Code);
@@ -156,7 +201,12 @@ public sealed class WatchTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/events?watch=true", null, ("Last-Event-ID", "yesterday"));
+        using var response = await rig.SendAsync(
+            HttpMethod.Get,
+            "/v1/events?watch=true",
+            null,
+            ("Last-Event-ID", "yesterday")
+        );
 
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         Assert.Contains("'yesterday'", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail);
@@ -166,9 +216,15 @@ public sealed class WatchTests
     public async Task A_watched_deployment_takes_no_revision_to_go_on_from()
     {
         await using var rig = await ApiRig.StartAsync();
-        var deployed = await ApiRig.ReadAsync(await rig.DeployAsync("shop", "services: {web: {image: web:1}}"), ApiJsonContext.Default.StackChangeResponse);
+        var deployed = await ApiRig.ReadAsync(
+            await rig.DeployAsync("shop", "services: {web: {image: web:1}}"),
+            ApiJsonContext.Default.StackChangeResponse
+        );
 
-        using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/deployments/{deployed.DeploymentId}?watch=true&since=1.1");
+        using var response = await rig.SendAsync(
+            HttpMethod.Get,
+            $"/v1/deployments/{deployed.DeploymentId}?watch=true&since=1.1"
+        );
 
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         Assert.Contains("'since'", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail);
@@ -178,9 +234,16 @@ public sealed class WatchTests
     public async Task A_watched_deployment_ends_when_it_is_finished()
     {
         await using var rig = await ApiRig.StartAsync();
-        var deployed = await ApiRig.ReadAsync(await rig.DeployAsync("shop", "services: {web: {image: web:1}}"), ApiJsonContext.Default.StackChangeResponse);
+        var deployed = await ApiRig.ReadAsync(
+            await rig.DeployAsync("shop", "services: {web: {image: web:1}}"),
+            ApiJsonContext.Default.StackChangeResponse
+        );
 
-        await using var events = await OpenAsync(rig, $"/v1/deployments/{deployed.DeploymentId}", ("Accept", "text/event-stream"));
+        await using var events = await OpenAsync(
+            rig,
+            $"/v1/deployments/{deployed.DeploymentId}",
+            ("Accept", "text/event-stream")
+        );
         WatchEvent<Deployment>? last = null;
         while (await events.MoveNextAsync())
             last = JsonSerializer.Deserialize(events.Current.Data, ApiJsonContext.Default.WatchEventDeployment);
@@ -198,7 +261,9 @@ public sealed class WatchTests
         (await rig.DeployAsync("other", "services: {web: {image: web:1}}")).Dispose();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
 
-        var item = JsonSerializer.Deserialize((await NextAsync(events)).Data, ApiJsonContext.Default.WatchEventEventItem)!.Item!;
+        var item = JsonSerializer
+            .Deserialize((await NextAsync(events)).Data, ApiJsonContext.Default.WatchEventEventItem)!
+            .Item!;
         Assert.Equal(("stack.deployed", "shop", "ann"), (item.Event.Type, item.Event.Stack, item.Event.Actor));
     }
 
@@ -214,7 +279,11 @@ public sealed class WatchTests
         await Assert.ThrowsAnyAsync<Exception>(async () => await NextAsync(events));
     }
 
-    private static async Task<IAsyncEnumerator<SseItem<string>>> OpenAsync(ApiRig rig, string path, params (string, string)[] headers)
+    private static async Task<IAsyncEnumerator<SseItem<string>>> OpenAsync(
+        ApiRig rig,
+        string path,
+        params (string, string)[] headers
+    )
     {
         var response = await rig.SendAsync(HttpMethod.Get, path, null, headers);
         Assert.Equal("text/event-stream", response.Content.Headers.ContentType?.MediaType);

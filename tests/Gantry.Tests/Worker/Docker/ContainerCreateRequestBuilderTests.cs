@@ -12,13 +12,16 @@ using Gantry.Worker.Docker.Mapping;
 namespace Gantry.Tests.Worker.Docker;
 
 /// <summary>
-/// Nothing is dropped in silence on the way to the engine, as <c>ComposeKeyTests</c> holds for the way to the model: each
-/// member of the spec has a row which says what of the create body it changes, and nothing else changes.
+/// Nothing is dropped in silence on the way to the engine, as <c>ComposeKeyTests</c> holds for the way to the model:
+/// each member of the spec has a row which says what of the create body it changes, and nothing else changes.
 /// </summary>
 public sealed class ContainerCreateRequestBuilderTests
 {
     // As text: a body in which an address or a quote is an escape cannot be read.
-    private static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Plain = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     public static TheoryData<string, string, string> Table => [.. ContainerBodyRows.All];
 
@@ -26,7 +29,8 @@ public sealed class ContainerCreateRequestBuilderTests
     public void Every_member_of_the_spec_has_a_row() =>
         Assert.Equal(
             Members(typeof(ContainerSpec), "").Order(StringComparer.Ordinal),
-            ContainerBodyRows.All.Select(r => r.Member).Distinct().Order(StringComparer.Ordinal));
+            ContainerBodyRows.All.Select(r => r.Member).Distinct().Order(StringComparer.Ordinal)
+        );
 
     [Theory]
     [MemberData(nameof(Table))]
@@ -36,7 +40,10 @@ public sealed class ContainerCreateRequestBuilderTests
         Assert.Contains(member, Paths(specified, ""));
         specified.TryAdd("image", JsonValue.Create("web:1"));
         var read = JsonSerializer.Deserialize(specified, JsonWithoutDefaults.GetTypeInfo<ContainerSpec>())!;
-        Assert.Empty(Paths(specified, "").Except(Paths(JsonSerializer.SerializeToNode(read, ModelJsonContext.Default.ContainerSpec), "")));
+        Assert.Empty(
+            Paths(specified, "")
+                .Except(Paths(JsonSerializer.SerializeToNode(read, ModelJsonContext.Default.ContainerSpec), ""))
+        );
 
         var changed = Diff(Body(new ContainerSpec("web:1")), Body(read));
 
@@ -60,7 +67,10 @@ public sealed class ContainerCreateRequestBuilderTests
             }
             """;
 
-        Assert.Equal(JsonNode.Parse(Written)!.ToJsonString(Plain), Body(new ContainerSpec("web:1")).ToJsonString(Plain));
+        Assert.Equal(
+            JsonNode.Parse(Written)!.ToJsonString(Plain),
+            Body(new ContainerSpec("web:1")).ToJsonString(Plain)
+        );
     }
 
     [Fact]
@@ -75,8 +85,18 @@ public sealed class ContainerCreateRequestBuilderTests
     {
         var ids = IdGenerator.CreateSeeded(3);
         var task = new AssignedTask(
-            TaskId.Parse(new string('b', 16)), "shop", "web", ids.CreateServiceId(), Slot: 3, Revision: 4, "hash", "web@sha256:7", spec,
-            DesiredTaskState.Running, TaskState.Assigned);
+            TaskId.Parse(new string('b', 16)),
+            "shop",
+            "web",
+            ids.CreateServiceId(),
+            Slot: 3,
+            Revision: 4,
+            "hash",
+            "web@sha256:7",
+            spec,
+            DesiredTaskState.Running,
+            TaskState.Assigned
+        );
         var body = ContainerCreateRequestBuilder.Build(task, "c1", task.Image, ["10.128.0.1"]);
         return JsonSerializer.SerializeToNode(body, DockerJsonContext.Default.CreateContainerRequest)!.AsObject();
     }
@@ -86,7 +106,8 @@ public sealed class ContainerCreateRequestBuilderTests
     {
         var changed = new JsonObject();
         foreach (var (name, value) in after.Where(a => !JsonNode.DeepEquals(a.Value, before[a.Key])))
-            changed[name] = value is JsonObject inner && before[name] is JsonObject old ? Diff(old, inner) : value?.DeepClone();
+            changed[name] =
+                value is JsonObject inner && before[name] is JsonObject old ? Diff(old, inner) : value?.DeepClone();
         foreach (var (name, _) in before.Where(b => !after.ContainsKey(b.Key)))
             changed[name] = null;
         return changed;
@@ -97,9 +118,11 @@ public sealed class ContainerCreateRequestBuilderTests
         foreach (var property in type.GetProperties(BindingFlags.Public | BindingFlags.Instance).Where(p => p.CanWrite))
         {
             var path = prefix + JsonNamingPolicy.CamelCase.ConvertName(property.Name);
-            var held = property.PropertyType is { IsGenericType: true } list && list.GetGenericTypeDefinition() == typeof(IReadOnlyList<>)
-                ? list.GetGenericArguments()[0]
-                : property.PropertyType;
+            var held =
+                property.PropertyType is { IsGenericType: true } list
+                && list.GetGenericTypeDefinition() == typeof(IReadOnlyList<>)
+                    ? list.GetGenericArguments()[0]
+                    : property.PropertyType;
             if (held is { IsClass: true, Namespace: "Gantry.Model.Services" })
             {
                 foreach (var inner in Members(held, path + "."))
@@ -112,10 +135,14 @@ public sealed class ContainerCreateRequestBuilderTests
         }
     }
 
-    private static IEnumerable<string> Paths(JsonNode? node, string at) => node switch
-    {
-        JsonObject fields => fields.SelectMany(f => Paths(f.Value, at.Length == 0 ? f.Key : $"{at}.{f.Key}").Append(at.Length == 0 ? f.Key : $"{at}.{f.Key}")),
-        JsonArray items => items.SelectMany(i => Paths(i, at)),
-        _ => [],
-    };
+    private static IEnumerable<string> Paths(JsonNode? node, string at) =>
+        node switch
+        {
+            JsonObject fields => fields.SelectMany(f =>
+                Paths(f.Value, at.Length == 0 ? f.Key : $"{at}.{f.Key}")
+                    .Append(at.Length == 0 ? f.Key : $"{at}.{f.Key}")
+            ),
+            JsonArray items => items.SelectMany(i => Paths(i, at)),
+            _ => [],
+        };
 }

@@ -38,7 +38,10 @@ public sealed class EngineRecordTests
     public void A_moment_is_written_in_seconds_and_nanoseconds()
     {
         Assert.Equal("5.000000007", new EngineTimestamp(5_000_000_007).ToString());
-        Assert.Equal("1893456000.000000100", EngineTimestamp.From(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero).AddTicks(1)).ToString());
+        Assert.Equal(
+            "1893456000.000000100",
+            EngineTimestamp.From(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero).AddTicks(1)).ToString()
+        );
     }
 
     [Fact]
@@ -55,7 +58,9 @@ public sealed class EngineRecordTests
     {
         var login = new EngineRegistryAuth("registry.test:5000", "anna", "p?>~");
 
-        var json = Encoding.UTF8.GetString(Convert.FromBase64String(login.ToHeader().Replace('-', '+').Replace('_', '/')));
+        var json = Encoding.UTF8.GetString(
+            Convert.FromBase64String(login.ToHeader().Replace('-', '+').Replace('_', '/'))
+        );
 
         Assert.DoesNotContain('+', login.ToHeader());
         Assert.DoesNotContain('/', login.ToHeader());
@@ -71,7 +76,14 @@ public sealed class EngineRecordTests
 
         var frames = await ReadAsync(bytes, tty: false);
 
-        Assert.Equal([(OutputStreamType.StandardOutput, "ab"), (OutputStreamType.StandardError, "c"), (OutputStreamType.StandardOutput, "")], frames);
+        Assert.Equal(
+            [
+                (OutputStreamType.StandardOutput, "ab"),
+                (OutputStreamType.StandardError, "c"),
+                (OutputStreamType.StandardOutput, ""),
+            ],
+            frames
+        );
         Assert.Equal([(OutputStreamType.StandardOutput, "plain")], await ReadAsync("plain"u8.ToArray(), tty: true));
     }
 
@@ -90,9 +102,14 @@ public sealed class EngineRecordTests
 
     private static async Task<List<(OutputStreamType, string)>> ReadAsync(byte[] bytes, bool tty)
     {
-        var reader = new OutputFrameReader(
-            new MemoryStream(bytes),
-            reason => EngineException.CreateUnreachable(new EngineCallDescription("read"), EngineAddress.Default, reason, cause: null));
+        var reader = new OutputFrameReader(new MemoryStream(bytes), reason =>
+            EngineException.CreateUnreachable(
+                new EngineCallDescription("read"),
+                EngineAddress.Default,
+                reason,
+                cause: null
+            )
+        );
         var frames = new List<(OutputStreamType, string)>();
         await foreach (var frame in reader.ReadAsync(tty, TestContext.Current.CancellationToken))
             frames.Add((frame.Source, Encoding.UTF8.GetString(frame.Bytes.Span)));

@@ -9,12 +9,16 @@ public sealed class ImageGarbageCollectionPlanTests
     private static readonly DateTimeOffset Now = new(2030, 1, 2, 0, 0, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset Yesterday = Now - TimeSpan.FromHours(24);
 
-    private static readonly ImageSummary Image = new() { Id = "sha256:1", RepoTags = ["team/app:v1"], RepoDigests = ["team/app@sha256:a"] };
+    private static readonly ImageSummary Image = new()
+    {
+        Id = "sha256:1",
+        RepoTags = ["team/app:v1"],
+        RepoDigests = ["team/app@sha256:a"],
+    };
     private static readonly PulledImage Pulled = new("sha256:1", ["team/app:v1", "team/app@sha256:a"], Yesterday);
 
     [Fact]
-    public void What_we_pulled_and_nobody_needed_for_a_day_goes() =>
-        Assert.Equal([Image], Plan([Pulled]).ToRemove);
+    public void What_we_pulled_and_nobody_needed_for_a_day_goes() => Assert.Equal([Image], Plan([Pulled]).ToRemove);
 
     [Fact]
     public void What_was_needed_within_a_day_stays_unless_the_disk_is_full()
@@ -26,13 +30,17 @@ public sealed class ImageGarbageCollectionPlanTests
     }
 
     [Fact]
-    public void What_we_did_not_pull_stays_whatever_happens() =>
-        Assert.Empty(Plan([], isDiskFull: true).ToRemove);
+    public void What_we_did_not_pull_stays_whatever_happens() => Assert.Empty(Plan([], isDiskFull: true).ToRemove);
 
     [Fact]
     public void What_any_container_uses_stays_also_a_stopped_and_a_foreign_one()
     {
-        var foreign = new ContainerSummary { Id = "c1", State = "exited", ImageId = Image.Id };
+        var foreign = new ContainerSummary
+        {
+            Id = "c1",
+            State = "exited",
+            ImageId = Image.Id,
+        };
 
         var plan = Plan([Pulled], containers: [foreign], isDiskFull: true);
 
@@ -56,11 +64,12 @@ public sealed class ImageGarbageCollectionPlanTests
 
     [Fact]
     public void An_image_that_others_have_tagged_is_theirs_now() =>
-        Assert.Empty(Plan([Pulled], images: [Image with { RepoTags = ["team/app:v1", "mine:1"] }], isDiskFull: true).ToRemove);
+        Assert.Empty(
+            Plan([Pulled], images: [Image with { RepoTags = ["team/app:v1", "mine:1"] }], isDiskFull: true).ToRemove
+        );
 
     [Fact]
-    public void Images_that_are_gone_are_forgotten() =>
-        Assert.Equal(["sha256:1"], Plan([Pulled], images: []).Gone);
+    public void Images_that_are_gone_are_forgotten() => Assert.Equal(["sha256:1"], Plan([Pulled], images: []).Gone);
 
     [Fact]
     public void The_longest_unused_goes_first()
@@ -68,7 +77,10 @@ public sealed class ImageGarbageCollectionPlanTests
         var other = new ImageSummary { Id = "sha256:0", RepoTags = ["other:1"] };
         var older = new PulledImage("sha256:0", ["other:1"], Yesterday - TimeSpan.FromDays(1));
 
-        Assert.Equal(["sha256:0", "sha256:1"], Plan([Pulled, older], images: [Image, other]).ToRemove.Select(i => i.Id));
+        Assert.Equal(
+            ["sha256:0", "sha256:1"],
+            Plan([Pulled, older], images: [Image, other]).ToRemove.Select(i => i.Id)
+        );
     }
 
     [Theory]
@@ -85,14 +97,37 @@ public sealed class ImageGarbageCollectionPlanTests
     public void All_names_of_an_image_go_or_the_image_itself_when_it_has_none()
     {
         Assert.Equal(["team/app:v1"], ImageGarbageCollectionPlan.GetNamesToRemove(Image));
-        Assert.Equal(["sha256:1"], ImageGarbageCollectionPlan.GetNamesToRemove(Image with { RepoTags = ["<none>:<none>"] }));
         Assert.Equal(
-            ["a@sha256:a", "b@sha256:a"], ImageGarbageCollectionPlan.GetNamesToRemove(Image with { RepoTags = [], RepoDigests = ["a@sha256:a", "b@sha256:a"] }));
+            ["sha256:1"],
+            ImageGarbageCollectionPlan.GetNamesToRemove(Image with { RepoTags = ["<none>:<none>"] })
+        );
         Assert.Equal(
-            ["a:1", "b@sha256:a"], ImageGarbageCollectionPlan.GetNamesToRemove(Image with { RepoTags = ["a:1"], RepoDigests = ["a@sha256:a", "b@sha256:a"] }));
+            ["a@sha256:a", "b@sha256:a"],
+            ImageGarbageCollectionPlan.GetNamesToRemove(
+                Image with
+                {
+                    RepoTags = [],
+                    RepoDigests = ["a@sha256:a", "b@sha256:a"],
+                }
+            )
+        );
+        Assert.Equal(
+            ["a:1", "b@sha256:a"],
+            ImageGarbageCollectionPlan.GetNamesToRemove(
+                Image with
+                {
+                    RepoTags = ["a:1"],
+                    RepoDigests = ["a@sha256:a", "b@sha256:a"],
+                }
+            )
+        );
     }
 
     private static ImageGarbageCollectionPlan Plan(
-        PulledImage[] pulled, ImageSummary[]? images = null, ContainerSummary[]? containers = null, string[]? keep = null, bool isDiskFull = false) =>
-        ImageGarbageCollectionPlan.Create(pulled, images ?? [Image], containers ?? [], keep ?? [], isDiskFull, Now);
+        PulledImage[] pulled,
+        ImageSummary[]? images = null,
+        ContainerSummary[]? containers = null,
+        string[]? keep = null,
+        bool isDiskFull = false
+    ) => ImageGarbageCollectionPlan.Create(pulled, images ?? [Image], containers ?? [], keep ?? [], isDiskFull, Now);
 }

@@ -11,8 +11,14 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     private readonly ImageGarbageCollector _imageCollector;
     private double _diskUsed;
 
-    public ImageGarbageCollectorTests() => _imageCollector = new ImageGarbageCollector(
-        _worker.Engine, _worker.Pulled, _ => _diskUsed, _worker.Time, NullLogger<ImageGarbageCollector>.Instance);
+    public ImageGarbageCollectorTests() =>
+        _imageCollector = new ImageGarbageCollector(
+            _worker.Engine,
+            _worker.Pulled,
+            _ => _diskUsed,
+            _worker.Time,
+            NullLogger<ImageGarbageCollector>.Instance
+        );
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 

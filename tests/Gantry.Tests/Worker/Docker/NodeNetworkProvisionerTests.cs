@@ -48,7 +48,9 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     [Fact]
     public async Task An_overlay_network_is_a_bridge_on_the_engine_and_as_the_file_says_for_the_manager()
     {
-        _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default") { Driver = "overlay" }, "shop", "10.128.0.0/25", [])]);
+        _worker.Node.Networks.Assign([
+            new AssignedNetwork(new NetworkSpec("shop_default") { Driver = "overlay" }, "shop", "10.128.0.0/25", []),
+        ]);
 
         await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct);
 
@@ -56,20 +58,28 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         Assert.Equal("overlay", Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made).Driver);
     }
 
-    /// <summary>coolify#1764: <c>docker system prune</c> removes the networks of a stopped stack, and of a job between its runs.</summary>
+    /// <summary>
+    /// coolify#1764: <c>docker system prune</c> removes the networks of a stopped stack, and of a job between its runs.
+    /// </summary>
     [Fact]
     public async Task A_network_that_somebody_removed_is_created_again_for_the_next_task()
     {
-        _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [])]);
+        _worker.Node.Networks.Assign([
+            new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []),
+        ]);
         await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct);
         await _worker.Engine.Networks.RemoveAsync("shop_default", Ct);
 
         await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct);
 
-        Assert.Contains(await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct), n => n.Name == "shop_default");
+        Assert.Contains(await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct), n =>
+            n.Name == "shop_default"
+        );
     }
 
-    /// <summary>The engine finishes a call whose caller has gone, as the last worker process has after a restart.</summary>
+    /// <summary>
+    /// The engine finishes a call whose caller has gone, as the last worker process has after a restart.
+    /// </summary>
     [Fact]
     public async Task A_task_does_not_fail_for_a_network_that_an_earlier_request_has_just_created()
     {
@@ -79,14 +89,23 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
             if (call == new EngineCallDescription("create network", "shop_default"))
             {
                 _worker.Engine.Gate.Fault = _ => null;
-                Assert.True(_worker.Engine.Networks.CreateAsync(NetworkCreateRequestMapper.ToRequest(network, WorkerNode.Cluster, "10.128.0.0/25", []), Ct).IsCompletedSuccessfully);
+                Assert.True(
+                    _worker
+                        .Engine.Networks.CreateAsync(
+                            NetworkCreateRequestMapper.ToRequest(network, WorkerNode.Cluster, "10.128.0.0/25", []),
+                            Ct
+                        )
+                        .IsCompletedSuccessfully
+                );
             }
 
             return null;
         };
         _worker.Node.Networks.Assign([network]);
 
-        await Assert.ThrowsAsync<SubnetUnavailableException>(() => _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct));
+        await Assert.ThrowsAsync<SubnetUnavailableException>(() =>
+            _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct)
+        );
         await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct);
 
         Assert.Empty(_worker.Node.Networks.Refused);
@@ -126,7 +145,9 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         else
             Assert.Equal(problem, reported);
         Assert.Equal(TaskState.Preparing, _worker.FindStatus(task.Id)?.State);
-        Assert.DoesNotContain(await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct), n => n.Name == "shop_default");
+        Assert.DoesNotContain(await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct), n =>
+            n.Name == "shop_default"
+        );
 
         _worker.Node.Networks.Assign([network with { Subnet = "10.128.0.0/25" }]);
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
@@ -168,7 +189,8 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
                 Labels = new Dictionary<string, string> { ["dev.gantry.cluster"] = WorkerNode.Cluster },
                 Addressing = new NetworkIpamConfig { Config = [new IpamAddressPool("10.128.0.0/25")] },
             },
-            Ct);
+            Ct
+        );
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(5));
         Assert.Equal(TaskState.Preparing, _worker.FindStatus(task.Id)?.State);
 
@@ -180,7 +202,15 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     [Fact]
     public async Task An_address_that_a_file_fixes_for_one_task_is_given_to_no_other()
     {
-        var network = new AssignedNetwork(new NetworkSpec("shop_default") { Subnet = "10.74.1.0/29" }, "shop", "10.74.1.0/29", []) { FixedAddresses = ["10.74.1.3"] };
+        var network = new AssignedNetwork(
+            new NetworkSpec("shop_default") { Subnet = "10.74.1.0/29" },
+            "shop",
+            "10.74.1.0/29",
+            []
+        )
+        {
+            FixedAddresses = ["10.74.1.3"],
+        };
         _worker.Node.Networks.Assign([network]);
         AssignedTask[] others = [.. Enumerable.Range(0, 3).Select(_ => OnNetwork("shop_default"))];
         foreach (var task in others)
@@ -196,7 +226,15 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     [Fact]
     public async Task Where_all_nodes_share_a_subnet_a_node_gives_addresses_from_its_blocks_only_and_waits_for_more()
     {
-        var network = new AssignedNetwork(new NetworkSpec("shop_default") { Subnet = "10.74.1.0/24" }, "shop", "10.74.1.0/24", []) { Blocks = ["10.74.1.16/31"] };
+        var network = new AssignedNetwork(
+            new NetworkSpec("shop_default") { Subnet = "10.74.1.0/24" },
+            "shop",
+            "10.74.1.0/24",
+            []
+        )
+        {
+            Blocks = ["10.74.1.16/31"],
+        };
         _worker.Node.Networks.Assign([network]);
         AssignedTask[] tasks = [.. Enumerable.Range(0, 3).Select(_ => OnNetwork("shop_default"))];
         foreach (var task in tasks.Take(2))
@@ -230,7 +268,8 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
 
-        static AssignedNetwork CreateNetwork(string name) => new(new NetworkSpec(name) { Subnet = "10.74.1.0/24" }, "shop", "10.74.1.0/24", []);
+        static AssignedNetwork CreateNetwork(string name) =>
+            new(new NetworkSpec(name) { Subnet = "10.74.1.0/24" }, "shop", "10.74.1.0/24", []);
     }
 
     [Fact]
@@ -243,9 +282,15 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
             requested += call.ToString().Contains("shop_default", StringComparison.Ordinal) ? 1 : 0;
             return null;
         };
-        _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [])]);
+        _worker.Node.Networks.Assign([
+            new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []),
+        ]);
 
-        var all = Task.WhenAll(Enumerable.Range(0, 20).Select(_ => _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct)));
+        var all = Task.WhenAll(
+            Enumerable
+                .Range(0, 20)
+                .Select(_ => _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct))
+        );
         await _worker.AdvanceUntilAsync(() => all.IsCompleted);
         await all;
 
@@ -269,7 +314,10 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     public async Task A_refused_range_is_tried_again_where_no_other_can_be_had()
     {
         _worker.Interfaces.Add("10.128.0.0/24");
-        var network = new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []) { Problem = "No address range is free." };
+        var network = new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [])
+        {
+            Problem = "No address range is free.",
+        };
         var task = OnNetwork("shop_default");
         await StartAsync(network, task);
         await WorkerNode.UntilAsync(() => _worker.Node.Networks.Refused.Count == 1);
@@ -292,7 +340,10 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         var assigned = new AssignedNetwork(actual, "shop", "10.128.0.0/25", []);
         _worker.Node.Networks.Assign([assigned]);
         await _worker.Node.Networks.EnsureAsync("shop_back", mustBePlain: false, Ct);
-        Assert.Equal(Format(actual with { Subnet = "10.128.0.0/25" }), Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made)));
+        Assert.Equal(
+            Format(actual with { Subnet = "10.128.0.0/25" }),
+            Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made))
+        );
 
         _worker.Node.Networks.Assign([assigned with { Spec = new NetworkSpec("shop_back") }]);
 
@@ -305,14 +356,28 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     [Fact]
     public async Task Options_that_an_engine_adds_of_its_own_are_not_told_of_a_network_of_an_earlier_release()
     {
-        var labels = new Dictionary<string, string> { ["dev.gantry.cluster"] = WorkerNode.Cluster, ["dev.gantry.stack"] = "shop" };
+        var labels = new Dictionary<string, string>
+        {
+            ["dev.gantry.cluster"] = WorkerNode.Cluster,
+            ["dev.gantry.stack"] = "shop",
+        };
         var options = new Dictionary<string, string> { ["com.docker.network.enable_ipv4"] = "true", ["mtu"] = "1400" };
         await _worker.Engine.Networks.CreateAsync(
-            new CreateNetworkRequest("shop_back") { Labels = labels, Options = options, Addressing = new NetworkIpamConfig { Config = [new IpamAddressPool("10.128.0.0/25")] } }, Ct);
+            new CreateNetworkRequest("shop_back")
+            {
+                Labels = labels,
+                Options = options,
+                Addressing = new NetworkIpamConfig { Config = [new IpamAddressPool("10.128.0.0/25")] },
+            },
+            Ct
+        );
         var desired = new NetworkSpec("shop_back") { Options = new Dictionary<string, string> { ["mtu"] = "1400" } };
         _worker.Node.Networks.Assign([new AssignedNetwork(desired, "shop", "10.128.0.0/25", [])]);
 
-        Assert.Equal(Format(desired with { Subnet = "10.128.0.0/25" }), Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made)));
+        Assert.Equal(
+            Format(desired with { Subnet = "10.128.0.0/25" }),
+            Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made))
+        );
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
@@ -321,16 +386,30 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
     private static AssignedNetwork External(string name) => new(new NetworkSpec(name, External: true), null, null, []);
 
-    private Task<string> MakeAsync(string name, string subnet, string gateway, string driver = "bridge") => _worker.Engine.Networks.CreateAsync(
-        new CreateNetworkRequest(name) { Driver = driver, Addressing = new NetworkIpamConfig { Config = [new IpamAddressPool(subnet, gateway)] } }, Ct);
+    private Task<string> MakeAsync(string name, string subnet, string gateway, string driver = "bridge") =>
+        _worker.Engine.Networks.CreateAsync(
+            new CreateNetworkRequest(name)
+            {
+                Driver = driver,
+                Addressing = new NetworkIpamConfig { Config = [new IpamAddressPool(subnet, gateway)] },
+            },
+            Ct
+        );
 
     private AssignedTask OnNetwork(string network) =>
-        _worker.NewTask(spec: new Model.Services.ContainerSpec("sim:runs") { Networks = [new Model.Services.NetworkAttachment(network, [])] });
+        _worker.NewTask(
+            spec: new Model.Services.ContainerSpec("sim:runs")
+            {
+                Networks = [new Model.Services.NetworkAttachment(network, [])],
+            }
+        );
 
     private async Task<string> AdvanceUntilToldAsync(AssignedTask task, string value)
     {
         var reported = "";
-        await _worker.AdvanceUntilAsync(() => (reported = _worker.FindStatus(task.Id)?.Message ?? "").Contains(value, StringComparison.Ordinal));
+        await _worker.AdvanceUntilAsync(() =>
+            (reported = _worker.FindStatus(task.Id)?.Message ?? "").Contains(value, StringComparison.Ordinal)
+        );
         return reported;
     }
 
@@ -347,6 +426,10 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         _worker.Node.Networks.Assign([network]);
         await _worker.Tasks.StartAsync(Ct);
         await _worker.Tasks.PostAsync(
-            new NodeTaskReconcilerMessage.AssignmentsReceived(new Assignments(Term: 1, Version: 1, IsFull: true, [task], []) { Networks = [network] }), Ct);
+            new NodeTaskReconcilerMessage.AssignmentsReceived(
+                new Assignments(Term: 1, Version: 1, IsFull: true, [task], []) { Networks = [network] }
+            ),
+            Ct
+        );
     }
 }

@@ -17,19 +17,26 @@ public sealed class NodePropertiesMapperTests
         {"Labels":["disk=ssd","bare","a=b=c"],"Runtimes":{"runc":{}},"GenericResources":[
         {"NamedResourceSpec":{"Kind":"FPGA","Value":"id1"}},{"NamedResourceSpec":{"Kind":"FPGA","Value":"id2"}},{"DiscreteResourceSpec":{"Kind":"SSD","Value":3}}]}
         """,
-        DockerJsonContext.Default.EngineInfo)!;
+        DockerJsonContext.Default.EngineInfo
+    )!;
 
     [Fact]
     public void Its_labels_and_generic_resources_are_the_nodes()
     {
-        Assert.Equal(["a:b=c", "bare:", "disk:ssd"], NodePropertiesMapper.ParseLabels(Info).Select(l => $"{l.Key}:{l.Value}"));
+        Assert.Equal(
+            ["a:b=c", "bare:", "disk:ssd"],
+            NodePropertiesMapper.ParseLabels(Info).Select(l => $"{l.Key}:{l.Value}")
+        );
         Assert.Equal("FPGA=2, SSD=3", NodePropertiesMapper.ParseResources(Info).ToString());
     }
 
     [Fact]
     public void An_engine_that_names_nothing_has_nothing()
     {
-        var silent = JsonSerializer.Deserialize("""{"Labels":null,"GenericResources":null}""", DockerJsonContext.Default.EngineInfo)!;
+        var silent = JsonSerializer.Deserialize(
+            """{"Labels":null,"GenericResources":null}""",
+            DockerJsonContext.Default.EngineInfo
+        )!;
 
         Assert.Empty(NodePropertiesMapper.ParseLabels(silent));
         Assert.Same(GenericResourceDictionary.None, NodePropertiesMapper.ParseResources(silent));
@@ -53,14 +60,25 @@ public sealed class NodePropertiesMapperTests
     [Fact]
     public void Facts_that_were_stored_and_are_told_again_are_the_same_facts()
     {
-        var properties = ReportedNodeProperties.Unknown with { GenericResources = NodePropertiesMapper.ParseResources(Info), Gpus = 2 };
+        var properties = ReportedNodeProperties.Unknown with
+        {
+            GenericResources = NodePropertiesMapper.ParseResources(Info),
+            Gpus = 2,
+        };
         var json = JsonWithoutDefaults.Write(properties);
 
-        var stored = JsonWithoutDefaults.Read<ReportedNodeProperties>(Encoding.UTF8.GetBytes(json)) with { EngineLabels = properties.EngineLabels };
+        var stored = JsonWithoutDefaults.Read<ReportedNodeProperties>(Encoding.UTF8.GetBytes(json)) with
+        {
+            EngineLabels = properties.EngineLabels,
+        };
 
         Assert.Contains("\"genericResources\":{\"FPGA\":2,\"SSD\":3},\"gpus\":2", json, StringComparison.Ordinal);
         Assert.Equal(properties, stored);
         Assert.NotEqual(properties, stored with { GenericResources = GenericResourceDictionary.Create([("SSD", 4)]) });
-        Assert.DoesNotContain("genericResources", JsonWithoutDefaults.Write(ReportedNodeProperties.Unknown), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "genericResources",
+            JsonWithoutDefaults.Write(ReportedNodeProperties.Unknown),
+            StringComparison.Ordinal
+        );
     }
 }

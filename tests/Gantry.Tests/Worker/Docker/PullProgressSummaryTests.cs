@@ -30,7 +30,16 @@ public sealed class PullProgressSummaryTests
     public void Remarks_and_layers_without_a_size_say_nothing()
     {
         Assert.Null(_summary.Add(new PullProgress { Status = "Pulling from library/busybox" }));
-        Assert.Null(_summary.Add(new PullProgress { Layer = "a", Status = "Waiting", Bytes = new ProgressBytes(null, null) }));
+        Assert.Null(
+            _summary.Add(
+                new PullProgress
+                {
+                    Layer = "a",
+                    Status = "Waiting",
+                    Bytes = new ProgressBytes(null, null),
+                }
+            )
+        );
         Assert.Null(_summary.Add(new PullProgress { Layer = "a", Status = "Pull complete" }));
     }
 
@@ -39,5 +48,10 @@ public sealed class PullProgressSummaryTests
         Assert.Equal("Pulling web:1: 0 of 10 MiB.", _summary.Add(Line("a", null, 10 * MiB)));
 
     private static PullProgress Line(string layer, long? current, long total) =>
-        new() { Layer = layer, Status = "Downloading", Bytes = new ProgressBytes(current, total) };
+        new()
+        {
+            Layer = layer,
+            Status = "Downloading",
+            Bytes = new ProgressBytes(current, total),
+        };
 }

@@ -24,7 +24,10 @@ public sealed class SimulatedEngineTests
         _time.Advance(TimeSpan.FromSeconds(0.1));
 
         var state = (await _engine.Containers.InspectAsync(id, Ct)).State;
-        Assert.Equal(("exited", 3, TimeSpan.FromSeconds(5)), (state.Status, state.ExitCode, state.FinishedAt - state.StartedAt));
+        Assert.Equal(
+            ("exited", 3, TimeSpan.FromSeconds(5)),
+            (state.Status, state.ExitCode, state.FinishedAt - state.StartedAt)
+        );
     }
 
     [Fact]
@@ -73,8 +76,9 @@ public sealed class SimulatedEngineTests
     [Fact]
     public async Task A_pull_takes_its_time_and_the_image_is_here_only_then()
     {
-        await using var pull = _engine.Images
-            .PullAsync("team/sim:pull-10s", platform: null, login: null, Ct).GetAsyncEnumerator(Ct);
+        await using var pull = _engine
+            .Images.PullAsync("team/sim:pull-10s", platform: null, login: null, Ct)
+            .GetAsyncEnumerator(Ct);
         await pull.MoveNextAsync();
         for (var quarter = 1; quarter <= 4; quarter++)
         {
@@ -119,7 +123,12 @@ public sealed class SimulatedEngineTests
         var listening = NextEventAsync();
 
         _engine.GoDown(withContainers: false);
-        var calls = new[] { await FailsAsync(_engine.PingAsync(Ct)), await FailsAsync(waiting), await FailsAsync(listening) };
+        var calls = new[]
+        {
+            await FailsAsync(_engine.PingAsync(Ct)),
+            await FailsAsync(waiting),
+            await FailsAsync(listening),
+        };
         _time.Advance(TimeSpan.FromSeconds(5));
         _engine.ComeUp();
 
@@ -161,11 +170,17 @@ public sealed class SimulatedEngineTests
     {
         _engine.AddLocalImage("sim:runs");
         _engine.Gate.Duration = call => call.Operation == "create container" ? TimeSpan.FromSeconds(1) : TimeSpan.Zero;
-        _engine.Gate.Fault = call => call.Operation == "start container"
-            ? EngineException.CreateRefused(System.Net.HttpStatusCode.InternalServerError, call, "disk is full")
-            : null;
+        _engine.Gate.Fault = call =>
+            call.Operation == "start container"
+                ? EngineException.CreateRefused(System.Net.HttpStatusCode.InternalServerError, call, "disk is full")
+                : null;
 
-        var creating = _engine.Containers.CreateAsync("slow", new CreateContainerRequest { Image = "sim:runs" }, platform: null, Ct);
+        var creating = _engine.Containers.CreateAsync(
+            "slow",
+            new CreateContainerRequest { Image = "sim:runs" },
+            platform: null,
+            Ct
+        );
         Assert.False(creating.IsCompleted);
         _time.Advance(TimeSpan.FromSeconds(1));
         var id = (await creating).Id;
@@ -193,31 +208,38 @@ public sealed class SimulatedEngineTests
         static string Format(EngineEvent e) => $"{e.TimeNano} {e.Action} {e.Actor.Id}";
     }
 
-    private static async Task<EngineException> FailsAsync(Task call) => await Assert.ThrowsAsync<EngineException>(() => call);
+    private static async Task<EngineException> FailsAsync(Task call) =>
+        await Assert.ThrowsAsync<EngineException>(() => call);
 
     private async Task<string> RunAsync(string image)
     {
         _engine.AddLocalImage(image);
         var created = await _engine.Containers.CreateAsync(
-            image.Split(':')[1], new CreateContainerRequest { Image = image }, platform: null, Ct);
+            image.Split(':')[1],
+            new CreateContainerRequest { Image = image },
+            platform: null,
+            Ct
+        );
         await _engine.Containers.StartAsync(created.Id, Ct);
         return created.Id;
     }
 
     private async Task PullAsync(string image)
     {
-        await foreach (var _ in _engine.Images.PullAsync(image, platform: null, login: null, Ct))
-        {
-        }
+        await foreach (var _ in _engine.Images.PullAsync(image, platform: null, login: null, Ct)) { }
     }
 
     private async Task<string> StatusAsync(string id) => (await _engine.Containers.InspectAsync(id, Ct)).State.Status;
 
-    private async Task<string?> HealthAsync(string id) => (await _engine.Containers.InspectAsync(id, Ct)).State.Health?.Status;
+    private async Task<string?> HealthAsync(string id) =>
+        (await _engine.Containers.InspectAsync(id, Ct)).State.Health?.Status;
 
     private async Task<List<string?>> AddressesAsync() =>
-        [.. (await _engine.Containers.ListAsync(EngineObjectFilter.None, all: true, Ct))
-            .Select(c => c.NetworkSettings?.Networks["bridge"].IpAddress)];
+        [
+            .. (await _engine.Containers.ListAsync(EngineObjectFilter.None, all: true, Ct)).Select(c =>
+                c.NetworkSettings?.Networks["bridge"].IpAddress
+            ),
+        ];
 
     private async Task NextEventAsync()
     {

@@ -13,20 +13,26 @@ public sealed class UsageTests : IDisposable
     [Fact]
     public void Version_1_is_read_from_a_tree_a_controller()
     {
-        Write("proc/self/mountinfo", $"""
+        Write(
+            "proc/self/mountinfo",
+            $"""
             32 31 0:29 / {_root}/cg/cpu rw,relatime - cgroup cgroup rw,cpu
             33 31 0:30 / {_root}/cg/cpuacct rw,relatime - cgroup cgroup rw,cpuacct
             35 31 0:32 / {_root}/cg/memory rw,relatime - cgroup cgroup rw,memory
             39 31 0:36 / {_root}/cg/pids rw,relatime - cgroup cgroup rw,pids
             41 31 0:38 / {_root}/cg/unified rw,relatime - cgroup2 cgroup2 rw
-            """);
-        Write("proc/77/cgroup", $"""
+            """
+        );
+        Write(
+            "proc/77/cgroup",
+            $"""
             9:name=systemd:/docker/{Id}
             8:pids:/docker/{Id}
             4:memory:/docker/{Id}
             2:cpuacct:/docker/{Id}
             0::/docker/{Id}
-            """);
+            """
+        );
         Write($"cg/cpuacct/docker/{Id}/cpuacct.usage", "36039346\n");
         Write($"cg/memory/docker/{Id}/memory.usage_in_bytes", "7000000\n");
         Write($"cg/memory/docker/{Id}/memory.stat", "inactive_file 1\ntotal_inactive_file 2000000\n");
@@ -34,29 +40,45 @@ public sealed class UsageTests : IDisposable
         Write($"cg/memory/docker/{Id}/memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 3\n");
         Write($"cg/pids/docker/{Id}/pids.current", "12\n");
 
-        Assert.Equal(new ContainerResourceUsage(36_039_346, 5_000_000, 33_554_432, Pids: 12, OomKills: 3), Reader().Read(77, Id));
+        Assert.Equal(
+            new ContainerResourceUsage(36_039_346, 5_000_000, 33_554_432, Pids: 12, OomKills: 3),
+            Reader().Read(77, Id)
+        );
     }
 
     [Fact]
     public void Version_1_without_a_limit_has_none_and_shared_controllers_are_found()
     {
-        Write("proc/self/mountinfo", $"""
+        Write(
+            "proc/self/mountinfo",
+            $"""
             32 31 0:29 / {_root}/cg/cpu,cpuacct rw,relatime shared:3 - cgroup cgroup rw,cpu,cpuacct
             35 31 0:32 / {_root}/cg/memory rw,relatime - cgroup cgroup rw,memory
             39 31 0:36 / {_root}/cg/pids rw,relatime - cgroup cgroup rw,pids
-            """);
-        Write("proc/77/cgroup", $"""
+            """
+        );
+        Write(
+            "proc/77/cgroup",
+            $"""
             8:pids:/system.slice/docker-{Id}.scope
             4:memory:/system.slice/docker-{Id}.scope
             2:cpu,cpuacct:/system.slice/docker-{Id}.scope
-            """);
+            """
+        );
         Write($"cg/cpu,cpuacct/system.slice/docker-{Id}.scope/cpuacct.usage", "5\n");
         Write($"cg/memory/system.slice/docker-{Id}.scope/memory.usage_in_bytes", "100\n");
         Write($"cg/memory/system.slice/docker-{Id}.scope/memory.limit_in_bytes", "9223372036854771712\n");
 
         Assert.Equal(
-            new ContainerResourceUsage(CpuNanos: 5, MemoryBytes: 100, MemoryLimitBytes: null, Pids: null, OomKills: null),
-            Reader().Read(77, Id));
+            new ContainerResourceUsage(
+                CpuNanos: 5,
+                MemoryBytes: 100,
+                MemoryLimitBytes: null,
+                Pids: null,
+                OomKills: null
+            ),
+            Reader().Read(77, Id)
+        );
     }
 
     [Fact]
@@ -73,8 +95,15 @@ public sealed class UsageTests : IDisposable
         Write($"{folder}/pids.current", "2\n");
 
         Assert.Equal(
-            new ContainerResourceUsage(CpuNanos: 1_234_000, MemoryBytes: 500, MemoryLimitBytes: null, Pids: 2, OomKills: 1),
-            Reader().Read(77, Id));
+            new ContainerResourceUsage(
+                CpuNanos: 1_234_000,
+                MemoryBytes: 500,
+                MemoryLimitBytes: null,
+                Pids: 2,
+                OomKills: 1
+            ),
+            Reader().Read(77, Id)
+        );
     }
 
     [Fact]
@@ -101,7 +130,10 @@ public sealed class UsageTests : IDisposable
         sampler.Sample();
 
         Assert.Equal(new HostCapacity(Cpus: 2, MemoryBytes: 24684092L * 1024), reader.ReadFacts());
-        Assert.Equal(new HostResourceUsage(CpuBusyShare: null, LoadOneMinute: 12.01, MemoryAvailableBytes: 23784624L * 1024), first);
+        Assert.Equal(
+            new HostResourceUsage(CpuBusyShare: null, LoadOneMinute: 12.01, MemoryAvailableBytes: 23784624L * 1024),
+            first
+        );
         Assert.Equal(0.4, sampler.Latest?.CpuBusyShare);
     }
 
@@ -128,7 +160,10 @@ public sealed class UsageTests : IDisposable
         time.Advance(TimeSpan.FromSeconds(5));
         Directory.CreateDirectory(Path.Combine(_root, "sys/class/net/usb0/device"));
         WriteIo(("eth0", 6_000, 1_500), ("eth1", 40, 2_007), ("usb0", 1L << 50, 1L << 50));
-        Write("proc/diskstats", " 254 0 vda 7 0 10 0 9 0 40 0 0 0 0\n 254 1 vda1 7 0 10 0 9 0 40 0 0 0 0\n 253 0 dm-0 7 0 10 0 9 0 40 0 0 0 0\n");
+        Write(
+            "proc/diskstats",
+            " 254 0 vda 7 0 10 0 9 0 40 0 0 0 0\n 254 1 vda1 7 0 10 0 9 0 40 0 0 0 0\n 253 0 dm-0 7 0 10 0 9 0 40 0 0 0 0\n"
+        );
         sampler.Sample();
 
         Assert.Equal(new IoRates(500, 300, ReadBytesPerSecond: 0, WrittenBytesPerSecond: 1_024), sampler.NodeUsage.Io);
@@ -151,9 +186,15 @@ public sealed class UsageTests : IDisposable
         Write("proc/77/net/dev", GetInterfaces(("lo", 5, 5), ("eth0", 100, 10), ("eth1", 200, 20)));
         Write($"cg/docker/{Id}/cpu.stat", "usage_usec 1234\n");
         Write($"cg/docker/{Id}/memory.current", "900\n");
-        Write($"cg/docker/{Id}/io.stat", "254:0 rbytes=4096 wbytes=512 rios=1 wios=1 dbytes=0 dios=0\n8:0 rbytes=1 wbytes=2 rios=1 wios=1 dbytes=0 dios=0\n");
+        Write(
+            $"cg/docker/{Id}/io.stat",
+            "254:0 rbytes=4096 wbytes=512 rios=1 wios=1 dbytes=0 dios=0\n8:0 rbytes=1 wbytes=2 rios=1 wios=1 dbytes=0 dios=0\n"
+        );
 
-        Assert.Equal(new ContainerUsageCounters(1_234_000, 900, new IoCounters(300, 30, 4097, 514)), Reader().ReadCounters(77, Id, hasNetwork: true));
+        Assert.Equal(
+            new ContainerUsageCounters(1_234_000, 900, new IoCounters(300, 30, 4097, 514)),
+            Reader().ReadCounters(77, Id, hasNetwork: true)
+        );
         Assert.Equal(new IoCounters(0, 0, 4097, 514), Reader().ReadCounters(77, Id, hasNetwork: false)?.Io);
         Assert.Null(Reader().ReadCounters(78, Id, hasNetwork: true));
     }
@@ -161,16 +202,25 @@ public sealed class UsageTests : IDisposable
     [Fact]
     public void Version_1_counts_disk_traffic_in_a_controller_of_its_own()
     {
-        Write("proc/self/mountinfo", $"""
+        Write(
+            "proc/self/mountinfo",
+            $"""
             32 31 0:29 / {_root}/cg/cpuacct rw - cgroup cgroup rw,cpuacct
             33 31 0:30 / {_root}/cg/memory rw - cgroup cgroup rw,memory
             34 31 0:31 / {_root}/cg/blkio rw - cgroup cgroup rw,blkio
-            """);
+            """
+        );
         Write("proc/77/cgroup", $"7:blkio:/docker/{Id}\n4:memory:/docker/{Id}\n2:cpuacct:/docker/{Id}\n");
         Write($"cg/cpuacct/docker/{Id}/cpuacct.usage", "5\n");
-        Write($"cg/blkio/docker/{Id}/blkio.throttle.io_service_bytes", "254:0 Read 4096\n254:0 Write 512\n254:0 Sync 0\n254:0 Total 4608\nTotal 4608\n");
+        Write(
+            $"cg/blkio/docker/{Id}/blkio.throttle.io_service_bytes",
+            "254:0 Read 4096\n254:0 Write 512\n254:0 Sync 0\n254:0 Total 4608\nTotal 4608\n"
+        );
 
-        Assert.Equal(new ContainerUsageCounters(5, 0, new IoCounters(0, 0, 4096, 512)), Reader().ReadCounters(77, Id, hasNetwork: true));
+        Assert.Equal(
+            new ContainerUsageCounters(5, 0, new IoCounters(0, 0, 4096, 512)),
+            Reader().ReadCounters(77, Id, hasNetwork: true)
+        );
     }
 
     [Fact]
@@ -193,19 +243,27 @@ public sealed class UsageTests : IDisposable
     {
         Write("proc/net/dev", GetInterfaces(interfaces));
         Write("proc/net/route", "Iface\tDestination\tGateway\n");
-        Write("proc/diskstats", " 254 0 vda 7 0 10 0 9 0 20 0 0 0 0\n 254 1 vda1 7 0 10 0 9 0 20 0 0 0 0\n 253 0 dm-0 7 0 10 0 9 0 20 0 0 0 0\n");
+        Write(
+            "proc/diskstats",
+            " 254 0 vda 7 0 10 0 9 0 20 0 0 0 0\n 254 1 vda1 7 0 10 0 9 0 20 0 0 0 0\n 253 0 dm-0 7 0 10 0 9 0 20 0 0 0 0\n"
+        );
     }
 
     private static string GetInterfaces(params (string Name, long Received, long Sent)[] interfaces) =>
         "Inter-|   Receive                                                |  Transmit\n face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed\n"
-        + string.Concat(interfaces.Select(i => $"  {i.Name}:{i.Received,8} 8 0 0 0 0 0 0 {i.Sent,8} 7 0 0 0 0 0 0\n"));
+        + string.Concat(
+            interfaces.Select(i => $"  {i.Name}:{i.Received, 8} 8 0 0 0 0 0 0 {i.Sent, 8} 7 0 0 0 0 0 0\n")
+        );
 
     private void WriteHost(string cpu)
     {
         WriteIo();
         Write("proc/stat", $"{cpu}\ncpu0 1 2 3 4\ncpu1 1 2 3 4\nintr 5\n");
         Write("proc/loadavg", "12.01 13.38 8.86 5/205 11259\n");
-        Write("proc/meminfo", "MemTotal:       24684092 kB\nMemFree:        21932156 kB\nMemAvailable:   23784624 kB\n");
+        Write(
+            "proc/meminfo",
+            "MemTotal:       24684092 kB\nMemFree:        21932156 kB\nMemAvailable:   23784624 kB\n"
+        );
     }
 
     private void Write(string path, string text)

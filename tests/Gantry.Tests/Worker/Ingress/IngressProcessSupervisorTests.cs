@@ -17,9 +17,16 @@ public sealed class IngressProcessSupervisorTests
     {
         var time = new ManualTime();
         using var ingress = new IngressProcessSupervisor(
-            new IngressListenerSettings(new IPEndPoint(IPAddress.Loopback, 0), null), new IngressRuntimeFolder("/none"), "/none",
-            new IngressSecretResolver((_, _, _, _) => Task.FromResult<SecretValue?>(null)), time, NullLogger<IngressProcessSupervisor>.Instance);
-        var routes = new IngressConfig([new IngressBackendService("shop", "web", [new IngressRoute(80)], ["10.128.0.2"])]);
+            new IngressListenerSettings(new IPEndPoint(IPAddress.Loopback, 0), null),
+            new IngressRuntimeFolder("/none"),
+            "/none",
+            new IngressSecretResolver((_, _, _, _) => Task.FromResult<SecretValue?>(null)),
+            time,
+            NullLogger<IngressProcessSupervisor>.Instance
+        );
+        var routes = new IngressConfig([
+            new IngressBackendService("shop", "web", [new IngressRoute(80)], ["10.128.0.2"]),
+        ]);
 
         ingress.Follow(routes, version: 7);
         ingress.Follow(routes with { HttpsPort = 443 }, version: 8);

@@ -18,13 +18,26 @@ public sealed class IngressSecretResolverTests
     public async Task Each_is_fetched_once_until_it_is_another_one_of_the_same_name_and_version()
     {
         var secrets = new IngressSecretResolver(FetchAsync);
-        var config = IngressConfig.None with { Certificates = [new IngressCertificate("a", 1, ["a.test"]) { Fingerprint = "x" }], Passwords = [new IngressBasicAuthSecret("users", 3)] };
+        var config = IngressConfig.None with
+        {
+            Certificates = [new IngressCertificate("a", 1, ["a.test"]) { Fingerprint = "x" }],
+            Passwords = [new IngressBasicAuthSecret("users", 3)],
+        };
 
         var (complete, missing) = await secrets.CompleteAsync(config, Ct);
         await secrets.CompleteAsync(config, Ct);
-        await secrets.CompleteAsync(config with { Certificates = [config.Certificates[0] with { Fingerprint = "y" }] }, Ct);
+        await secrets.CompleteAsync(
+            config with
+            {
+                Certificates = [config.Certificates[0] with { Fingerprint = "y" }],
+            },
+            Ct
+        );
 
-        Assert.Equal(("Certificate a 1", "Secret users 3", null), (complete.Certificates[0].Pem, complete.Passwords[0].Text, missing));
+        Assert.Equal(
+            ("Certificate a 1", "Secret users 3", null),
+            (complete.Certificates[0].Pem, complete.Passwords[0].Text, missing)
+        );
         Assert.Equal(["Certificate a 1", "Secret users 3", "Certificate a 1"], _requested);
     }
 

@@ -14,11 +14,23 @@ public sealed class WorkerStateFilesTests : IDisposable
     private static readonly ServiceDiscoveryState Known = new(
         [
             new AssignedNetwork(
-                new NetworkSpec("shop_front") { Internal = true }, "shop", "10.128.0.0/25",
-                [new ServiceNetworkEndpoints("shop", "web", ["www"], [new ReplicaAddress("1", "10.128.0.2")])]),
+                new NetworkSpec("shop_front") { Internal = true },
+                "shop",
+                "10.128.0.0/25",
+                [new ServiceNetworkEndpoints("shop", "web", ["www"], [new ReplicaAddress("1", "10.128.0.2")])]
+            ),
         ],
         [new AssignedPortRoute("shop", "web", 8080, "tcp", HostIp: null, [new PortRouteBackend("10.128.0.2", 80)])],
-        [new DnsClientContainer([IPAddress.Parse("10.128.0.2"), IPAddress.Parse("10.128.1.2")], ["shop_front", "shop_back"]) { Servers = [IPEndPoint.Parse("9.9.9.9:53"), IPEndPoint.Parse("[2001:db8::7]:53")] }]);
+        [
+            new DnsClientContainer(
+                [IPAddress.Parse("10.128.0.2"), IPAddress.Parse("10.128.1.2")],
+                ["shop_front", "shop_back"]
+            )
+            {
+                Servers = [IPEndPoint.Parse("9.9.9.9:53"), IPEndPoint.Parse("[2001:db8::7]:53")],
+            },
+        ]
+    );
 
     private readonly string _folder = Directory.CreateTempSubdirectory("gantry-memory-").FullName;
 
@@ -32,15 +44,23 @@ public sealed class WorkerStateFilesTests : IDisposable
         await RememberAsync(stateFiles =>
         {
             stateFiles.Save(Known);
-            stateFiles.Save([new PulledImage("sha256:1", ["app:1"], new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero))]);
+            stateFiles.Save([
+                new PulledImage("sha256:1", ["app:1"], new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero)),
+            ]);
         });
 
         using var stateFiles = Open();
         var again = stateFiles.LoadRoutes();
 
         Assert.Equal(Format(Known), Format(again));
-        Assert.Equal(["9.9.9.9:53", "[2001:db8::7]:53"], Assert.Single(again?.Clients ?? []).Servers.Select(s => $"{s}"));
-        Assert.Equal(("sha256:1", "app:1"), (Assert.Single(stateFiles.LoadImages()).Id, Assert.Single(stateFiles.LoadImages()[0].References)));
+        Assert.Equal(
+            ["9.9.9.9:53", "[2001:db8::7]:53"],
+            Assert.Single(again?.Clients ?? []).Servers.Select(s => $"{s}")
+        );
+        Assert.Equal(
+            ("sha256:1", "app:1"),
+            (Assert.Single(stateFiles.LoadImages()).Id, Assert.Single(stateFiles.LoadImages()[0].References))
+        );
     }
 
     [Fact]
@@ -68,7 +88,9 @@ public sealed class WorkerStateFilesTests : IDisposable
     [InlineData("{}")]
     [InlineData("""{"networks":null,"routes":[],"askers":[]}""")]
     [InlineData("""{"networks":[],"routes":[],"askers":[{"addresses":["nowhere"],"networks":[]}]}""")]
-    [InlineData("""{"networks":[{"spec":{"name":"n"},"stack":null,"subnet":"ten","services":[]}],"routes":[],"askers":[]}""")]
+    [InlineData(
+        """{"networks":[{"spec":{"name":"n"},"stack":null,"subnet":"ten","services":[]}],"routes":[],"askers":[]}"""
+    )]
     public async Task A_damaged_file_is_ignored_and_written_anew(string text)
     {
         await File.WriteAllTextAsync(RoutesFile, text, Ct);
@@ -108,7 +130,11 @@ public sealed class WorkerStateFilesTests : IDisposable
         await stateFiles.StopAsync(Ct);
     }
 
-    private static string Format(ServiceDiscoveryState? state) => state is null
-        ? "nothing"
-        : System.Text.Json.JsonSerializer.Serialize(StoredServiceDiscoveryState.From(state), WorkerStateJsonContext.Default.StoredServiceDiscoveryState);
+    private static string Format(ServiceDiscoveryState? state) =>
+        state is null
+            ? "nothing"
+            : System.Text.Json.JsonSerializer.Serialize(
+                StoredServiceDiscoveryState.From(state),
+                WorkerStateJsonContext.Default.StoredServiceDiscoveryState
+            );
 }

@@ -17,7 +17,18 @@ internal static class MeshTestData
                 IPNetwork.Parse("10.128.0.0/18"),
                 OwnBlocks: [],
                 IsEncrypted: true,
-                [.. others.Select((range, i) => new MeshNode(ids.CreateNodeId(), $"n{i + 2}", $"192.0.2.{i + 2}", range) { PublicKey = $"key{i + 2}", Port = 51820 })]),
-            "gantrytest");
+                [
+                    .. others.Select(
+                        (range, i) =>
+                            new MeshNode(ids.CreateNodeId(), $"n{i + 2}", $"192.0.2.{i + 2}", range)
+                            {
+                                PublicKey = $"key{i + 2}",
+                                Port = 51820,
+                            }
+                    ),
+                ]
+            ),
+            "gantrytest"
+        );
     }
 }

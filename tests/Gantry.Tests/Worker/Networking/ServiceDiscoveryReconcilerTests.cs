@@ -17,9 +17,21 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
 
     public ServiceDiscoveryReconcilerTests()
     {
-        _dns = new DnsServer(new DnsSettings(Loopback: null, "/none"), () => [], _time, new Random(1), NullLogger<DnsServer>.Instance);
+        _dns = new DnsServer(
+            new DnsSettings(Loopback: null, "/none"),
+            () => [],
+            _time,
+            new Random(1),
+            NullLogger<DnsServer>.Instance
+        );
         _discovery = new ServiceDiscoveryReconciler(
-            _dns, new PortRouteReconciler("test", NullLogger<PortRouteReconciler>.Instance), new PublishedBackendAddresses(), _ => { }, _time, NullLogger<ServiceDiscoveryReconciler>.Instance);
+            _dns,
+            new PortRouteReconciler("test", NullLogger<PortRouteReconciler>.Instance),
+            new PublishedBackendAddresses(),
+            _ => { },
+            _time,
+            NullLogger<ServiceDiscoveryReconciler>.Instance
+        );
     }
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -29,10 +41,17 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
     [InlineData(false)]
     public void The_engine_tells_whether_an_external_network_is_internal(bool isInternal)
     {
-        var network = new AssignedNetwork(new NetworkSpec("proxy", External: true) { Internal = !isInternal }, "shop", null, []);
+        var network = new AssignedNetwork(
+            new NetworkSpec("proxy", External: true) { Internal = !isInternal },
+            "shop",
+            null,
+            []
+        );
         _discovery.Follow(new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [network] });
 
-        _discovery.Follow(new Dictionary<string, ExternalNetworkSubnet> { ["proxy"] = new("10.55.77.0/24", "10.55.77.1", isInternal) });
+        _discovery.Follow(
+            new Dictionary<string, ExternalNetworkSubnet> { ["proxy"] = new("10.55.77.0/24", "10.55.77.1", isInternal) }
+        );
 
         Assert.Equal(isInternal, Assert.Single(_discovery.Networks).Spec.Internal);
     }
@@ -61,7 +80,10 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
             _discovery.Follow(new Assignments(Term: 1, version, IsFull: false, [], []) { Routes = [] });
             Thread.SpinWait(version);
             _discovery.Follow(new Assignments(Term: 1, version + 1, IsFull: false, [], []));
-            await WorkerNode.UntilAsync(() => _discovery.AppliedVersion == version + 1, () => $"acknowledged {_discovery.AppliedVersion} of {version + 1}");
+            await WorkerNode.UntilAsync(
+                () => _discovery.AppliedVersion == version + 1,
+                () => $"acknowledged {_discovery.AppliedVersion} of {version + 1}"
+            );
         }
 
         await _discovery.StopAsync(Ct);
@@ -71,12 +93,31 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
     [Theory]
     [InlineData(null, "10.128.0.0/25", "10.128.0.2", "10.128.64.2", true)]
     [InlineData("10.74.1.0/24", "10.74.1.0/24", "10.74.1.2", "10.74.1.3", false)]
-    public void Names_are_answered_with_the_replicas_that_this_node_can_reach(string? inFile, string subnet, string here, string elsewhere, bool isReachable)
+    public void Names_are_answered_with_the_replicas_that_this_node_can_reach(
+        string? inFile,
+        string subnet,
+        string here,
+        string elsewhere,
+        bool isReachable
+    )
     {
-        var web = new ServiceNetworkEndpoints("shop", "web", [], [new ReplicaAddress("1", here), new ReplicaAddress("2", elsewhere)]);
+        var web = new ServiceNetworkEndpoints(
+            "shop",
+            "web",
+            [],
+            [new ReplicaAddress("1", here), new ReplicaAddress("2", elsewhere)]
+        );
 
         _discovery.Follow([new DnsClientContainer([IPAddress.Parse(here)], ["shop_front"])]);
-        _discovery.Follow(new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [new AssignedNetwork(new NetworkSpec("shop_front") { Subnet = inFile }, "shop", subnet, [web])] });
+        _discovery.Follow(
+            new Assignments(Term: 1, Version: 1, IsFull: true, [], [])
+            {
+                Networks =
+                [
+                    new AssignedNetwork(new NetworkSpec("shop_front") { Subnet = inFile }, "shop", subnet, [web]),
+                ],
+            }
+        );
         Assert.Equal([here], Answers());
 
         _discovery.Follow(MeshTestData.LinkTo("10.128.64.0/18"));
@@ -85,7 +126,10 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
         _discovery.Follow((AppliedMeshConfig?)null);
         Assert.Equal([here], Answers());
 
-        IEnumerable<string> Answers() => (_dns.Names.FindView(IPAddress.Parse(here))?.Find("web") ?? []).Select(t => $"{t.Address}").Order(StringComparer.Ordinal);
+        IEnumerable<string> Answers() =>
+            (_dns.Names.FindView(IPAddress.Parse(here))?.Find("web") ?? [])
+                .Select(t => $"{t.Address}")
+                .Order(StringComparer.Ordinal);
     }
 
     public void Dispose()

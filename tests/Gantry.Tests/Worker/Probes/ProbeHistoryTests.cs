@@ -6,7 +6,10 @@ namespace Gantry.Tests.Worker.Probes;
 
 public sealed class ProbeHistoryTests
 {
-    private static readonly HealthProbe EverySecond = new(HealthProbeType.Tcp, 80) { Interval = TimeSpan.FromSeconds(1) };
+    private static readonly HealthProbe EverySecond = new(HealthProbeType.Tcp, 80)
+    {
+        Interval = TimeSpan.FromSeconds(1),
+    };
 
     [Fact]
     public void One_success_makes_it_healthy() =>
@@ -57,7 +60,10 @@ public sealed class ProbeHistoryTests
     {
         var before = Replay(EverySecond, (0, true), (1, false));
 
-        Assert.Equal(before, before.WithResult(ProbeResult.CreateUnknown("The engine is away."), EverySecond, TimeSpan.FromSeconds(9)));
+        Assert.Equal(
+            before,
+            before.WithResult(ProbeResult.CreateUnknown("The engine is away."), EverySecond, TimeSpan.FromSeconds(9))
+        );
     }
 
     [Theory]
@@ -67,9 +73,18 @@ public sealed class ProbeHistoryTests
     [InlineData(10, 0, 10, 1)]
     [InlineData(10, 60, 30, 1)]
     [InlineData(0.2, 60, 30, 0.2)]
-    public void While_it_starts_it_is_asked_at_least_each_second_and_at_the_end_of_its_grace(double interval, double startPeriod, double age, double pause)
+    public void While_it_starts_it_is_asked_at_least_each_second_and_at_the_end_of_its_grace(
+        double interval,
+        double startPeriod,
+        double age,
+        double pause
+    )
     {
-        var probe = new HealthProbe(HealthProbeType.Tcp, 80) { Interval = TimeSpan.FromSeconds(interval), StartPeriod = TimeSpan.FromSeconds(startPeriod) };
+        var probe = new HealthProbe(HealthProbeType.Tcp, 80)
+        {
+            Interval = TimeSpan.FromSeconds(interval),
+            StartPeriod = TimeSpan.FromSeconds(startPeriod),
+        };
 
         Assert.Equal(TimeSpan.FromSeconds(pause), ProbeHistory.Initial.Pause(probe, TimeSpan.FromSeconds(age)));
     }
@@ -80,12 +95,19 @@ public sealed class ProbeHistoryTests
         var slow = EverySecond with { Interval = TimeSpan.FromSeconds(10) };
         var failures = Enumerable.Range(0, 31).Select(age => ((double)age, false)).ToArray();
 
-        Assert.Equal((TaskHealth.Starting, TaskHealth.Unhealthy), (Replay(slow, failures[..30]).Health, Replay(slow, failures).Health));
+        Assert.Equal(
+            (TaskHealth.Starting, TaskHealth.Unhealthy),
+            (Replay(slow, failures[..30]).Health, Replay(slow, failures).Health)
+        );
     }
 
     [Fact]
     public void Once_it_is_healthy_it_is_asked_at_its_interval() =>
-        Assert.Equal(TimeSpan.FromSeconds(10), Replay(new HealthProbe(HealthProbeType.Tcp, 80), (0, true)).Pause(new HealthProbe(HealthProbeType.Tcp, 80), TimeSpan.Zero));
+        Assert.Equal(
+            TimeSpan.FromSeconds(10),
+            Replay(new HealthProbe(HealthProbeType.Tcp, 80), (0, true))
+                .Pause(new HealthProbe(HealthProbeType.Tcp, 80), TimeSpan.Zero)
+        );
 
     [Fact]
     public void Of_several_probes_the_worst_counts()
@@ -95,7 +117,10 @@ public sealed class ProbeHistoryTests
 
         Assert.Equal(new ProbeSummary(TaskHealth.Healthy, Output: null), ProbeSummary.Combine([healthy, healthy]));
         Assert.Equal(new ProbeSummary(TaskHealth.Starting, "no"), ProbeSummary.Combine([healthy, starting]));
-        Assert.Equal(new ProbeSummary(TaskHealth.Unhealthy, "no"), ProbeSummary.Combine([starting, healthy, unhealthy]));
+        Assert.Equal(
+            new ProbeSummary(TaskHealth.Unhealthy, "no"),
+            ProbeSummary.Combine([starting, healthy, unhealthy])
+        );
     }
 
     [Fact]
@@ -108,7 +133,11 @@ public sealed class ProbeHistoryTests
     }
 
     private static ProbeHistory Replay(HealthProbe probe, params (double Age, bool HasPassed)[] answers) =>
-        answers.Aggregate(
-            ProbeHistory.Initial,
-            (counts, a) => counts.WithResult(a.HasPassed ? ProbeResult.Passed : ProbeResult.CreateFailed("no"), probe, TimeSpan.FromSeconds(a.Age)));
+        answers.Aggregate(ProbeHistory.Initial, (counts, a) =>
+            counts.WithResult(
+                a.HasPassed ? ProbeResult.Passed : ProbeResult.CreateFailed("no"),
+                probe,
+                TimeSpan.FromSeconds(a.Age)
+            )
+        );
 }

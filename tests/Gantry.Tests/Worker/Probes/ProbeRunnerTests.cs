@@ -87,7 +87,12 @@ public sealed class ProbeRunnerTests : IDisposable
     [Fact]
     public async Task Without_an_address_it_is_not_ready()
     {
-        var result = await _probeRunner.RunAsync(new HealthProbe(HealthProbeType.Http, Port), await ContainerAsync(), address: null, Ct);
+        var result = await _probeRunner.RunAsync(
+            new HealthProbe(HealthProbeType.Http, Port),
+            await ContainerAsync(),
+            address: null,
+            Ct
+        );
 
         Assert.False(result.HasPassed);
         Wording.Check(result.Output);
@@ -113,7 +118,12 @@ public sealed class ProbeRunnerTests : IDisposable
         var container = await ContainerAsync();
         _engine.GoDown(withContainers: false);
 
-        var result = await _probeRunner.RunAsync(new HealthProbe(HealthProbeType.Command, Command: ["true"]), container, address: null, Ct);
+        var result = await _probeRunner.RunAsync(
+            new HealthProbe(HealthProbeType.Command, Command: ["true"]),
+            container,
+            address: null,
+            Ct
+        );
 
         Assert.Null(result.HasPassed);
     }
@@ -132,11 +142,22 @@ public sealed class ProbeRunnerTests : IDisposable
         const string Name = "probed";
         if ((await _engine.Containers.ListAsync(EngineObjectFilter.None, all: true, Ct)).Count == 0)
         {
-            _engine.AddLocalImage("app:1", new SimulatedImage
-            {
-                Exec = command => command[0] == "true" ? new SimulatedCommandResult(0, "") : new SimulatedCommandResult(3, $"{string.Join(' ', command)}: no\n"),
-            });
-            await _engine.Containers.CreateAsync(Name, new CreateContainerRequest { Image = "app:1" }, platform: null, Ct);
+            _engine.AddLocalImage(
+                "app:1",
+                new SimulatedImage
+                {
+                    Exec = command =>
+                        command[0] == "true"
+                            ? new SimulatedCommandResult(0, "")
+                            : new SimulatedCommandResult(3, $"{string.Join(' ', command)}: no\n"),
+                }
+            );
+            await _engine.Containers.CreateAsync(
+                Name,
+                new CreateContainerRequest { Image = "app:1" },
+                platform: null,
+                Ct
+            );
             await _engine.Containers.StartAsync(Name, Ct);
         }
 

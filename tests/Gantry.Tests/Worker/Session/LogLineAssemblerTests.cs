@@ -13,7 +13,10 @@ public sealed class LogLineAssemblerTests
         var (timestamp, text) = Assert.Single(new LogLineAssembler(tty: false).Add(Bytes($"{Time} hello there\r\n")));
 
         Assert.Equal("hello there", text);
-        Assert.Equal(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero), new DateTimeOffset(timestamp.Year, timestamp.Month, timestamp.Day, 0, 0, 0, TimeSpan.Zero));
+        Assert.Equal(
+            new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero),
+            new DateTimeOffset(timestamp.Year, timestamp.Month, timestamp.Day, 0, 0, 0, TimeSpan.Zero)
+        );
     }
 
     [Fact]
@@ -21,7 +24,10 @@ public sealed class LogLineAssemblerTests
     {
         var (timestamp, _) = Assert.Single(new LogLineAssembler(tty: false).Add(Bytes($"{Time} hello\n")));
 
-        Assert.Equal(123_456_700, timestamp.Nanosecond + (timestamp.Microsecond * 1000) + (timestamp.Millisecond * 1_000_000));
+        Assert.Equal(
+            123_456_700,
+            timestamp.Nanosecond + (timestamp.Microsecond * 1000) + (timestamp.Millisecond * 1_000_000)
+        );
     }
 
     [Fact]
@@ -54,7 +60,10 @@ public sealed class LogLineAssemblerTests
         for (var piece = 0; piece < 128; piece++)
             Assert.Empty(lines.Add(Bytes($"{Time} {new string('a', 16 << 10)}")));
 
-        var (cut, next) = (Assert.Single(lines.Add(Bytes($"{Time} \n"))).Text, Assert.Single(lines.Add(Bytes($"{Time} next\n"))).Text);
+        var (cut, next) = (
+            Assert.Single(lines.Add(Bytes($"{Time} \n"))).Text,
+            Assert.Single(lines.Add(Bytes($"{Time} next\n"))).Text
+        );
 
         Assert.StartsWith($"{new string('a', 1 << 20)} [{1 << 20} ", cut, StringComparison.Ordinal);
         Assert.Equal("next", next);
@@ -63,7 +72,10 @@ public sealed class LogLineAssemblerTests
     /// <summary>S41.</summary>
     [Fact]
     public void Bytes_that_are_no_text_are_replaced() =>
-        Assert.Equal("a\uFFFDb", Assert.Single(new LogLineAssembler(tty: false).Add([.. Bytes($"{Time} a"), 0xFF, .. Bytes("b\n")])).Text);
+        Assert.Equal(
+            "a\uFFFDb",
+            Assert.Single(new LogLineAssembler(tty: false).Add([.. Bytes($"{Time} a"), 0xFF, .. Bytes("b\n")])).Text
+        );
 
     [Fact]
     public void An_empty_line_is_a_line()
@@ -91,7 +103,9 @@ public sealed class LogLineAssemblerTests
         var piece = new string('=', 16 * 1024);
         const string Written = "2029-01-01T00:00:00.000000000Z ";
 
-        var (_, text) = Assert.Single(new LogLineAssembler(tty: true).Add(Bytes($"{Time} {piece}{Time} {piece}{Time} {Written}end\r\n")));
+        var (_, text) = Assert.Single(
+            new LogLineAssembler(tty: true).Add(Bytes($"{Time} {piece}{Time} {piece}{Time} {Written}end\r\n"))
+        );
 
         Assert.Equal($"{piece}{piece}{Written}end", text);
     }

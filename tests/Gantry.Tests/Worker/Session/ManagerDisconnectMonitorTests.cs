@@ -60,14 +60,23 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
         await _worker.DisposeAsync();
     }
 
-    private AssignedTask Task(int stopAfterSeconds) => _worker.NewTask() with { StopAfter = TimeSpan.FromSeconds(stopAfterSeconds) };
+    private AssignedTask Task(int stopAfterSeconds) =>
+        _worker.NewTask() with
+        {
+            StopAfter = TimeSpan.FromSeconds(stopAfterSeconds),
+        };
 
     private TaskState? GetState(AssignedTask task) => _worker.FindStatus(task.Id)?.State;
 
     private async Task RunAsync(params AssignedTask[] tasks)
     {
         await _worker.Tasks.StartAsync(Ct);
-        await _worker.Tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(new Assignments(Term: 1, Version: 1, IsFull: true, tasks, [])), Ct);
+        await _worker.Tasks.PostAsync(
+            new NodeTaskReconcilerMessage.AssignmentsReceived(
+                new Assignments(Term: 1, Version: 1, IsFull: true, tasks, [])
+            ),
+            Ct
+        );
         foreach (var task in tasks)
             await _worker.ReachesAsync(task, TaskState.Running);
         _contact.RecordContact();

@@ -52,7 +52,9 @@ internal sealed class ScriptedLink : IManagerClient
 
     public void Send(ManagerToWorkerMessage message) => _down.Writer.TryWrite(message);
 
-    /// <summary>The line breaks: what is received ends with a fault, and the next session has a line of its own.</summary>
+    /// <summary>
+    /// The line breaks: what is received ends with a fault, and the next session has a line of its own.
+    /// </summary>
     public void Break(string reason)
     {
         var broken = _down;
@@ -68,7 +70,10 @@ internal sealed class ScriptedLink : IManagerClient
         return Task.FromResult(new WorkerHelloResponse(1, WorkerNode.Cluster, hello.Hostname, Term));
     }
 
-    public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(
+        NodeId node,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         await foreach (var message in _down.Reader.ReadAllAsync(ct))
             yield return message;
@@ -99,12 +104,19 @@ internal sealed class ScriptedLink : IManagerClient
     public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
         Task.FromResult<RegistryLogin?>(null);
 
-    public Task<SecretValue?> GetSecretAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct) =>
-        Task.FromResult<SecretValue?>(null);
+    public Task<SecretValue?> GetSecretAsync(
+        NodeId node,
+        SecretKind kind,
+        string name,
+        int version,
+        CancellationToken ct
+    ) => Task.FromResult<SecretValue?>(null);
 
-    public Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct) => throw new WorkerConnectionException("No streams here.");
+    public Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct) =>
+        throw new WorkerConnectionException("No streams here.");
 
-    public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct) => throw new WorkerConnectionException("No images here.");
+    public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct) =>
+        throw new WorkerConnectionException("No images here.");
 
     private void ThrowIfDown()
     {

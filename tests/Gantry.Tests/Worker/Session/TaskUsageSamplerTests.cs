@@ -63,7 +63,20 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
 
         var usage = Assert.Single(sampler.Read("n1"));
 
-        Assert.Equal(new TaskResourceUsage(runner.Id.ToString(), "n1", CpuShare: 0.5, MemoryBytes: 3000, MemoryLimitBytes: 8000, Pids: 2) { Io = new IoRates(0, 0, 0, 0) }, usage);
+        Assert.Equal(
+            new TaskResourceUsage(
+                runner.Id.ToString(),
+                "n1",
+                CpuShare: 0.5,
+                MemoryBytes: 3000,
+                MemoryLimitBytes: 8000,
+                Pids: 2
+            )
+            {
+                Io = new IoRates(0, 0, 0, 0),
+            },
+            usage
+        );
     }
 
     [Fact]
@@ -89,8 +102,13 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
 
         await new TaskUsageStream(sampler, "n1").RunAsync(stream, Ct);
 
-        var line = Assert.Single(Encoding.UTF8.GetString(stream.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        Assert.Equal(runner.Id.ToString(), JsonSerializer.Deserialize(line, ApiJsonContext.Default.TaskResourceUsage)?.Task);
+        var line = Assert.Single(
+            Encoding.UTF8.GetString(stream.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        );
+        Assert.Equal(
+            runner.Id.ToString(),
+            JsonSerializer.Deserialize(line, ApiJsonContext.Default.TaskResourceUsage)?.Task
+        );
     }
 
     public async ValueTask DisposeAsync()

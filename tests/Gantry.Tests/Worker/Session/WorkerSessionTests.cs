@@ -21,7 +21,11 @@ namespace Gantry.Tests.Worker.Session;
 public sealed class WorkerSessionTests : IAsyncDisposable
 {
     private static readonly AssignedNetwork Front = new(
-        new NetworkSpec("shop_front"), "shop", "10.128.0.0/25", [new ServiceNetworkEndpoints("shop", "web", [], [new ReplicaAddress("1", "10.128.0.2")])]);
+        new NetworkSpec("shop_front"),
+        "shop",
+        "10.128.0.0/25",
+        [new ServiceNetworkEndpoints("shop", "web", [], [new ReplicaAddress("1", "10.128.0.2")])]
+    );
 
     private readonly ScriptedLink _link = new();
     private readonly WorkerNode _worker = new();
@@ -37,22 +41,84 @@ public sealed class WorkerSessionTests : IAsyncDisposable
 
     public WorkerSessionTests()
     {
-        var identity = new WorkerIdentity(IdGenerator.CreateSeeded(5).CreateNodeId(), "n1", "127.0.0.1") { Process = "this process" };
-        _dns = new DnsServer(new DnsSettings(Loopback: null, "/none"), () => [], _worker.Time, new Random(1), NullLogger<DnsServer>.Instance);
+        var identity = new WorkerIdentity(IdGenerator.CreateSeeded(5).CreateNodeId(), "n1", "127.0.0.1")
+        {
+            Process = "this process",
+        };
+        _dns = new DnsServer(
+            new DnsSettings(Loopback: null, "/none"),
+            () => [],
+            _worker.Time,
+            new Random(1),
+            NullLogger<DnsServer>.Instance
+        );
         var ports = new PortRouteReconciler("test", NullLogger<PortRouteReconciler>.Instance);
         _discovery = new ServiceDiscoveryReconciler(
-            _dns, ports, _worker.Node.Published, _ => { }, _worker.Time, NullLogger<ServiceDiscoveryReconciler>.Instance);
+            _dns,
+            ports,
+            _worker.Node.Published,
+            _ => { },
+            _worker.Time,
+            NullLogger<ServiceDiscoveryReconciler>.Instance
+        );
         _worker.Learning = _discovery.Follow;
-        _mesh = new MeshReconciler(identity.Id, new MeshInterface("gantrytest", key: null), () => _discovery.Networks, () => new TaskCompletionSource().Task, _discovery.Follow, _worker.Time, NullLogger<MeshReconciler>.Instance);
+        _mesh = new MeshReconciler(
+            identity.Id,
+            new MeshInterface("gantrytest", key: null),
+            () => _discovery.Networks,
+            () => new TaskCompletionSource().Task,
+            _discovery.Follow,
+            _worker.Time,
+            NullLogger<MeshReconciler>.Instance
+        );
         _watch = new EngineWatcher(_worker.Node, _worker.Tasks, _worker.Time, NullLogger<EngineWatcher>.Instance);
-        _images = new ImageGarbageCollector(_worker.Engine, _worker.Pulled, _ => null, _worker.Time, NullLogger<ImageGarbageCollector>.Instance);
+        _images = new ImageGarbageCollector(
+            _worker.Engine,
+            _worker.Pulled,
+            _ => null,
+            _worker.Time,
+            NullLogger<ImageGarbageCollector>.Instance
+        );
         _usage = new TaskUsageSampler(() => _worker.Tasks.Current, new ContainerUsageReader("/proc"), _worker.Time);
-        _ingress = new IngressProcessSupervisor(new IngressListenerSettings(null, null), new IngressRuntimeFolder("/none"), "/none", new IngressSecretResolver((_, _, _, _) => Task.FromResult<SecretValue?>(null)), _worker.Time, NullLogger<IngressProcessSupervisor>.Instance);
+        _ingress = new IngressProcessSupervisor(
+            new IngressListenerSettings(null, null),
+            new IngressRuntimeFolder("/none"),
+            "/none",
+            new IngressSecretResolver((_, _, _, _) => Task.FromResult<SecretValue?>(null)),
+            _worker.Time,
+            NullLogger<IngressProcessSupervisor>.Instance
+        );
         _session = new WorkerSession(
-            _link, identity, _worker.Node, _worker.Tasks, _discovery, _mesh, _ingress, _images,
-            new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => _busy, () => []),
-            new ManagerStreamRequestHandler(_link, identity, _worker.Node, _worker.Tasks, new NodeNetworkStatusReader(_discovery, ports, _mesh, _dns, _ingress, _worker.Tasks), _usage, _images, _worker.Time, NullLogger<ManagerStreamRequestHandler>.Instance),
-            new ManagerContactTracker(_worker.Time), _worker.Time, NullLogger<WorkerSession>.Instance);
+            _link,
+            identity,
+            _worker.Node,
+            _worker.Tasks,
+            _discovery,
+            _mesh,
+            _ingress,
+            _images,
+            new NodeStatusCollector(
+                _worker.Node,
+                _watch,
+                new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
+                () => _busy,
+                () => []
+            ),
+            new ManagerStreamRequestHandler(
+                _link,
+                identity,
+                _worker.Node,
+                _worker.Tasks,
+                new NodeNetworkStatusReader(_discovery, ports, _mesh, _dns, _ingress, _worker.Tasks),
+                _usage,
+                _images,
+                _worker.Time,
+                NullLogger<ManagerStreamRequestHandler>.Instance
+            ),
+            new ManagerContactTracker(_worker.Time),
+            _worker.Time,
+            NullLogger<WorkerSession>.Instance
+        );
     }
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -92,7 +158,8 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     public async Task A_report_that_was_not_stored_is_sent_again()
     {
         var fails = 2;
-        _link.Storing = _ => fails-- > 0 ? throw new WorkerConnectionException("The disk is full.") : Task.CompletedTask;
+        _link.Storing = _ =>
+            fails-- > 0 ? throw new WorkerConnectionException("The disk is full.") : Task.CompletedTask;
         await StartAsync();
         var task = _worker.NewTask();
 
@@ -153,7 +220,12 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         var (old, current) = (_worker.NewTask(), _worker.NewTask());
 
         _link.Send(Full(old));
-        _link.Send(Full(current) with { Assignments = new Assignments(Term: 7, Version: 1, IsFull: true, [current], []) });
+        _link.Send(
+            Full(current) with
+            {
+                Assignments = new Assignments(Term: 7, Version: 1, IsFull: true, [current], []),
+            }
+        );
         await _worker.AdvanceUntilAsync(() => FindReportedState(current) == TaskState.Running);
 
         Assert.Null(_worker.Tasks.Find(old.Id));
@@ -207,7 +279,13 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         await StartAsync();
         await _worker.AdvanceUntilAsync(() => _link.Node is not null);
 
-        await _worker.Engine.Networks.CreateAsync(new CreateNetworkRequest("theirs") { Addressing = new NetworkIpamConfig { Config = [new IpamAddressPool("10.55.78.0/24")] } }, Ct);
+        await _worker.Engine.Networks.CreateAsync(
+            new CreateNetworkRequest("theirs")
+            {
+                Addressing = new NetworkIpamConfig { Config = [new IpamAddressPool("10.55.78.0/24")] },
+            },
+            Ct
+        );
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(4));
 
         Assert.Contains("10.55.78.0/24", _link.Node?.ForeignRanges ?? []);
@@ -219,11 +297,15 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         await StartAsync();
         await _worker.AdvanceUntilAsync(() => _link.Hellos == 1);
         _link.Send(Full());
-        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], [])));
+        _link.Send(
+            new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], []))
+        );
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(3));
         Assert.Equal(1, _link.Hellos);
 
-        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 4, IsFull: false, [], [])));
+        _link.Send(
+            new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 4, IsFull: false, [], []))
+        );
 
         await _worker.AdvanceUntilAsync(() => _link.Hellos == 2);
     }
@@ -246,7 +328,11 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     public async Task Names_follow_what_the_manager_says()
     {
         await StartAsync();
-        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [Front] }));
+        _link.Send(
+            new ManagerToWorkerMessage(
+                Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [Front] }
+            )
+        );
 
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
     }
@@ -259,12 +345,20 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         await StartAsync();
         var network = new AssignedNetwork(new NetworkSpec("ext", External: true), null, null, []);
 
-        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [network] }));
+        _link.Send(
+            new ManagerToWorkerMessage(
+                Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [network] }
+            )
+        );
 
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.55.77.2")));
 
         // Said again by a manager that knows no range of it.
-        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], []) { Networks = [network, Front] }));
+        _link.Send(
+            new ManagerToWorkerMessage(
+                Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], []) { Networks = [network, Front] }
+            )
+        );
 
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
         Assert.True(_dns.Names.Owns(IPAddress.Parse("10.55.77.2")));
@@ -274,11 +368,27 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     public async Task Who_answers_on_a_network_stays_as_it_is_where_nothing_is_said_of_it()
     {
         await StartAsync();
-        var back = new AssignedNetwork(new NetworkSpec("shop_back"), "shop", "10.128.0.128/25", [new ServiceNetworkEndpoints("shop", "db", [], [new ReplicaAddress("1", "10.128.0.130")])]);
-        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [Front] }));
+        var back = new AssignedNetwork(
+            new NetworkSpec("shop_back"),
+            "shop",
+            "10.128.0.128/25",
+            [new ServiceNetworkEndpoints("shop", "db", [], [new ReplicaAddress("1", "10.128.0.130")])]
+        );
+        _link.Send(
+            new ManagerToWorkerMessage(
+                Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [Front] }
+            )
+        );
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
 
-        _link.Send(new ManagerToWorkerMessage(Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], []) { Networks = [Front with { Services = null }, back] }));
+        _link.Send(
+            new ManagerToWorkerMessage(
+                Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], [])
+                {
+                    Networks = [Front with { Services = null }, back],
+                }
+            )
+        );
 
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.130")));
         Assert.True(_dns.Names.Owns(IPAddress.Parse("10.128.0.2")));

@@ -65,7 +65,14 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     {
         _worker.Connections = 0;
         var (runner, task) = await RunAsync();
-        runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromSeconds(5), IsAnnounced = true });
+        runner.SetDesired(
+            task with
+            {
+                Desired = DesiredTaskState.Shutdown,
+                DrainFor = TimeSpan.FromSeconds(5),
+                IsAnnounced = true,
+            }
+        );
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(10));
         Assert.Equal(TaskState.Running, _worker.FindStatus(task.Id)?.State);
 
@@ -80,7 +87,14 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     {
         var (runner, task) = await RunAsync();
         var since = _worker.Time.GetUtcNow();
-        runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromSeconds(drain), IsAnnounced = true });
+        runner.SetDesired(
+            task with
+            {
+                Desired = DesiredTaskState.Shutdown,
+                DrainFor = TimeSpan.FromSeconds(drain),
+                IsAnnounced = true,
+            }
+        );
 
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Shutdown);
 
@@ -105,8 +119,15 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
 
     private async Task<(TaskRunner Runner, AssignedTask Task)> RunAsync()
     {
-        var task = _worker.NewTask(spec: new Model.Services.ContainerSpec("sim:runs") { Networks = [new Model.Services.NetworkAttachment("shop_default", [])] });
-        _worker.Node.Networks.Assign([new AssignedNetwork(new Model.Networks.NetworkSpec("shop_default"), "shop", "10.128.0.0/24", [])]);
+        var task = _worker.NewTask(
+            spec: new Model.Services.ContainerSpec("sim:runs")
+            {
+                Networks = [new Model.Services.NetworkAttachment("shop_default", [])],
+            }
+        );
+        _worker.Node.Networks.Assign([
+            new AssignedNetwork(new Model.Networks.NetworkSpec("shop_default"), "shop", "10.128.0.0/24", []),
+        ]);
         var runner = _worker.Run(task);
         await _worker.ReachesAsync(task, TaskState.Running);
         return (runner, task);

@@ -16,16 +16,24 @@ public sealed class EngineAwayTests : IAsyncDisposable
     private readonly WorkerNode _worker = new();
     private readonly EngineWatcher _watch;
 
-    public EngineAwayTests() => _watch = new EngineWatcher(_worker.Node, _worker.Tasks, _worker.Time, NullLogger<EngineWatcher>.Instance);
+    public EngineAwayTests() =>
+        _watch = new EngineWatcher(_worker.Node, _worker.Tasks, _worker.Time, NullLogger<EngineWatcher>.Instance);
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Only_a_container_whose_process_has_gone_gives_up_its_address_until_the_engine_says_how_it_is()
     {
-        _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [])]);
+        _worker.Node.Networks.Assign([
+            new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []),
+        ]);
         var (dead, alive) = (NewTask(), NewTask());
-        await _worker.Tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(new Assignments(Term: 1, Version: 1, IsFull: true, [dead, alive], [])), Ct);
+        await _worker.Tasks.PostAsync(
+            new NodeTaskReconcilerMessage.AssignmentsReceived(
+                new Assignments(Term: 1, Version: 1, IsFull: true, [dead, alive], [])
+            ),
+            Ct
+        );
         await _worker.Tasks.StartAsync(Ct);
         await _watch.StartAsync(Ct);
         await _worker.AdvanceUntilAsync(() => IsReached(dead) && IsReached(alive));
@@ -46,9 +54,16 @@ public sealed class EngineAwayTests : IAsyncDisposable
     [Fact]
     public async Task A_container_gives_up_its_address_as_soon_as_its_process_has_ended()
     {
-        _worker.Node.Networks.Assign([new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [])]);
+        _worker.Node.Networks.Assign([
+            new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []),
+        ]);
         var task = NewTask();
-        await _worker.Tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(new Assignments(Term: 1, Version: 1, IsFull: true, [task], [])), Ct);
+        await _worker.Tasks.PostAsync(
+            new NodeTaskReconcilerMessage.AssignmentsReceived(
+                new Assignments(Term: 1, Version: 1, IsFull: true, [task], [])
+            ),
+            Ct
+        );
         await _worker.Tasks.StartAsync(Ct);
         await _worker.AdvanceUntilAsync(() => IsReached(task));
 
@@ -70,7 +85,11 @@ public sealed class EngineAwayTests : IAsyncDisposable
             if (call.Operation != "list networks" || !Volatile.Read(ref isStuck))
                 return null;
             Interlocked.Increment(ref timeouts);
-            return EngineException.CreateTimeout(call, new EngineAddress("/simulated/docker.sock"), EngineTimeouts.Default.Call);
+            return EngineException.CreateTimeout(
+                call,
+                new EngineAddress("/simulated/docker.sock"),
+                EngineTimeouts.Default.Call
+            );
         };
         await _watch.StartAsync(Ct);
 
@@ -89,7 +108,9 @@ public sealed class EngineAwayTests : IAsyncDisposable
         await _worker.DisposeAsync();
     }
 
-    private AssignedTask NewTask() => _worker.NewTask(spec: new ContainerSpec("sim:runs") { Networks = [new NetworkAttachment("shop_default", [])] });
+    private AssignedTask NewTask() =>
+        _worker.NewTask(spec: new ContainerSpec("sim:runs") { Networks = [new NetworkAttachment("shop_default", [])] });
 
-    private bool IsReached(AssignedTask task) => _worker.FindStatus(task.Id) is { State: TaskState.Running, Addresses.Count: 1 };
+    private bool IsReached(AssignedTask task) =>
+        _worker.FindStatus(task.Id) is { State: TaskState.Running, Addresses.Count: 1 };
 }

@@ -8,7 +8,9 @@ using Gantry.Worker.Tasks;
 
 namespace Gantry.Tests.Worker.Tasks;
 
-/// <summary>A task with a <c>healthcheck</c> is ready when its command passes, not when the engine next runs it.</summary>
+/// <summary>
+/// A task with a <c>healthcheck</c> is ready when its command passes, not when the engine next runs it.
+/// </summary>
 public sealed class EngineHealthCheckTests : IAsyncDisposable
 {
     private const string Image = "checked:1";
@@ -78,7 +80,9 @@ public sealed class EngineHealthCheckTests : IAsyncDisposable
         var body = ContainerCreateRequestBuilder.Build(task, WorkerNode.Cluster, Image, []);
         await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct);
         await _worker.Engine.Containers.StartAsync(task.ContainerName, Ct);
-        var container = ObservedTaskContainer.From(await _worker.Engine.Containers.InspectAsync(task.ContainerName, Ct));
+        var container = ObservedTaskContainer.From(
+            await _worker.Engine.Containers.InspectAsync(task.ContainerName, Ct)
+        );
 
         _worker.Run(task with { Observed = TaskState.Running }, container);
 
@@ -92,7 +96,11 @@ public sealed class EngineHealthCheckTests : IAsyncDisposable
     [InlineData("NONE", null, null)]
     public void The_worker_runs_the_command_that_the_engine_would(string test, string? shell, string? expected)
     {
-        var config = new ContainerConfig { Healthcheck = new HealthcheckConfig { Test = test.Split('|') }, Shell = shell?.Split('|') };
+        var config = new ContainerConfig
+        {
+            Healthcheck = new HealthcheckConfig { Test = test.Split('|') },
+            Shell = shell?.Split('|'),
+        };
 
         Assert.Equal(expected?.Split('|'), HealthCheckProbeMapper.ToProbe(config)?.Command);
     }
@@ -102,7 +110,13 @@ public sealed class EngineHealthCheckTests : IAsyncDisposable
     private AssignedTask CreateTask(TimeSpan healthyAfter, int? retries = null)
     {
         _worker.Engine.AddLocalImage(Image, new SimulatedImage { HealthyAfter = healthyAfter, Exec = _ => Check() });
-        return _worker.NewTask(Image, spec: new ContainerSpec(Image) { HealthCheck = new HealthCheck(["CMD", "check"], Interval, Retries: retries) });
+        return _worker.NewTask(
+            Image,
+            spec: new ContainerSpec(Image)
+            {
+                HealthCheck = new HealthCheck(["CMD", "check"], Interval, Retries: retries),
+            }
+        );
     }
 
     private SimulatedCommandResult Check()
@@ -121,7 +135,10 @@ public sealed class EngineHealthCheckTests : IAsyncDisposable
         return runner;
     }
 
-    private async Task<(ObservedTaskStatus Paused, ObservedTaskStatus Resumed)> PauseAndResumeAsync(AssignedTask task, TaskRunner runner)
+    private async Task<(ObservedTaskStatus Paused, ObservedTaskStatus Resumed)> PauseAndResumeAsync(
+        AssignedTask task,
+        TaskRunner runner
+    )
     {
         await _worker.Engine.Containers.PauseAsync(task.ContainerName, Ct);
         runner.MarkStale();

@@ -15,27 +15,41 @@ public sealed class EngineVersionTests : IAsyncDisposable
     private readonly WorkerNode _worker = new();
     private readonly EngineWatcher _watch;
 
-    public EngineVersionTests() => _watch = new EngineWatcher(_worker.Node, _worker.Tasks, _worker.Time, NullLogger<EngineWatcher>.Instance);
+    public EngineVersionTests() =>
+        _watch = new EngineWatcher(_worker.Node, _worker.Tasks, _worker.Time, NullLogger<EngineWatcher>.Instance);
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_task_with_what_the_engine_would_ignore_fails_and_names_it()
     {
-        var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { Annotations = new Dictionary<string, string> { ["a"] = "b" } });
+        var task = _worker.NewTask(
+            spec: new ContainerSpec("sim:runs") { Annotations = new Dictionary<string, string> { ["a"] = "b" } }
+        );
 
         _worker.Run(task);
 
         Assert.Contains(
             "its API version 1.41 does not support HostConfig.Annotations (API 1.43). Upgrade Docker, or remove these settings",
-            (await _worker.ReachesAsync(task, TaskState.Failed)).Message, StringComparison.Ordinal);
+            (await _worker.ReachesAsync(task, TaskState.Failed)).Message,
+            StringComparison.Ordinal
+        );
         Assert.Empty(await _worker.ContainersAsync());
     }
 
     [Fact]
     public async Task A_task_runs_without_the_interval_of_its_start_that_the_engine_does_not_know()
     {
-        var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { HealthCheck = new HealthCheck(["CMD", "true"], Interval: TimeSpan.FromSeconds(9), StartInterval: TimeSpan.FromSeconds(1)) });
+        var task = _worker.NewTask(
+            spec: new ContainerSpec("sim:runs")
+            {
+                HealthCheck = new HealthCheck(
+                    ["CMD", "true"],
+                    Interval: TimeSpan.FromSeconds(9),
+                    StartInterval: TimeSpan.FromSeconds(1)
+                ),
+            }
+        );
 
         _worker.Run(task);
 
@@ -48,7 +62,13 @@ public sealed class EngineVersionTests : IAsyncDisposable
     [Fact]
     public async Task An_engine_that_comes_back_is_asked_anew_what_it_is()
     {
-        var statusCollector = new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => NodeResourceUsage.None, () => []);
+        var statusCollector = new NodeStatusCollector(
+            _worker.Node,
+            _watch,
+            new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
+            () => NodeResourceUsage.None,
+            () => []
+        );
         await _worker.Tasks.StartAsync(Ct);
         await _watch.StartAsync(Ct);
         var before = await statusCollector.GetPropertiesAsync(Ct);
@@ -68,13 +88,22 @@ public sealed class EngineVersionTests : IAsyncDisposable
         Assert.Equal("20.10.24-simulated", before.EngineVersion);
         Assert.Equal(before, meanwhile);
         var after = await statusCollector.GetPropertiesAsync(Ct);
-        Assert.Equal(("25.0.1", "ssd", 3), (after.EngineVersion, after.EngineLabels["disk"], after.GenericResources["SSD"]));
+        Assert.Equal(
+            ("25.0.1", "ssd", 3),
+            (after.EngineVersion, after.EngineLabels["disk"], after.GenericResources["SSD"])
+        );
     }
 
     [Fact]
     public async Task Of_an_engine_that_was_never_heard_nothing_is_told()
     {
-        var statusCollector = new NodeStatusCollector(_worker.Node, _watch, new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance), () => NodeResourceUsage.None, () => []);
+        var statusCollector = new NodeStatusCollector(
+            _worker.Node,
+            _watch,
+            new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
+            () => NodeResourceUsage.None,
+            () => []
+        );
         _worker.Engine.GoDown(withContainers: false);
 
         var report = await statusCollector.ReportAsync(IdGenerator.CreateSeeded(1).CreateNodeId(), Ct);

@@ -4,8 +4,10 @@ namespace Gantry.Tests.Worker.Tasks;
 
 public sealed class InboundConnectionCounterTests
 {
-    private const string Heading = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode";
-    private const string Listening = "   0: 00000000:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1 1 0 100 0 0 10 0";
+    private const string Heading =
+        "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode";
+    private const string Listening =
+        "   0: 00000000:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1 1 0 100 0 0 10 0";
 
     [Theory]
     [InlineData("   1: 0200A8C0:1F90 0100A8C0:D431 01 00000000:00000000", 1)] // a client of the port
@@ -16,8 +18,14 @@ public sealed class InboundConnectionCounterTests
     [InlineData("   1: 0200A8C0:1F90 0100A8C0:D431 06 00000000:00000000", 0)] // closed already
     [InlineData("   1: 0200A8C0:D431 0100A8C0:1F90 01 00000000:00000000", 0)] // its own call to another service
     [InlineData("   1: 0100007F:1F90 0100007F:D431 01 00000000:00000000", 0)] // its own health check
-    [InlineData("   1: 0000000000000000FFFF00000200A8C0:1F90 0000000000000000FFFF00000100A8C0:D431 01 00000000:00000000", 1)]
-    [InlineData("   1: 00000000000000000000000001000000:1F90 00000000000000000000000001000000:D431 01 00000000:00000000", 0)]
+    [InlineData(
+        "   1: 0000000000000000FFFF00000200A8C0:1F90 0000000000000000FFFF00000100A8C0:D431 01 00000000:00000000",
+        1
+    )]
+    [InlineData(
+        "   1: 00000000000000000000000001000000:1F90 00000000000000000000000001000000:D431 01 00000000:00000000",
+        0
+    )]
     public void Only_connections_that_others_opened_to_a_listening_port_count(string line, int expected) =>
         Assert.Equal(expected, InboundConnectionCounter.CountInTable([Heading, Listening, line]));
 

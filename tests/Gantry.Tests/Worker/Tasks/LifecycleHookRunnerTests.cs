@@ -11,7 +11,10 @@ public sealed class LifecycleHookRunnerTests : IAsyncDisposable
     public async Task A_task_whose_post_start_command_hangs_can_be_stopped()
     {
         var hangs = false;
-        _worker.Engine.Gate.Duration = call => (hangs |= call.Operation == "start exec") && call.Operation == "start exec" ? TimeSpan.FromDays(1) : TimeSpan.Zero;
+        _worker.Engine.Gate.Duration = call =>
+            (hangs |= call.Operation == "start exec") && call.Operation == "start exec"
+                ? TimeSpan.FromDays(1)
+                : TimeSpan.Zero;
         var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { PostStart = [new LifecycleHook(["wait"])] });
         var runner = _worker.Run(task);
         await WorkerNode.UntilAsync(() => hangs);

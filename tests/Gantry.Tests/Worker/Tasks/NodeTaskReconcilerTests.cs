@@ -54,7 +54,9 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await StartAsync(Full(task));
         await _worker.ReachesAsync(task, TaskState.Running);
         await PostAsync(Full(task with { Desired = desired }));
-        await _worker.SaysAsync(task, o => o.State == TaskState.Shutdown && o.IsContainerGone == (desired == DesiredTaskState.Remove));
+        await _worker.SaysAsync(task, o =>
+            o.State == TaskState.Shutdown && o.IsContainerGone == (desired == DesiredTaskState.Remove)
+        );
         _worker.Node.Outbox.Acknowledge(_worker.Node.Outbox.TakePending().Mark);
 
         await PostAsync(Full(task with { Observed = TaskState.Running }));
@@ -105,9 +107,20 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     [InlineData(30, "stops-after-25s", 25, 0)]
     [InlineData(2, "stops-after-25s", 2, 137)]
     [InlineData(null, "stops-after-25s", 10, 137)]
-    public async Task A_container_that_nobody_knows_gets_the_grace_that_it_was_made_with(int? graceSeconds, string image, int seconds, int exitCode)
+    public async Task A_container_that_nobody_knows_gets_the_grace_that_it_was_made_with(
+        int? graceSeconds,
+        string image,
+        int seconds,
+        int exitCode
+    )
     {
-        var orphan = _worker.NewTask($"sim:{image}", spec: new ContainerSpec($"sim:{image}") { StopGracePeriod = graceSeconds is { } s ? TimeSpan.FromSeconds(s) : null });
+        var orphan = _worker.NewTask(
+            $"sim:{image}",
+            spec: new ContainerSpec($"sim:{image}")
+            {
+                StopGracePeriod = graceSeconds is { } s ? TimeSpan.FromSeconds(s) : null,
+            }
+        );
         await MakeAsync(orphan);
         var id = Assert.Single(await _worker.ContainersAsync()).Id;
         var ended = _worker.Engine.Containers.WaitAsync(id, Ct);
@@ -118,7 +131,11 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await ContainsAsync();
 
         Assert.Equal(exitCode, (await ended).ExitCode);
-        Assert.InRange(_worker.Time.GetUtcNow() - start, TimeSpan.FromSeconds(seconds), TimeSpan.FromSeconds(seconds + 2));
+        Assert.InRange(
+            _worker.Time.GetUtcNow() - start,
+            TimeSpan.FromSeconds(seconds),
+            TimeSpan.FromSeconds(seconds + 2)
+        );
     }
 
     [Fact]
@@ -126,7 +143,12 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     {
         var known = _worker.NewTask();
         _worker.Engine.AddLocalImage("sim:runs");
-        await _worker.Engine.Containers.CreateAsync("foreign", new Gantry.Worker.Docker.Wire.CreateContainerRequest { Image = "sim:runs" }, platform: null, Ct);
+        await _worker.Engine.Containers.CreateAsync(
+            "foreign",
+            new Gantry.Worker.Docker.Wire.CreateContainerRequest { Image = "sim:runs" },
+            platform: null,
+            Ct
+        );
         await StartAsync(Full(known));
         await _worker.ReachesAsync(known, TaskState.Running);
 
@@ -141,7 +163,10 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     public async Task Secrets_of_tasks_that_ended_while_the_worker_was_away_are_removed()
     {
         _worker.Secrets[(SecretKind.Secret, "key", 1)] = [7];
-        var spec = new ContainerSpec("sim:runs") { Secrets = [new SecretOrConfigMount("key", "/run/secrets/key") { Version = 1 }] };
+        var spec = new ContainerSpec("sim:runs")
+        {
+            Secrets = [new SecretOrConfigMount("key", "/run/secrets/key") { Version = 1 }],
+        };
         var (ended, known) = (_worker.NewTask(spec: spec), _worker.NewTask(spec: spec));
         var (left, needed) = (await FileAsync(ended), await FileAsync(known));
 
@@ -151,7 +176,9 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         Assert.Equal((false, true), (File.Exists(left), File.Exists(needed)));
 
         async Task<string?> FileAsync(AssignedTask task) =>
-            (await _worker.Node.Files.MountAsync(task, _worker.Node.Self, _worker.Node.Engine, Ct)).Mounts.Single().Source;
+            (await _worker.Node.Files.MountAsync(task, _worker.Node.Self, _worker.Node.Engine, Ct))
+                .Mounts.Single()
+                .Source;
     }
 
     [Fact]
@@ -238,8 +265,14 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     {
         var task = Assert.Single(await RunOnFrontAsync(count: 1));
         var requested = 0;
-        _worker.Engine.Gate.Fault = call => call.Operation == "remove network" && Interlocked.Increment(ref requested) == 1
-            ? EngineException.CreateRefused(System.Net.HttpStatusCode.Forbidden, call, "network has active endpoints") : null;
+        _worker.Engine.Gate.Fault = call =>
+            call.Operation == "remove network" && Interlocked.Increment(ref requested) == 1
+                ? EngineException.CreateRefused(
+                    System.Net.HttpStatusCode.Forbidden,
+                    call,
+                    "network has active endpoints"
+                )
+                : null;
         _worker.Node.Networks.Assign([]);
         await PostAsync(new Assignments(Term: 1, Version: 2, IsFull: false, [], [task.Id]) { Networks = [] });
         await WorkerNode.UntilAsync(() => Volatile.Read(ref requested) == 1);
@@ -281,7 +314,12 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     [Fact]
     public async Task A_container_with_DNS_servers_of_its_own_is_known_by_its_one_address()
     {
-        var task = _worker.NewTask(spec: On(Front) with { Dns = new ContainerDnsSettings { Servers = ["9.9.9.9", "2620:fe::fe"] } });
+        var task = _worker.NewTask(
+            spec: On(Front) with
+            {
+                Dns = new ContainerDnsSettings { Servers = ["9.9.9.9", "2620:fe::fe"] },
+            }
+        );
         _worker.Node.Networks.Assign([Front]);
         await StartAsync(Full(task, _worker.NewTask(spec: On(Front))));
 
@@ -344,6 +382,11 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     private async Task<List<string>> NetworksAsync() =>
         [.. (await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct)).Select(n => n.Name)];
 
-    private Task ContainsAsync(params AssignedTask[] tasks) => WorkerNode.HoldsAsync(async () =>
-        (await _worker.ContainersAsync()).Select(c => c.Labels[GantryObjectLabels.Task]).Order().SequenceEqual(tasks.Select(t => t.Id.ToString()).Order()));
+    private Task ContainsAsync(params AssignedTask[] tasks) =>
+        WorkerNode.HoldsAsync(async () =>
+            (await _worker.ContainersAsync())
+                .Select(c => c.Labels[GantryObjectLabels.Task])
+                .Order()
+                .SequenceEqual(tasks.Select(t => t.Id.ToString()).Order())
+        );
 }

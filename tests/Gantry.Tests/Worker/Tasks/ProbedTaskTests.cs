@@ -17,14 +17,18 @@ public sealed class ProbedTaskTests : IAsyncDisposable
     private volatile bool _isWell;
     private int _requested;
 
-    public ProbedTaskTests() => _worker.Engine.AddLocalImage(Image, new SimulatedImage
-    {
-        Exec = _ =>
-        {
-            Interlocked.Increment(ref _requested);
-            return _isWell ? new SimulatedCommandResult(0, "") : new SimulatedCommandResult(1, "not yet\n");
-        },
-    });
+    public ProbedTaskTests() =>
+        _worker.Engine.AddLocalImage(
+            Image,
+            new SimulatedImage
+            {
+                Exec = _ =>
+                {
+                    Interlocked.Increment(ref _requested);
+                    return _isWell ? new SimulatedCommandResult(0, "") : new SimulatedCommandResult(1, "not yet\n");
+                },
+            }
+        );
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -84,7 +88,10 @@ public sealed class ProbedTaskTests : IAsyncDisposable
         _isWell = true;
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id) is not null);
 
-        Assert.Equal((TaskState.Running, TaskHealth.Healthy), (_worker.FindStatus(task.Id)?.State, _worker.FindStatus(task.Id)?.Health));
+        Assert.Equal(
+            (TaskState.Running, TaskHealth.Healthy),
+            (_worker.FindStatus(task.Id)?.State, _worker.FindStatus(task.Id)?.Health)
+        );
     }
 
     [Fact]
@@ -103,11 +110,14 @@ public sealed class ProbedTaskTests : IAsyncDisposable
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var task = _worker.NewTask(Image, spec: new ContainerSpec(Image)
-        {
-            Namespaces = new LinuxNamespaces { Network = "host" },
-            Probes = [new HealthProbe(HealthProbeType.Tcp, Port: ((IPEndPoint)listener.LocalEndpoint).Port)],
-        });
+        var task = _worker.NewTask(
+            Image,
+            spec: new ContainerSpec(Image)
+            {
+                Namespaces = new LinuxNamespaces { Network = "host" },
+                Probes = [new HealthProbe(HealthProbeType.Tcp, Port: ((IPEndPoint)listener.LocalEndpoint).Port)],
+            }
+        );
 
         _worker.Run(task);
 
@@ -126,8 +136,15 @@ public sealed class ProbedTaskTests : IAsyncDisposable
         return (task, ObservedTaskContainer.From(await _worker.Engine.Containers.InspectAsync(task.ContainerName, Ct)));
     }
 
-    private AssignedTask CreateProbedTask() => _worker.NewTask(Image, spec: new ContainerSpec(Image)
-    {
-        Probes = [new HealthProbe(HealthProbeType.Command, Command: ["check"]) { Interval = TimeSpan.FromSeconds(2) }],
-    });
+    private AssignedTask CreateProbedTask() =>
+        _worker.NewTask(
+            Image,
+            spec: new ContainerSpec(Image)
+            {
+                Probes =
+                [
+                    new HealthProbe(HealthProbeType.Command, Command: ["check"]) { Interval = TimeSpan.FromSeconds(2) },
+                ],
+            }
+        );
 }

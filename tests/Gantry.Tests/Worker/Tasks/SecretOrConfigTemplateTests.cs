@@ -8,8 +8,14 @@ public sealed class SecretOrConfigTemplateTests
 {
     [Theory]
     [InlineData("a {{.Task.Slot}} b", "a [Field .Task.Slot] b")]
-    [InlineData("{{ env \"X\" }}{{secret `db pass`}}{{config \"/etc/x\"}}", "[Variable X][Secret db pass][Config /etc/x]")]
-    [InlineData("{{.Service.Labels.zone}}{{index .Service.Labels \"a.b\"}}{{.Service.Labels}}", "[Label zone][Label a.b][Labels ]")]
+    [InlineData(
+        "{{ env \"X\" }}{{secret `db pass`}}{{config \"/etc/x\"}}",
+        "[Variable X][Secret db pass][Config /etc/x]"
+    )]
+    [InlineData(
+        "{{.Service.Labels.zone}}{{index .Service.Labels \"a.b\"}}{{.Service.Labels}}",
+        "[Label zone][Label a.b][Labels ]"
+    )]
     [InlineData("{{\"{{\"}}x{{`}}`}}", "[Text {{]x[Text }}]")]
     [InlineData("a \n {{- .Node.ID -}} \n b", "a[Field .Node.ID]b")]
     [InlineData("a{{/* }} */}}b {{- /* c */ -}} d", "a[Text ]b[Text ]d")]
@@ -22,7 +28,9 @@ public sealed class SecretOrConfigTemplateTests
     [InlineData("a{{env \"X\"", "a[Unclosed ]")]
     public async Task Placeholders_are_found_as_go_finds_them(string value, string expected)
     {
-        var expanded = await SecretOrConfigTemplate.Parse(Encoding.UTF8.GetBytes(value)).ExpandAsync(p => Task.FromResult(Encoding.UTF8.GetBytes($"[{p.Kind} {p.Name}]")));
+        var expanded = await SecretOrConfigTemplate
+            .Parse(Encoding.UTF8.GetBytes(value))
+            .ExpandAsync(p => Task.FromResult(Encoding.UTF8.GetBytes($"[{p.Kind} {p.Name}]")));
 
         Assert.Equal(expected, Encoding.UTF8.GetString(expanded));
     }

@@ -16,18 +16,22 @@ public sealed class TaskPlaceholderExpanderTests : IAsyncDisposable
     [InlineData(0)]
     public async Task A_container_has_the_names_of_its_own_task(int slot)
     {
-        var task = _worker.NewTask(spec: new ContainerSpec("sim:runs")
-        {
-            Hostname = "web-{{.Task.Slot}}",
-            Environment = new Dictionary<string, string>
+        var task = _worker.NewTask(
+            spec: new ContainerSpec("sim:runs")
             {
-                ["WHO"] = "{{.Service.Name}} {{.Service.ID}} {{.Task.ID}} {{.Task.Name}}",
-                ["WHERE"] = "{{.Node.Hostname}} {{.Node.ID}} {{.Node.Platform.OS}}/{{.Node.Platform.Architecture}}",
-                ["OTHER"] = "{{ .Name }}",
-            },
-            Mounts = [new Mount(MountType.Bind, "/data/{{.Task.Slot}}", "/data")],
-        }) with
-        { Slot = slot };
+                Hostname = "web-{{.Task.Slot}}",
+                Environment = new Dictionary<string, string>
+                {
+                    ["WHO"] = "{{.Service.Name}} {{.Service.ID}} {{.Task.ID}} {{.Task.Name}}",
+                    ["WHERE"] = "{{.Node.Hostname}} {{.Node.ID}} {{.Node.Platform.OS}}/{{.Node.Platform.Architecture}}",
+                    ["OTHER"] = "{{ .Name }}",
+                },
+                Mounts = [new Mount(MountType.Bind, "/data/{{.Task.Slot}}", "/data")],
+            }
+        ) with
+        {
+            Slot = slot,
+        };
 
         _worker.Run(task);
         await _worker.ReachesAsync(task, TaskState.Running);
@@ -37,22 +41,37 @@ public sealed class TaskPlaceholderExpanderTests : IAsyncDisposable
         var slotName = slot > 0 ? $"{slot}" : $"{node}";
         Assert.Equal($"web-{slotName}", created.Config.Hostname);
         Assert.Equal(
-            [$"OTHER={{{{ .Name }}}}", $"WHERE=n1 {node} linux/x86_64", $"WHO=shop_web {task.ServiceId} {task.Id} {task.ContainerName}"],
-            created.Config.Env);
+            [
+                $"OTHER={{{{ .Name }}}}",
+                $"WHERE=n1 {node} linux/x86_64",
+                $"WHO=shop_web {task.ServiceId} {task.Id} {task.ContainerName}",
+            ],
+            created.Config.Env
+        );
         Assert.Equal($"/data/{slotName}", Assert.Single(created.HostConfig?.Mounts ?? []).Source);
     }
 
     [Fact]
     public async Task A_templated_file_has_the_values_of_its_task_and_other_files_are_copied()
     {
-        _worker.Secrets[(SecretKind.Config, "conf", 1)] = "{{.Task.Slot}} {{.Node.Platform.OS}} {{env \"WHO\"}}{{env \"NONE\"}} {{.Service.Labels}} {{index .Service.Labels \"a.b\"}} {{secret \"key\"}}"u8.ToArray();
+        _worker.Secrets[(SecretKind.Config, "conf", 1)] =
+            "{{.Task.Slot}} {{.Node.Platform.OS}} {{env \"WHO\"}}{{env \"NONE\"}} {{.Service.Labels}} {{index .Service.Labels \"a.b\"}} {{secret \"key\"}}"u8.ToArray();
         _worker.Secrets[(SecretKind.Secret, "shop_key", 2)] = "{{.Task.ID}}"u8.ToArray();
-        var task = _worker.NewTask(spec: new ContainerSpec("sim:runs")
-        {
-            Environment = new Dictionary<string, string> { ["WHO"] = "{{.Service.Name}}" },
-            Secrets = [new SecretOrConfigMount("shop_key", "/run/secrets/key") { Version = 2 }],
-            Configs = [new SecretOrConfigMount("conf", "/conf") { Version = 1, TemplateLabels = new Dictionary<string, string> { ["z"] = "1", ["a.b"] = "2" } }],
-        });
+        var task = _worker.NewTask(
+            spec: new ContainerSpec("sim:runs")
+            {
+                Environment = new Dictionary<string, string> { ["WHO"] = "{{.Service.Name}}" },
+                Secrets = [new SecretOrConfigMount("shop_key", "/run/secrets/key") { Version = 2 }],
+                Configs =
+                [
+                    new SecretOrConfigMount("conf", "/conf")
+                    {
+                        Version = 1,
+                        TemplateLabels = new Dictionary<string, string> { ["z"] = "1", ["a.b"] = "2" },
+                    },
+                ],
+            }
+        );
 
         _worker.Run(task);
         await _worker.ReachesAsync(task, TaskState.Running);
@@ -60,13 +79,19 @@ public sealed class TaskPlaceholderExpanderTests : IAsyncDisposable
         var mounts = (await _worker.Engine.Containers.InspectAsync(task.ContainerName, Ct)).HostConfig?.Mounts ?? [];
         Assert.Equal(
             ["{{.Task.ID}}", $"{task.Slot} linux shop_web map[a.b:2 z:1] 2 {{{{.Task.ID}}}}"],
-            await Task.WhenAll(mounts.Select(m => File.ReadAllTextAsync(m.Source!, Ct))));
+            await Task.WhenAll(mounts.Select(m => File.ReadAllTextAsync(m.Source!, Ct)))
+        );
     }
 
     [Fact]
     public async Task A_template_that_nobody_can_fill_in_fails_the_task_by_name()
     {
-        var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { Environment = new Dictionary<string, string> { ["A"] = "{{.Task.Nobody}}" } });
+        var task = _worker.NewTask(
+            spec: new ContainerSpec("sim:runs")
+            {
+                Environment = new Dictionary<string, string> { ["A"] = "{{.Task.Nobody}}" },
+            }
+        );
 
         _worker.Run(task);
 

@@ -28,8 +28,14 @@ public sealed class TaskPullTests : IAsyncDisposable
         });
 
         Assert.Equal(
-            ["Pulling sim:pull-8s.", "Pulling sim:pull-8s: 9 of 38 MiB.", "Pulling sim:pull-8s: 19 of 38 MiB.", "Pulling sim:pull-8s: 28 of 38 MiB."],
-            reported.Where(m => m.StartsWith("Pulling ", StringComparison.Ordinal)).Take(4));
+            [
+                "Pulling sim:pull-8s.",
+                "Pulling sim:pull-8s: 9 of 38 MiB.",
+                "Pulling sim:pull-8s: 19 of 38 MiB.",
+                "Pulling sim:pull-8s: 28 of 38 MiB.",
+            ],
+            reported.Where(m => m.StartsWith("Pulling ", StringComparison.Ordinal)).Take(4)
+        );
         Assert.DoesNotContain("Pulling", reported[^1], StringComparison.Ordinal);
     }
 
@@ -45,9 +51,14 @@ public sealed class TaskPullTests : IAsyncDisposable
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(2));
         _worker.Run(second);
 
-        Assert.Equal("Pulling sim:pull-20s.", (await _worker.SaysAsync(second, o => o.PullingSince is not null)).Message);
+        Assert.Equal(
+            "Pulling sim:pull-20s.",
+            (await _worker.SaysAsync(second, o => o.PullingSince is not null)).Message
+        );
 
-        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(first.Id)?.Message == "Pulling sim:pull-20s: 9 of 38 MiB.");
+        await _worker.AdvanceUntilAsync(() =>
+            _worker.FindStatus(first.Id)?.Message == "Pulling sim:pull-20s: 9 of 38 MiB."
+        );
         Assert.Equal(startedAt, _worker.FindStatus(first.Id)?.PullingSince);
 
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(first.Id)?.State == TaskState.Running);
@@ -102,7 +113,11 @@ public sealed class TaskPullTests : IAsyncDisposable
     [InlineData("sim:runs", 55, 1)]
     [InlineData("sim:runs", 65, 2)]
     [InlineData("sim:runs@sha256:0000000000000000000000000000000000000000000000000000000000000001", 65, 0)]
-    public async Task An_image_is_pulled_again_when_that_was_longer_ago_than_its_file_says(string image, int seconds, int pulls)
+    public async Task An_image_is_pulled_again_when_that_was_longer_ago_than_its_file_says(
+        string image,
+        int seconds,
+        int pulls
+    )
     {
         var pulled = 0;
         _worker.Engine.Gate.Fault = call =>
@@ -129,9 +144,10 @@ public sealed class TaskPullTests : IAsyncDisposable
     [Fact]
     public async Task A_pull_that_stalls_ends_its_task_so_that_another_node_can_try()
     {
-        _worker.Engine.Gate.Fault = call => call.Operation == "pull image"
-            ? EngineException.CreateTimeout(call, EngineAddress.Default, EngineTimeouts.Default.PullSilence)
-            : null;
+        _worker.Engine.Gate.Fault = call =>
+            call.Operation == "pull image"
+                ? EngineException.CreateTimeout(call, EngineAddress.Default, EngineTimeouts.Default.PullSilence)
+                : null;
         var task = _worker.NewTask("sim:runs");
 
         _worker.Run(task);
@@ -171,7 +187,9 @@ public sealed class TaskPullTests : IAsyncDisposable
         var (first, second) = (_worker.NewTask("sim:pull-10s"), _worker.NewTask("sim:pull-10s"));
         var leaving = _worker.Run(first);
         _worker.Run(second);
-        await WorkerNode.UntilAsync(() => _worker.FindStatus(first.Id) is not null && _worker.FindStatus(second.Id) is not null);
+        await WorkerNode.UntilAsync(() =>
+            _worker.FindStatus(first.Id) is not null && _worker.FindStatus(second.Id) is not null
+        );
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(1));
 
         leaving.SetDesired(first with { Desired = DesiredTaskState.Shutdown });

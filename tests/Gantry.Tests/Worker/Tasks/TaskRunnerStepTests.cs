@@ -73,10 +73,12 @@ public sealed class TaskRunnerStepTests
     private static string Actual()
     {
         var table = new StringBuilder();
-        foreach (var desired in Enum.GetValues<DesiredTaskState>().Where(d => d != DesiredTaskState.Unrecognized).Order())
+        foreach (
+            var desired in Enum.GetValues<DesiredTaskState>().Where(d => d != DesiredTaskState.Unrecognized).Order()
+        )
         {
             foreach (var (name, container) in Containers)
-                table.Append($"{desired,-8} {name,-7} | {Row(desired, container)}\n");
+                table.Append($"{desired, -8} {name, -7} | {Row(desired, container)}\n");
         }
 
         return table.ToString().TrimEnd();
@@ -96,12 +98,18 @@ public sealed class TaskRunnerStepTests
                 parts.Add((state, state, step));
         }
 
-        return string.Join(", ", parts.Select(p => p.First == p.Last ? $"{p.First}: {p.Step}" : $"{p.First}-{p.Last}: {p.Step}"));
+        return string.Join(
+            ", ",
+            parts.Select(p => p.First == p.Last ? $"{p.First}: {p.Step}" : $"{p.First}-{p.Last}: {p.Step}")
+        );
     }
 
-    private static string Describe(TaskRunnerStep step, TaskState observed) => step switch
-    {
-        TaskRunnerStep.ReportState(var state, _, var isGone) => (state == observed && observed.IsTerminal() ? "stay" : $"is {state}") + (isGone ? " gone" : ""),
-        _ => step.GetType().Name.ToLowerInvariant(),
-    };
+    private static string Describe(TaskRunnerStep step, TaskState observed) =>
+        step switch
+        {
+            TaskRunnerStep.ReportState(var state, _, var isGone) => (
+                state == observed && observed.IsTerminal() ? "stay" : $"is {state}"
+            ) + (isGone ? " gone" : ""),
+            _ => step.GetType().Name.ToLowerInvariant(),
+        };
 }

@@ -18,7 +18,8 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     public async Task Of_many_the_first_starts_before_the_last_is_made()
     {
         ConcurrentQueue<string> calls = [];
-        _worker.Engine.Gate.Duration = call => call.Operation is "create container" or "start container" ? TimeSpan.FromSeconds(1) : TimeSpan.Zero;
+        _worker.Engine.Gate.Duration = call =>
+            call.Operation is "create container" or "start container" ? TimeSpan.FromSeconds(1) : TimeSpan.Zero;
         _worker.Engine.Gate.Fault = call =>
         {
             calls.Enqueue(call.Operation);
@@ -50,7 +51,10 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 15)]
-    public async Task The_container_of_one_command_starts_when_its_client_is_attached_or_does_not_come(bool comes, int after)
+    public async Task The_container_of_one_command_starts_when_its_client_is_attached_or_does_not_come(
+        bool comes,
+        int after
+    )
     {
         var task = _worker.NewTask() with { AwaitsClient = true };
         var since = _worker.Time.GetUtcNow();
@@ -72,7 +76,16 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     [InlineData("", false)]
     public async Task A_container_gets_only_the_access_to_the_node_that_was_granted(string? granted, bool runs)
     {
-        var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { Privileged = true, Mounts = [new Gantry.Model.Services.Mount(MountType.Bind, "/etc", "/host")] }) with { GrantedAccess = granted?.Split("; ") };
+        var task = _worker.NewTask(
+            spec: new ContainerSpec("sim:runs")
+            {
+                Privileged = true,
+                Mounts = [new Gantry.Model.Services.Mount(MountType.Bind, "/etc", "/host")],
+            }
+        ) with
+        {
+            GrantedAccess = granted?.Split("; "),
+        };
         _worker.Run(task);
 
         var status = await _worker.ReachesAsync(task, runs ? TaskState.Running : TaskState.Failed);
@@ -87,15 +100,35 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     [InlineData(true, WorkerNode.Cluster, "/srv", false)]
     [InlineData(true, "another", null, false)]
     [InlineData(false, "another", "/srv", true)]
-    public async Task A_volume_that_must_be_plain_is_mounted_only_if_it_is_so_on_this_node(bool mustBePlain, string cluster, string? device, bool runs)
+    public async Task A_volume_that_must_be_plain_is_mounted_only_if_it_is_so_on_this_node(
+        bool mustBePlain,
+        string cluster,
+        string? device,
+        bool runs
+    )
     {
         var created = new CreateVolumeRequest("data")
         {
             Labels = new Dictionary<string, string> { [GantryObjectLabels.Cluster] = cluster },
-            DriverOpts = device is null ? null : new Dictionary<string, string> { ["type"] = "none", ["o"] = "bind", ["device"] = device },
+            DriverOpts = device is null
+                ? null
+                : new Dictionary<string, string>
+                {
+                    ["type"] = "none",
+                    ["o"] = "bind",
+                    ["device"] = device,
+                },
         };
         await _worker.Engine.Volumes.CreateAsync(created, TestContext.Current.CancellationToken);
-        var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { Mounts = [new Gantry.Model.Services.Mount(MountType.Volume, "data", "/data")] }) with { PlainVolumes = mustBePlain ? ["data"] : null };
+        var task = _worker.NewTask(
+            spec: new ContainerSpec("sim:runs")
+            {
+                Mounts = [new Gantry.Model.Services.Mount(MountType.Volume, "data", "/data")],
+            }
+        ) with
+        {
+            PlainVolumes = mustBePlain ? ["data"] : null,
+        };
         _worker.Run(task);
 
         await _worker.ReachesAsync(task, runs ? TaskState.Running : TaskState.Failed);
@@ -137,10 +170,15 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     [Fact]
     public async Task What_the_engine_leaves_out_of_a_container_is_told_with_the_task()
     {
-        var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { BlockIo = new BlockIoTuning { Weight = 300 } });
+        var task = _worker.NewTask(
+            spec: new ContainerSpec("sim:runs") { BlockIo = new BlockIoTuning { Weight = 300 } }
+        );
         _worker.Run(task);
 
-        Assert.Equal([SimulatedContainerApi.WeightDiscarded], (await _worker.ReachesAsync(task, TaskState.Running)).EngineWarnings);
+        Assert.Equal(
+            [SimulatedContainerApi.WeightDiscarded],
+            (await _worker.ReachesAsync(task, TaskState.Running)).EngineWarnings
+        );
     }
 
     [Fact]
@@ -175,7 +213,12 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     {
         var task = _worker.NewTask();
         _worker.Engine.AddLocalImage("sim:runs");
-        await _worker.Engine.Containers.CreateAsync(task.ContainerName, new CreateContainerRequest { Image = "sim:runs" }, platform: null, Ct);
+        await _worker.Engine.Containers.CreateAsync(
+            task.ContainerName,
+            new CreateContainerRequest { Image = "sim:runs" },
+            platform: null,
+            Ct
+        );
 
         _worker.Run(task);
 
@@ -190,7 +233,9 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         var task = _worker.NewTask();
         _worker.Engine.GoDown(withContainers: false);
         _worker.Run(task);
-        var waiting = await _worker.SaysAsync(task, o => o.Message.Contains("Cannot connect to Docker", StringComparison.Ordinal));
+        var waiting = await _worker.SaysAsync(task, o =>
+            o.Message.Contains("Cannot connect to Docker", StringComparison.Ordinal)
+        );
         Assert.Equal(TaskState.Preparing, waiting.State);
 
         _worker.Engine.ComeUp();
@@ -204,7 +249,9 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         _worker.Engine.AddLocalImage("sim:runs");
         _worker.Engine.Gate.Hang();
         _worker.Run(task);
-        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.Message.Contains("did not respond", StringComparison.Ordinal) is true);
+        await _worker.AdvanceUntilAsync(() =>
+            _worker.FindStatus(task.Id)?.Message.Contains("did not respond", StringComparison.Ordinal) is true
+        );
 
         _worker.Engine.Gate.Resume();
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
@@ -268,7 +315,10 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         var task = _worker.NewTask("sim:fails-to-start");
         _worker.Run(task);
 
-        Assert.Contains("this simulated image always fails to start", (await _worker.ReachesAsync(task, TaskState.Failed)).Message);
+        Assert.Contains(
+            "this simulated image always fails to start",
+            (await _worker.ReachesAsync(task, TaskState.Failed)).Message
+        );
     }
 
     [Fact]
@@ -331,13 +381,22 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     [InlineData(true, true, false, false)]
     [InlineData(true, false, true, false)]
     [InlineData(false, true, false, true)]
-    public async Task A_network_that_must_be_plain_is_joined_only_if_it_is_so_in_the_assignment_and_on_this_node(bool mustBePlain, bool isAssignedWithOption, bool wasMadeWithOption, bool runs)
+    public async Task A_network_that_must_be_plain_is_joined_only_if_it_is_so_in_the_assignment_and_on_this_node(
+        bool mustBePlain,
+        bool isAssignedWithOption,
+        bool wasMadeWithOption,
+        bool runs
+    )
     {
         var task = OnNetwork("shop_default") with { PlainNetworks = mustBePlain ? ["shop_default"] : null };
         if (wasMadeWithOption)
         {
             Assign(hasOption: true);
-            await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, TestContext.Current.CancellationToken);
+            await _worker.Node.Networks.EnsureAsync(
+                "shop_default",
+                mustBePlain: false,
+                TestContext.Current.CancellationToken
+            );
         }
 
         Assign(isAssignedWithOption);
@@ -348,8 +407,17 @@ public sealed class TaskRunnerTests : IAsyncDisposable
 
         void Assign(bool hasOption)
         {
-            var options = hasOption ? new Dictionary<string, string> { ["com.docker.network.bridge.name"] = "br0" } : [];
-            _worker.Node.Networks.Assign([new AssignedNetwork(new Gantry.Model.Networks.NetworkSpec("shop_default") { Options = options }, "shop", "10.128.0.0/25", [])]);
+            var options = hasOption
+                ? new Dictionary<string, string> { ["com.docker.network.bridge.name"] = "br0" }
+                : [];
+            _worker.Node.Networks.Assign([
+                new AssignedNetwork(
+                    new Gantry.Model.Networks.NetworkSpec("shop_default") { Options = options },
+                    "shop",
+                    "10.128.0.0/25",
+                    []
+                ),
+            ]);
         }
     }
 
@@ -357,7 +425,11 @@ public sealed class TaskRunnerTests : IAsyncDisposable
 
     private AssignedTask OnNetwork(string name)
     {
-        _worker.Node.Networks.Assign([new AssignedNetwork(new Gantry.Model.Networks.NetworkSpec(name), "shop", "10.128.0.0/25", [])]);
-        return _worker.NewTask(spec: new ContainerSpec("sim:runs") { Networks = [new NetworkAttachment(name, ["web"])] });
+        _worker.Node.Networks.Assign([
+            new AssignedNetwork(new Gantry.Model.Networks.NetworkSpec(name), "shop", "10.128.0.0/25", []),
+        ]);
+        return _worker.NewTask(
+            spec: new ContainerSpec("sim:runs") { Networks = [new NetworkAttachment(name, ["web"])] }
+        );
     }
 }

@@ -89,7 +89,10 @@ public sealed class TaskStatusOutboxTests
     }
 
     private void Put(TaskId task, string message, bool isUrgent = false) =>
-        _outbox.Put(new ReportedTaskStatus(task, new ObservedTaskStatus(TaskState.Running, DateTimeOffset.UnixEpoch, message)), isUrgent);
+        _outbox.Put(
+            new ReportedTaskStatus(task, new ObservedTaskStatus(TaskState.Running, DateTimeOffset.UnixEpoch, message)),
+            isUrgent
+        );
 
     private IEnumerable<string> Messages() => _outbox.TakePending().Reports.Select(r => r.Observed.Message);
 }

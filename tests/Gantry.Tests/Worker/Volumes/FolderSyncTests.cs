@@ -16,7 +16,10 @@ public sealed class FolderSyncTests : IDisposable
     public FolderSyncTests()
     {
         (_sourceRoot, _targetRoot) = (FolderHandle.Open(_source.Path), FolderHandle.Open(_target.Path));
-        (_sender, _receiver) = (new FolderSyncSender(_sourceRoot, new LaterTime()), new FolderSyncReceiver(_targetRoot));
+        (_sender, _receiver) = (
+            new FolderSyncSender(_sourceRoot, new LaterTime()),
+            new FolderSyncReceiver(_targetRoot)
+        );
     }
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -29,7 +32,9 @@ public sealed class FolderSyncTests : IDisposable
     [InlineData("truncate -s 200000 large && truncate -s 900000 large && echo end >>large")]
     [InlineData("fallocate -p -o 4096 -l 300000 large && echo start | dd of=sparse conv=notrunc status=none")]
     [InlineData("touch -r large time && echo same size | dd of=large conv=notrunc status=none && touch -r time large")]
-    [InlineData("setfattr -x user.binary hard && setfacl -b large && chown 5:5 empty && chmod 0 sub/a && echo more >>run")]
+    [InlineData(
+        "setfattr -x user.binary hard && setfacl -b large && chown 5:5 empty && chmod 0 sub/a && echo more >>run"
+    )]
     public void The_copy_equals_the_volume_whatever_changes_before_the_final_pass(string change)
     {
         _source.Run(SampleFolder.Everything);
@@ -106,7 +111,9 @@ public sealed class FolderSyncTests : IDisposable
         Assert.Equal(isFinal, Receive(stream));
 
         // File times advance with the kernel's tick. A real move trusts none of the last seconds; LaterTime does.
-        _target.Run("a=$(mktemp); b=$(mktemp); until touch $b && [ -n \"$(find $b -newer $a)\" ]; do :; done; rm $a $b");
+        _target.Run(
+            "a=$(mktemp); b=$(mktemp); until touch $b && [ -n \"$(find $b -newer $a)\" ]; do :; done; rm $a $b"
+        );
         return length;
     }
 
@@ -120,7 +127,9 @@ public sealed class FolderSyncTests : IDisposable
 
     private bool Receive(Stream stream) => _receiver.ReceivePass(new BinaryReader(stream), Ct);
 
-    /// <summary>Makes files that were just written old enough for the sender to skip them while their times stay the same.</summary>
+    /// <summary>
+    /// Makes files that were just written old enough for the sender to skip them while their times stay the same.
+    /// </summary>
     private sealed class LaterTime : TimeProvider
     {
         public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddMinutes(1);

@@ -17,10 +17,17 @@ internal static class DrainBlockerFinder
     public static IEnumerable<DrainBlockingTask> Find(Snapshot state, NodeId node)
     {
         var here = state.GetTasksOnNode(node).ToList();
-        var gone = here.Where(t => t is { HasEnded: true, Slot: > 0 }).Select(t => (t.ServiceId, t.Slot)).Distinct()
-            .Select(slot => FindDisplacedTask(state, node, slot.ServiceId, slot.Slot)).OfType<ServiceTask>();
-        return here.Where(t => t.HoldsResources).Concat(gone).Select(t => Find(state, node, t.Id)).OfType<DrainBlockingTask>()
-            .OrderBy(t => t.IsGone).ThenBy(t => t.Task, StringComparer.Ordinal);
+        var gone = here.Where(t => t is { HasEnded: true, Slot: > 0 })
+            .Select(t => (t.ServiceId, t.Slot))
+            .Distinct()
+            .Select(slot => FindDisplacedTask(state, node, slot.ServiceId, slot.Slot))
+            .OfType<ServiceTask>();
+        return here.Where(t => t.HoldsResources)
+            .Concat(gone)
+            .Select(t => Find(state, node, t.Id))
+            .OfType<DrainBlockingTask>()
+            .OrderBy(t => t.IsGone)
+            .ThenBy(t => t.Task, StringComparer.Ordinal);
     }
 
     /// <returns>Null when the task is unrelated to the node, or already placed elsewhere.</returns>
@@ -31,7 +38,14 @@ internal static class DrainBlockerFinder
         if (task.NodeId == node && task.HoldsResources)
             return DescribeTaskOnNode(state, host, task);
         return FindDisplacedTask(state, node, task.ServiceId, task.Slot)?.Id == id
-            ? new DrainBlockingTask(id, task.Name, task.State.ToDisplayString(), IsGone: true, HasNoPlace: true, $"it has stopped, but its replacement cannot be placed: {FormatMessage(task)}")
+            ? new DrainBlockingTask(
+                id,
+                task.Name,
+                task.State.ToDisplayString(),
+                IsGone: true,
+                HasNoPlace: true,
+                $"it has stopped, but its replacement cannot be placed: {FormatMessage(task)}"
+            )
             : null;
     }
 
@@ -42,7 +56,10 @@ internal static class DrainBlockerFinder
     private static ServiceTask? FindDisplacedTask(Snapshot state, NodeId node, ServiceId service, int slot)
     {
         var tasks = state.GetTasks(service).Where(t => t.Slot == slot).ToList();
-        return slot > 0 && tasks.LastOrDefault(t => t.NodeId is not null) is { HasEnded: true } last && last.NodeId == node ? tasks.FirstOrDefault(t => t.WantsNode && HasNoPlace(t)) : null;
+        return
+            slot > 0 && tasks.LastOrDefault(t => t.NodeId is not null) is { HasEnded: true } last && last.NodeId == node
+            ? tasks.FirstOrDefault(t => t.WantsNode && HasNoPlace(t))
+            : null;
     }
 
     private static DrainBlockingTask DescribeTaskOnNode(Snapshot state, Node node, ServiceTask task)
@@ -63,17 +80,31 @@ internal static class DrainBlockerFinder
         if (state.Find(task.ServiceId) is not { } service || task.Slot == 0)
             return ("it is about to be stopped", false);
 
-        var successor = state.GetTasks(task.ServiceId).LastOrDefault(t => t.Id != task.Id && t.Slot == task.Slot && t.IsLive && t.NodeId != node.Id);
-        return successor is null ? ("its replacement is about to be created", false) : ExplainReplacement(state, service, successor);
+        var successor = state
+            .GetTasks(task.ServiceId)
+            .LastOrDefault(t => t.Id != task.Id && t.Slot == task.Slot && t.IsLive && t.NodeId != node.Id);
+        return successor is null
+            ? ("its replacement is about to be created", false)
+            : ExplainReplacement(state, service, successor);
     }
 
-    private static (string Why, bool HasNoPlace) ExplainReplacement(Snapshot state, Service service, ServiceTask successor)
+    private static (string Why, bool HasNoPlace) ExplainReplacement(
+        Snapshot state,
+        Service service,
+        ServiceTask successor
+    )
     {
         if (successor.NodeId is not { } to)
-            return ($"its replacement cannot be placed: {FormatMessage(successor)}{DescribeDisruptionWait(state, service)}", HasNoPlace(successor));
+            return (
+                $"its replacement cannot be placed: {FormatMessage(successor)}{DescribeDisruptionWait(state, service)}",
+                HasNoPlace(successor)
+            );
         var there = state.Find(to)?.Name ?? "another node";
         if (StartFirstPolicy.IsReady(service, successor))
-            return ($"its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")}.{DescribeDisruptionWait(state, service)}", false);
+            return (
+                $"its replacement {(StartFirstPolicy.IsSafe(service) ? "is receiving traffic" : "is ready")}.{DescribeDisruptionWait(state, service)}",
+                false
+            );
         return successor.State == TaskState.Running
             ? ($"its replacement on {there} is running, but not healthy yet", false)
             : ($"its replacement on {there} is {successor.State.ToDisplayString()}: {FormatMessage(successor)}", false);
@@ -85,7 +116,9 @@ internal static class DrainBlockerFinder
         var max = DisruptionBudget.GetMaxUnavailable(service);
         if (missing.Count < max)
             return "";
-        var named = string.Join(", ", missing.Take(MaxSlotsShown).Select(slot => $"{service.FullName}.{slot}")) + (missing.Count > MaxSlotsShown ? ", …" : "");
+        var named =
+            string.Join(", ", missing.Take(MaxSlotsShown).Select(slot => $"{service.FullName}.{slot}"))
+            + (missing.Count > MaxSlotsShown ? ", …" : "");
         return $" It keeps running: {missing.Count} of {service.WantedReplicas} {(missing.Count == 1 ? "is" : "are")} already unavailable ({named}), and at most {max} may be.";
     }
 

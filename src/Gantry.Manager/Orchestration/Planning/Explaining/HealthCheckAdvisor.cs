@@ -4,7 +4,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Planning.Explaining;
 
-/// <summary>Suggests the most likely fix for a task whose health check fails: the check itself, or its timing. Pure.</summary>
+/// <summary>
+/// Suggests the most likely fix for a task whose health check fails: the check itself, or its timing. Pure.
+/// </summary>
 internal static class HealthCheckAdvisor
 {
     public static string Suggest(Snapshot state, ServiceTask task)
@@ -31,11 +33,14 @@ internal static class HealthCheckAdvisor
             ("retries", check.Retries?.ToString()),
         ];
         var written = timings.Where(t => t.Value is not null).Select(t => $"{t.Name} {t.Value}").ToList();
-        return written.Count > 0 ? string.Join(", ", written) : "not set: the defaults of the image or the engine apply";
+        return written.Count > 0
+            ? string.Join(", ", written)
+            : "not set: the defaults of the image or the engine apply";
     }
 
     private static string FormatTimings(HealthProbe probe) =>
         $"interval {FormatDuration(probe.Interval) ?? "10s"}, timeout {FormatDuration(probe.Timeout) ?? "5s"}, start_period {FormatDuration(probe.StartPeriod)}, retries {probe.Retries}";
 
-    private static string? FormatDuration(TimeSpan? span) => span is { } known ? SpecDiffBuilder.FormatDuration(known) : null;
+    private static string? FormatDuration(TimeSpan? span) =>
+        span is { } known ? SpecDiffBuilder.FormatDuration(known) : null;
 }

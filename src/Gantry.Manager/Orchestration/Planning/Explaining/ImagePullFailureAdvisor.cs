@@ -12,7 +12,8 @@ internal static class ImagePullFailureAdvisor
     {
         if (state.FindRevision(task.ServiceId, task.Revision)?.Container is not { } container)
             return null;
-        var check = $"If there is no progress, check that {ImageReferenceParser.GetRegistryHost(container.Image)} is reachable from {node.Name}: docker pull {container.Image}";
+        var check =
+            $"If there is no progress, check that {ImageReferenceParser.GetRegistryHost(container.Image)} is reachable from {node.Name}: docker pull {container.Image}";
         return container.PullPolicy == PullPolicy.Always
             ? $"{check}. Set pull_policy: missing in {task.Service} to use an image that is already on the node without contacting the registry."
             : check;

@@ -11,15 +11,32 @@ namespace Gantry.Manager.Orchestration.Planning.Explaining;
 internal static class ServiceExplainer
 {
     /// <returns>The explanation, and the task whose last log lines should be added; null when there is none.</returns>
-    public static (Explanation Explanation, ServiceTask? Task) Explain(Snapshot state, Service service, DateTimeOffset now)
+    public static (Explanation Explanation, ServiceTask? Task) Explain(
+        Snapshot state,
+        Service service,
+        DateTimeOffset now
+    )
     {
         var tasks = state.GetTasks(service.Id).ToList();
         if (service.IsHalted)
             return ExplainHalted(state, service, tasks, now);
         if (service.IsRemoved)
-            return (CreateExplanation(service, "removing", $"The service is being removed: {FormatTaskCount(tasks.Count(t => !t.HasEnded))} still stopping."), null);
+            return (
+                CreateExplanation(
+                    service,
+                    "removing",
+                    $"The service is being removed: {FormatTaskCount(tasks.Count(t => !t.HasEnded))} still stopping."
+                ),
+                null
+            );
         if (service.IsStopped)
-            return (CreateExplanation(service, "stopped", "The stack of this service was stopped.") with { Fix = $"Start the stack: gantry stack start {service.Stack}" }, null);
+            return (
+                CreateExplanation(service, "stopped", "The stack of this service was stopped.") with
+                {
+                    Fix = $"Start the stack: gantry stack start {service.Stack}",
+                },
+                null
+            );
 
         var live = tasks.Where(t => t.IsLive).ToList();
         if (service.Spec.Mode.IsJob && live.Count == 0)
@@ -32,7 +49,15 @@ internal static class ServiceExplainer
             var task = TaskExplainer.Explain(state, worst, now);
             var summary = $"{inService} of {live.Count} tasks are ready. {worst.Name}: {task.Summary}";
             var logTask = FindTaskWithLogs(state, worst);
-            return (task with { Subject = service.FullName, State = worst.IsCrashLooping ? ServiceTask.CrashLoop : "degraded", Summary = summary }, logTask);
+            return (
+                task with
+                {
+                    Subject = service.FullName,
+                    State = worst.IsCrashLooping ? ServiceTask.CrashLoop : "degraded",
+                    Summary = summary,
+                },
+                logTask
+            );
         }
 
         if (ConflictingPortDetector.DescribeConflict(state, service) is { } held)
@@ -43,36 +68,76 @@ internal static class ServiceExplainer
     private static (Explanation, ServiceTask?) ExplainIdleJob(Snapshot state, Service job, List<ServiceTask> tasks)
     {
         if (JobRunQueries.FindLatestRun(state, job) is not { } run)
-            return (CreateExplanation(job, "waiting", $"The job has not run yet{(job.Spec.Cron is { } cron ? $": it runs on the schedule {cron.Schedule}" : "")}."), null);
+            return (
+                CreateExplanation(
+                    job,
+                    "waiting",
+                    $"The job has not run yet{(job.Spec.Cron is { } cron ? $": it runs on the schedule {cron.Schedule}" : "")}."
+                ),
+                null
+            );
         var word = run.State.ToString().ToLowerInvariant();
         return run.State is JobRunState.Failed or JobRunState.Cancelled
-            ? (CreateExplanation(job, word, $"Run {run.Number} {word}. {run.Reason}") with { Fix = $"Run it again: gantry job run {job.FullName}" }, tasks.LastOrDefault(t => t.Run == run.Number))
-            : (CreateExplanation(job, word, run.Reason is null ? $"Run {run.Number} {word}." : $"Run {run.Number} is {word}: {run.Reason}."), null);
+            ? (
+                CreateExplanation(job, word, $"Run {run.Number} {word}. {run.Reason}") with
+                {
+                    Fix = $"Run it again: gantry job run {job.FullName}",
+                },
+                tasks.LastOrDefault(t => t.Run == run.Number)
+            )
+            : (
+                CreateExplanation(
+                    job,
+                    word,
+                    run.Reason is null ? $"Run {run.Number} {word}." : $"Run {run.Number} is {word}: {run.Reason}."
+                ),
+                null
+            );
     }
 
     // The logs of a task that was replaced normally do not explain why its successor is waiting.
     private static ServiceTask? FindTaskWithLogs(Snapshot state, ServiceTask task) =>
         task is { State: >= TaskState.Starting, IsCrashLooping: false } ? task
-        : TaskExplanationDetailCollector.FindPredecessor(state, task) is { } previous && (previous.HasFailed || !previous.IsStopRequested) ? previous
+        : TaskExplanationDetailCollector.FindPredecessor(state, task) is { } previous
+        && (previous.HasFailed || !previous.IsStopRequested)
+            ? previous
         : null;
 
     private static string FormatTaskCount(int count) => count == 1 ? "1 task is" : $"{count} tasks are";
 
     private static Explanation ExplainPaused(Service service, ServiceTask task) =>
-        CreateExplanation(service, "degraded", $"The container of {task.Name} is paused and does not answer requests.") with
+        CreateExplanation(
+            service,
+            "degraded",
+            $"The container of {task.Name} is paused and does not answer requests."
+        ) with
         {
-            Fix = $"If a volume backup paused it, wait for the backup. Otherwise run this on its node: docker unpause {task.Observed.ContainerId}",
+            Fix =
+                $"If a volume backup paused it, wait for the backup. Otherwise run this on its node: docker unpause {task.Observed.ContainerId}",
         };
 
     private static Explanation ExplainPortConflict(Service service, int inService, string held) =>
-        CreateExplanation(service, "degraded", $"{FormatTaskCount(inService)} ready, but {held}. The port is not published while it is in use.") with
+        CreateExplanation(
+            service,
+            "degraded",
+            $"{FormatTaskCount(inService)} ready, but {held}. The port is not published while it is in use."
+        ) with
         {
-            Fix = "Stop the other process or change its port; the port of the service is then published within seconds. Or publish another port.",
+            Fix =
+                "Stop the other process or change its port; the port of the service is then published within seconds. Or publish another port.",
         };
 
-    private static (Explanation, ServiceTask?) ExplainHalted(Snapshot state, Service service, List<ServiceTask> tasks, DateTimeOffset now)
+    private static (Explanation, ServiceTask?) ExplainHalted(
+        Snapshot state,
+        Service service,
+        List<ServiceTask> tasks,
+        DateTimeOffset now
+    )
     {
-        var failed = tasks.LastOrDefault(t => t.Revision == service.Revision && (t.State is TaskState.Failed or TaskState.Rejected || t.Observed.FailedItsCheck));
+        var failed = tasks.LastOrDefault(t =>
+            t.Revision == service.Revision
+            && (t.State is TaskState.Failed or TaskState.Rejected || t.Observed.FailedItsCheck)
+        );
         // A task that never ran has no exit code; the reason is then the one that stopped the update.
         var hasRun = failed?.Observed.ContainerId is not null;
         var old = tasks.Count(t => t.IsLive && t.Revision != service.Revision);
@@ -83,26 +148,59 @@ internal static class ServiceExplainer
             1 => $"1 task of the {other} revision keeps running",
             _ => $"{old} tasks of the {other} revision keep running",
         };
-        var explanation = CreateExplanation(service, "halted", $"The last {description} was stopped, and {retained}. {TaskExplainer.ToSentence(service.HaltReason ?? "")}") with
+        var explanation = CreateExplanation(
+            service,
+            "halted",
+            $"The last {description} was stopped, and {retained}. {TaskExplainer.ToSentence(service.HaltReason ?? "")}"
+        ) with
         {
-            Facts = failed is null ? [] : [.. TaskExplanationDetailCollector.Collect(state, failed, now).Where(f => hasRun || f.Name != TaskExplanationDetailCollector.LastExit)],
-            Fix = failed is null ? $"Fix the compose file and deploy again, or retry the update: gantry service update --force {service.FullName}" : TaskExitAdvisor.Suggest(state, failed),
+            Facts = failed is null
+                ? []
+                :
+                [
+                    .. TaskExplanationDetailCollector
+                        .Collect(state, failed, now)
+                        .Where(f => hasRun || f.Name != TaskExplanationDetailCollector.LastExit),
+                ],
+            Fix = failed is null
+                ? $"Fix the compose file and deploy again, or retry the update: gantry service update --force {service.FullName}"
+                : TaskExitAdvisor.Suggest(state, failed),
         };
         return (explanation, failed);
     }
 
-    private static (Explanation, ServiceTask?) ExplainSteadyState(Snapshot state, Service service, List<ServiceTask> tasks, int live, DateTimeOffset now)
+    private static (Explanation, ServiceTask?) ExplainSteadyState(
+        Snapshot state,
+        Service service,
+        List<ServiceTask> tasks,
+        int live,
+        DateTimeOffset now
+    )
     {
         if (live > 0)
         {
             var warnings = tasks.Where(t => t.IsLive).SelectMany(t => t.Observed.EngineWarnings).Distinct();
             var undone = service.Rollback is { IsRequested: false } ? service.Rollback : null;
             var ready = live == 1 ? "The only task is ready." : $"All {live} tasks are ready.";
-            return (CreateExplanation(service, "running", undone is null ? ready : $"{ready} The last update was rolled back. {TaskExplainer.ToSentence(undone.Reason)}") with
-            {
-                Fix = undone is null ? null : $"Correct the cause and deploy again. To see all failed tasks: gantry deployment inspect {service.Stack}",
-                Facts = [.. warnings.Select(w => new ExplanationDetail(TaskExplanationDetailCollector.EngineWarning, w))],
-            }, null);
+            return (
+                CreateExplanation(
+                    service,
+                    "running",
+                    undone is null
+                        ? ready
+                        : $"{ready} The last update was rolled back. {TaskExplainer.ToSentence(undone.Reason)}"
+                ) with
+                {
+                    Fix = undone is null
+                        ? null
+                        : $"Correct the cause and deploy again. To see all failed tasks: gantry deployment inspect {service.Stack}",
+                    Facts =
+                    [
+                        .. warnings.Select(w => new ExplanationDetail(TaskExplanationDetailCollector.EngineWarning, w)),
+                    ],
+                },
+                null
+            );
         }
 
         if (tasks.MaxBy(t => (t.EndedAt ?? t.CreatedAt, t.RestartCount)) is not { } last)
@@ -111,7 +209,14 @@ internal static class ServiceExplainer
             return (CreateExplanation(service, "running", "The service has 0 replicas."), null);
 
         var explained = TaskExplainer.Explain(state, last, now);
-        return (explained with { Subject = service.FullName, Summary = $"The service has no running task. {last.Name}: {explained.Summary}" }, last);
+        return (
+            explained with
+            {
+                Subject = service.FullName,
+                Summary = $"The service has no running task. {last.Name}: {explained.Summary}",
+            },
+            last
+        );
     }
 
     private static Explanation ExplainNeverPlaced(Snapshot state, Service service)
@@ -119,7 +224,14 @@ internal static class ServiceExplainer
         if (!service.Spec.Mode.IsGlobal)
             return CreateExplanation(service, "running", "The service has 0 replicas.");
         return PendingTaskScheduler.DescribeNoEligibleNode(state, service) is { } missing
-            ? CreateExplanation(service, "degraded", $"The service has no task, and is {TaskExplainer.ToSentence(missing)}") with { Fix = "Check the nodes: gantry node ls" }
+            ? CreateExplanation(
+                service,
+                "degraded",
+                $"The service has no task, and is {TaskExplainer.ToSentence(missing)}"
+            ) with
+            {
+                Fix = "Check the nodes: gantry node ls",
+            }
             : CreateExplanation(service, "running", "The placement rules of the service exclude every node.");
     }
 
@@ -132,7 +244,8 @@ internal static class ServiceExplainer
             .ThenBy(t => t.Slot)
             .FirstOrDefault();
 
-    private static bool IsReachableAndInService(Snapshot state, ServiceTask task) => task.IsInService && NodeLossTracker.FindUnreachableNode(state, task) is null;
+    private static bool IsReachableAndInService(Snapshot state, ServiceTask task) =>
+        task.IsInService && NodeLossTracker.FindUnreachableNode(state, task) is null;
 
     private static Explanation CreateExplanation(Service service, string word, string summary) =>
         new(service.FullName, word, summary, [], [], [], null);

@@ -18,24 +18,39 @@ internal static class TaskExplainer
     public static Explanation Explain(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         if (task is { IsLive: true, State: < TaskState.Ready } && VolumeProblem.Find(state, task) is { } problem)
-            return new Explanation(task.Name, task.StateWord, $"The task is waiting for its data. {problem.Reason}", TaskExplanationDetailCollector.Collect(state, task, now), [], [], problem.Fix);
+            return new Explanation(
+                task.Name,
+                task.StateWord,
+                $"The task is waiting for its data. {problem.Reason}",
+                TaskExplanationDetailCollector.Collect(state, task, now),
+                [],
+                [],
+                problem.Fix
+            );
         return BuildExplanation(state, task, now);
     }
 
     private static Explanation BuildExplanation(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         var (summary, fix) = ExplainState(state, task, now);
-        var placement = task is { WantsNode: true, NotBefore: null } ? PendingTaskScheduler.Explain(state, task, now) : null;
+        var placement = task is { WantsNode: true, NotBefore: null }
+            ? PendingTaskScheduler.Explain(state, task, now)
+            : null;
         var unplaced = placement as PlacementDecision.Unschedulable;
-        var ranking = task is { NodeId: not null, IsLive: true, Slot: > 0 } ? PendingTaskScheduler.RankNodes(state, task, now) : null;
+        var ranking = task is { NodeId: not null, IsLive: true, Slot: > 0 }
+            ? PendingTaskScheduler.RankNodes(state, task, now)
+            : null;
         return new Explanation(
             task.Name,
             task.StateWord,
             unplaced is null ? summary : $"The task is waiting for a node: {unplaced.Summary}.",
             TaskExplanationDetailCollector.Collect(state, task, now),
-            unplaced is not null ? ToNodeResults(unplaced.Refusals) : ranking is not null ? PlacementScoreExplainer.Explain(ranking, task) : [],
+            unplaced is not null ? ToNodeResults(unplaced.Refusals)
+                : ranking is not null ? PlacementScoreExplainer.Explain(ranking, task)
+                : [],
             [],
-            unplaced is null ? fix : unplaced.SuggestedChange?.Text ?? NoNode);
+            unplaced is null ? fix : unplaced.SuggestedChange?.Text ?? NoNode
+        );
     }
 
     internal static List<NodeFitResult> ToNodeResults(IEnumerable<PlacementRejection> rejections) =>
@@ -58,7 +73,10 @@ internal static class TaskExplainer
         if (task.State < TaskState.Running)
             return ExplainStarting(state, task);
         return task.IsCrashLooping && TaskExplanationDetailCollector.FindPredecessor(state, task) is { } last
-            ? ($"The task is running, but it was restarted {task.RestartCount} times in a row. The previous task ended: {ToSentence(last.Observed.Reason)}", TaskExitAdvisor.Suggest(state, last))
+            ? (
+                $"The task is running, but it was restarted {task.RestartCount} times in a row. The previous task ended: {ToSentence(last.Observed.Reason)}",
+                TaskExitAdvisor.Suggest(state, last)
+            )
             : ExplainRunning(state, task);
     }
 
@@ -73,13 +91,19 @@ internal static class TaskExplainer
     private static (string, string?) ExplainUnreachableNode(Snapshot state, ServiceTask task, Node node)
     {
         var hint = $"Check the node: gantry node inspect {node.Name}";
-        var problem = $"Node {node.Name} has been {FormatNodeState(node.State)} since {node.StateSince:HH:mm:ss} UTC: {ToSentence(node.Problem ?? "")}";
-        if (task is { IsLost: false, Desired: <= DesiredTaskState.Running } && node.State is NodeState.Down or NodeState.EngineDown
-            && state.Find(task.ServiceId) is { } service && LostTaskRetentionReason.Find(state, service) is { } retentionReason)
+        var problem =
+            $"Node {node.Name} has been {FormatNodeState(node.State)} since {node.StateSince:HH:mm:ss} UTC: {ToSentence(node.Problem ?? "")}";
+        if (
+            task is { IsLost: false, Desired: <= DesiredTaskState.Running }
+            && node.State is NodeState.Down or NodeState.EngineDown
+            && state.Find(task.ServiceId) is { } service
+            && LostTaskRetentionReason.Find(state, service) is { } retentionReason
+        )
         {
             return (
                 $"The last known state of the task is {task.State.ToDisplayString()}. It is waiting for node {node.Name}, which has been {FormatNodeState(node.State)} since {node.StateSince:HH:mm:ss} UTC. It is not replaced on another node, because {retentionReason.Why}.",
-                node.IsManager ? hint : $"{hint}. If the node is gone for good: gantry node rm {node.Name}");
+                node.IsManager ? hint : $"{hint}. If the node is gone for good: gantry node rm {node.Name}"
+            );
         }
 
         var summary = task.IsLost
@@ -88,46 +112,78 @@ internal static class TaskExplainer
         return (summary, hint);
     }
 
-    private static string FormatNodeState(NodeState state) => state switch
-    {
-        NodeState.Suspected => "unreachable",
-        NodeState.Down => "down",
-        NodeState.EngineDown => "without a working engine",
-        NodeState.Incompatible => "running an unsupported version",
-        NodeState.Ready or NodeState.Unknown or NodeState.Unrecognized => "unreachable",
-        _ => throw new ArgumentOutOfRangeException(nameof(state), state, "No such state."),
-    };
+    private static string FormatNodeState(NodeState state) =>
+        state switch
+        {
+            NodeState.Suspected => "unreachable",
+            NodeState.Down => "down",
+            NodeState.EngineDown => "without a working engine",
+            NodeState.Incompatible => "running an unsupported version",
+            NodeState.Ready or NodeState.Unknown or NodeState.Unrecognized => "unreachable",
+            _ => throw new ArgumentOutOfRangeException(nameof(state), state, "No such state."),
+        };
 
     private static string DescribeSuccessor(Snapshot state, ServiceTask task)
     {
-        var successor = state.GetTasks(task.ServiceId).LastOrDefault(t => t.IsLive && t.Slot == task.Slot && (t.Slot > 0 || t.NodeId == task.NodeId));
-        return successor is null ? "The task has not been replaced." : $"Its replacement, task {successor.Id.Value.Shown}, is {successor.State.ToDisplayString()}.";
+        var successor = state
+            .GetTasks(task.ServiceId)
+            .LastOrDefault(t => t.IsLive && t.Slot == task.Slot && (t.Slot > 0 || t.NodeId == task.NodeId));
+        return successor is null
+            ? "The task has not been replaced."
+            : $"Its replacement, task {successor.Id.Value.Shown}, is {successor.State.ToDisplayString()}.";
     }
 
-    private static (string, string?) ExplainBackoff(Snapshot state, ServiceTask task, DateTimeOffset due, DateTimeOffset now)
+    private static (string, string?) ExplainBackoff(
+        Snapshot state,
+        ServiceTask task,
+        DateTimeOffset due,
+        DateTimeOffset now
+    )
     {
         var last = TaskExplanationDetailCollector.FindPredecessor(state, task);
-        var reason = last is null ? "the previous task failed" : $"the previous task ended: {ToSentence(last.Observed.Reason)}";
+        var reason = last is null
+            ? "the previous task failed"
+            : $"the previous task ended: {ToSentence(last.Observed.Reason)}";
         var wait = Math.Ceiling((due - now).TotalSeconds);
-        return ($"The task restarts in {wait:0} s (restart {task.RestartCount} in a row), because {reason}", last is null ? null : TaskExitAdvisor.Suggest(state, last));
+        return (
+            $"The task restarts in {wait:0} s (restart {task.RestartCount} in a row), because {reason}",
+            last is null ? null : TaskExitAdvisor.Suggest(state, last)
+        );
     }
 
-    private static (string, string?) ExplainStopping(Snapshot state, ServiceTask task) => task.Observed.FailedItsCheck
-        ? ($"{ToSentence(task.Observed.Reason)} The task is being stopped for this reason.", TaskExitAdvisor.Suggest(state, task))
-        : ("The task is being stopped.", null);
+    private static (string, string?) ExplainStopping(Snapshot state, ServiceTask task) =>
+        task.Observed.FailedItsCheck
+            ? (
+                $"{ToSentence(task.Observed.Reason)} The task is being stopped for this reason.",
+                TaskExitAdvisor.Suggest(state, task)
+            )
+            : ("The task is being stopped.", null);
 
     private static (string, string?) ExplainWaiting(Snapshot state, ServiceTask task)
     {
-        if (state.Find(task.ServiceId) is { } service && ServiceStartPrerequisiteCheck.GetWaitReason(state, service) is { } waiting)
+        if (
+            state.Find(task.ServiceId) is { } service
+            && ServiceStartPrerequisiteCheck.GetWaitReason(state, service) is { } waiting
+        )
         {
-            var blocking = service.Spec.DependsOn.Select(d => d.Service).FirstOrDefault(d => waiting.Contains(d, StringComparison.Ordinal));
-            return ($"The task is {waiting}.", blocking is null ? null : $"To see why: gantry explain {task.Stack}_{blocking}");
+            var blocking = service
+                .Spec.DependsOn.Select(d => d.Service)
+                .FirstOrDefault(d => waiting.Contains(d, StringComparison.Ordinal));
+            return (
+                $"The task is {waiting}.",
+                blocking is null ? null : $"To see why: gantry explain {task.Stack}_{blocking}"
+            );
         }
 
-        var old = state.GetTasks(task.ServiceId).FirstOrDefault(t => t.Id != task.Id && t.Slot == task.Slot && !t.HasEnded);
+        var old = state
+            .GetTasks(task.ServiceId)
+            .FirstOrDefault(t => t.Id != task.Id && t.Slot == task.Slot && !t.HasEnded);
         return old is null
             ? ("The task is being prepared.", null)
-            : ($"The task is waiting for the previous task {old.Id.Value.Shown} to end, so that they never run at the same time.", null);
+            : (
+                $"The task is waiting for the previous task {old.Id.Value.Shown} to end, so that they never run at the same time.",
+                null
+            );
     }
 
     private static (string, string?) ExplainStarting(Snapshot state, ServiceTask task)
@@ -137,35 +193,63 @@ internal static class TaskExplainer
             return ("The node of this task was removed.", null);
         if (node.State != NodeState.Ready)
             return ($"The task's node {node.Name} is unreachable.", "Check the node: gantry node ls");
-        if (task is { State: TaskState.Ready, RunsSharedPreStart: null }
-            && state.GetTasks(task.ServiceId).FirstOrDefault(t => t is { RunsSharedPreStart: true, State: < TaskState.Running }) is { } first)
+        if (
+            task is { State: TaskState.Ready, RunsSharedPreStart: null }
+            && state
+                .GetTasks(task.ServiceId)
+                .FirstOrDefault(t => t is { RunsSharedPreStart: true, State: < TaskState.Running })
+                is { } first
+        )
         {
-            return ($"The task is waiting for {first.Name} to finish pre_start.", $"To see its progress: gantry explain {first.Name}");
+            return (
+                $"The task is waiting for {first.Name} to finish pre_start.",
+                $"To see its progress: gantry explain {first.Name}"
+            );
         }
 
         if (task.Observed.PullingSince is { } since)
-            return ($"Node {node.Name} has been pulling the image since {since:HH:mm:ss} UTC: {ToSentence(task.Observed.Message)}", ImagePullFailureAdvisor.Suggest(state, task, node));
-        return ($"Node {node.Name} accepted the task at {task.Observed.At:HH:mm:ss} UTC: {ToSentence(task.Observed.Message)}", null);
+            return (
+                $"Node {node.Name} has been pulling the image since {since:HH:mm:ss} UTC: {ToSentence(task.Observed.Message)}",
+                ImagePullFailureAdvisor.Suggest(state, task, node)
+            );
+        return (
+            $"Node {node.Name} accepted the task at {task.Observed.At:HH:mm:ss} UTC: {ToSentence(task.Observed.Message)}",
+            null
+        );
     }
 
-    private static (string, string?) ExplainRunning(Snapshot state, ServiceTask task) => task.Observed.Health switch
-    {
-        TaskHealth.Healthy => ("The task is running and healthy.", null),
-        TaskHealth.None => ("The task is running; it has no health check.", null),
-        TaskHealth.Starting => ExplainNotHealthyYet(state, task),
-        TaskHealth.Unhealthy => ($"The task is unhealthy and about to be replaced. {ToSentence(task.Observed.Reason)}", HealthCheckAdvisor.Suggest(state, task)),
-        TaskHealth.Unrecognized => ("The task is running; this version of Gantry does not know its health state.", null),
-        _ => throw new ArgumentOutOfRangeException(nameof(task), task.Observed.Health, "No such health."),
-    };
+    private static (string, string?) ExplainRunning(Snapshot state, ServiceTask task) =>
+        task.Observed.Health switch
+        {
+            TaskHealth.Healthy => ("The task is running and healthy.", null),
+            TaskHealth.None => ("The task is running; it has no health check.", null),
+            TaskHealth.Starting => ExplainNotHealthyYet(state, task),
+            TaskHealth.Unhealthy => (
+                $"The task is unhealthy and about to be replaced. {ToSentence(task.Observed.Reason)}",
+                HealthCheckAdvisor.Suggest(state, task)
+            ),
+            TaskHealth.Unrecognized => (
+                "The task is running; this version of Gantry does not know its health state.",
+                null
+            ),
+            _ => throw new ArgumentOutOfRangeException(nameof(task), task.Observed.Health, "No such health."),
+        };
 
     private static (string, string?) ExplainNotHealthyYet(Snapshot state, ServiceTask task)
     {
         if (task.Observed.HealthWords is { } message)
-            return ($"The task is running, but its health check has not passed yet: {ToSentence(message)}", HealthCheckAdvisor.Suggest(state, task));
+            return (
+                $"The task is running, but its health check has not passed yet: {ToSentence(message)}",
+                HealthCheckAdvisor.Suggest(state, task)
+            );
         return TaskExplanationDetailCollector.FindPredecessor(state, task) is { } last && last.Observed.FailedItsCheck
-            ? ($"The task is running, but its health check has not passed yet. The previous task ended: {ToSentence(last.Observed.Reason)}", HealthCheckAdvisor.Suggest(state, task))
+            ? (
+                $"The task is running, but its health check has not passed yet. The previous task ended: {ToSentence(last.Observed.Reason)}",
+                HealthCheckAdvisor.Suggest(state, task)
+            )
             : ("The task is running, but its health check has not passed yet.", null);
     }
 
-    internal static string ToSentence(string message) => message.Length == 0 ? "the reason is unknown." : message.TrimEnd('.') + ".";
+    internal static string ToSentence(string message) =>
+        message.Length == 0 ? "the reason is unknown." : message.TrimEnd('.') + ".";
 }

@@ -24,12 +24,16 @@ internal static class TaskExplanationDetailCollector
             .. DescribeHealth(task, ended),
             .. task.Observed.EngineWarnings.Select(w => (EngineWarning, (string?)w)),
         ];
-        return [.. details.Where(f => f.Value is { Length: > 0 }).Select(f => new ExplanationDetail(f.Name, f.Value ?? ""))];
+        return
+        [
+            .. details.Where(f => f.Value is { Length: > 0 }).Select(f => new ExplanationDetail(f.Name, f.Value ?? "")),
+        ];
     }
 
     /// <summary>The newest task of the slot that has ended.</summary>
     public static ServiceTask? FindPredecessor(Snapshot state, ServiceTask task) =>
-        state.GetTasks(task.ServiceId)
+        state
+            .GetTasks(task.ServiceId)
             .Where(t => t.Id != task.Id && t.HasEnded && t.Slot == task.Slot && (t.Slot > 0 || t.NodeId == task.NodeId))
             .MaxBy(t => (t.EndedAt ?? t.CreatedAt, t.RestartCount));
 
@@ -70,13 +74,15 @@ internal static class TaskExplanationDetailCollector
         return $"{code}{ago}: {ended.Observed.Reason}";
     }
 
-    private static string FormatDuration(TimeSpan span) => span switch
-    {
-        { TotalSeconds: < 90 } => $"{Math.Max(0, span.TotalSeconds):0} s",
-        { TotalMinutes: < 90 } => $"{span.TotalMinutes:0} min",
-        { TotalHours: < 36 } => $"{span.TotalHours:0} h",
-        _ => $"{span.TotalDays:0} days",
-    };
+    private static string FormatDuration(TimeSpan span) =>
+        span switch
+        {
+            { TotalSeconds: < 90 } => $"{Math.Max(0, span.TotalSeconds):0} s",
+            { TotalMinutes: < 90 } => $"{span.TotalMinutes:0} min",
+            { TotalHours: < 36 } => $"{span.TotalHours:0} h",
+            _ => $"{span.TotalDays:0} days",
+        };
 
-    private static string? Truncate(string? text) => text is { Length: > MaxOutputLength } ? text[..MaxOutputLength] + "…" : text?.Trim();
+    private static string? Truncate(string? text) =>
+        text is { Length: > MaxOutputLength } ? text[..MaxOutputLength] + "…" : text?.Trim();
 }

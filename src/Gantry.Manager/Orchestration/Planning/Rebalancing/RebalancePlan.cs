@@ -16,7 +16,9 @@ namespace Gantry.Manager.Orchestration.Planning.Rebalancing;
 /// <param name="UnderWay">Unfinished moves of earlier plans: they count towards the budget.</param>
 internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadOnlyList<PlannedMove> Moves)
 {
-    /// <summary>Checking all nodes for a task takes a while; the remaining tasks are checked in the next plan.</summary>
+    /// <summary>
+    /// Checking all nodes for a task takes a while; the remaining tasks are checked in the next plan.
+    /// </summary>
     private const int MaxCandidates = 200;
 
     private static readonly CommitSizeLimits NoLimits = new(int.MaxValue, Bytes: null);
@@ -25,14 +27,21 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
     /// <param name="perService">Maximum concurrent moves of one service.</param>
     public static RebalancePlan Create(Snapshot state, int max, int perService, DateTimeOffset now)
     {
-        var underWay = state.Tasks.Where(t => t is { IsLive: true, Move: not null }).Select(t => FindMoveInProgress(state, t)).OfType<PlannedMove>().ToList();
+        var underWay = state
+            .Tasks.Where(t => t is { IsLive: true, Move: not null })
+            .Select(t => FindMoveInProgress(state, t))
+            .OfType<PlannedMove>()
+            .ToList();
         var moves = new List<PlannedMove>();
 
         // Each move is applied to a copy, so that the next one takes it into account.
         var copy = new Transaction(state, NoLimits, static () => { });
         foreach (var move in underWay)
             copy.Put(move.Task with { NodeId = move.To.Id, Move = null });
-        while (underWay.Count + moves.Count < max && FindBestMove(copy.State, state, FindServicesAtLimit(underWay.Concat(moves), perService), now) is { } best)
+        while (
+            underWay.Count + moves.Count < max
+            && FindBestMove(copy.State, state, FindServicesAtLimit(underWay.Concat(moves), perService), now) is { } best
+        )
         {
             moves.Add(best);
             copy.Put(best.Task with { NodeId = best.To.Id });
@@ -49,11 +58,22 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
             ? new PlannedMove(task, source, target, default, "it was already scheduled to move")
             : null;
 
-    /// <param name="before">The state without the planned moves: a task already moved in the copy is not moved again.</param>
-    private static PlannedMove? FindBestMove(Snapshot state, Snapshot before, HashSet<ServiceId> full, DateTimeOffset now) =>
-        FindCandidates(state, before, full).Take(MaxCandidates)
-            .Select(task => PlanMove(state, task, now)).OfType<PlannedMove>()
-            .OrderBy(m => m.Gain).ThenBy(m => m.Task.Name, StringComparer.Ordinal).ThenBy(m => m.Task.Id)
+    /// <param name="before">
+    /// The state without the planned moves: a task already moved in the copy is not moved again.
+    /// </param>
+    private static PlannedMove? FindBestMove(
+        Snapshot state,
+        Snapshot before,
+        HashSet<ServiceId> full,
+        DateTimeOffset now
+    ) =>
+        FindCandidates(state, before, full)
+            .Take(MaxCandidates)
+            .Select(task => PlanMove(state, task, now))
+            .OfType<PlannedMove>()
+            .OrderBy(m => m.Gain)
+            .ThenBy(m => m.Task.Name, StringComparer.Ordinal)
+            .ThenBy(m => m.Task.Id)
             .FirstOrDefault();
 
     /// <summary>
@@ -64,12 +84,22 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
         from service in state.Services
         where !full.Contains(service.Id) && CanMove(state, service)
         orderby service.FullName
-        from onNode in state.GetTasks(service.Id).Where(t => t.IsLive && before.Find(t.Id)?.NodeId == t.NodeId).GroupBy(t => t.NodeId)
+        from onNode in state
+            .GetTasks(service.Id)
+            .Where(t => t.IsLive && before.Find(t.Id)?.NodeId == t.NodeId)
+            .GroupBy(t => t.NodeId)
         where onNode.Key is { } node && state.Find(node) is { IsSteady: true, Availability: NodeAvailability.Active }
         select onNode.MaxBy(t => t.Slot);
 
     private static bool CanMove(Snapshot state, Service service) =>
-        service is { IsRemoved: false, IsStopped: false, IsHalted: false, WantedReplicas: > 0, Spec.Mode: ServiceMode.Replicated }
+        service
+            is {
+                IsRemoved: false,
+                IsStopped: false,
+                IsHalted: false,
+                WantedReplicas: > 0,
+                Spec.Mode: ServiceMode.Replicated
+            }
         && service.Spec.Restart.Condition != RestartCondition.None
         && service.Spec.NodeLoss is not { Keeps: true }
         && (service.Spec.Placement.Strategy ?? state.Settings.Scheduling) == SchedulingStrategy.Spread
@@ -77,14 +107,19 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
         && service.ImageVolumePaths.Count == 0
         && IsWhole(state, service);
 
-    private static bool HasLocalData(Snapshot state, ContainerSpec container) => container.Mounts.Any(mount => mount.Type switch
-    {
-        MountType.Tmpfs or MountType.Image => false,
-        MountType.Volume => mount.Source is null || state.FindVolume(mount.Source) is not { } existing || existing.Spec.IsLocal,
-        MountType.Bind => !mount.ReadOnly,
-        MountType.Unrecognized => true,
-        _ => throw new ArgumentOutOfRangeException(nameof(container), mount.Type, "No such mount."),
-    });
+    private static bool HasLocalData(Snapshot state, ContainerSpec container) =>
+        container.Mounts.Any(mount =>
+            mount.Type switch
+            {
+                MountType.Tmpfs or MountType.Image => false,
+                MountType.Volume => mount.Source is null
+                    || state.FindVolume(mount.Source) is not { } existing
+                    || existing.Spec.IsLocal,
+                MountType.Bind => !mount.ReadOnly,
+                MountType.Unrecognized => true,
+                _ => throw new ArgumentOutOfRangeException(nameof(container), mount.Type, "No such mount."),
+            }
+        );
 
     /// <summary>Every slot has one task in service, of the newest revision, and nothing else is in progress.</summary>
     private static bool IsWhole(Snapshot state, Service service)
@@ -97,12 +132,20 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
 
     private static PlannedMove? PlanMove(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        if (PendingTaskScheduler.RankNodes(state, task, now) is not { Scores: var scores } || scores.FirstOrDefault(s => s.NodeId == task.NodeId) is not { } source)
+        if (
+            PendingTaskScheduler.RankNodes(state, task, now) is not { Scores: var scores }
+            || scores.FirstOrDefault(s => s.NodeId == task.NodeId) is not { } source
+        )
             return null;
         var target = scores[0];
-        if (target.NodeId == source.NodeId || TaskMoveEvaluator.Evaluate(source, target, $"{task.Stack}_{task.Service}") is not var (gain, reason))
+        if (
+            target.NodeId == source.NodeId
+            || TaskMoveEvaluator.Evaluate(source, target, $"{task.Stack}_{task.Service}") is not var (gain, reason)
+        )
             return null;
-        return state.Find(source.NodeId) is { } from && state.Find(target.NodeId) is { } to ? new PlannedMove(task, from, to, gain, reason) : null;
+        return state.Find(source.NodeId) is { } from && state.Find(target.NodeId) is { } to
+            ? new PlannedMove(task, from, to, gain, reason)
+            : null;
     }
 }
 

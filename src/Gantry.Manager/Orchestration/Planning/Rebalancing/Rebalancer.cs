@@ -21,15 +21,21 @@ internal static class Rebalancer
         foreach (var move in plan.Moves)
         {
             tx.Put(move.Task with { Move = new TaskMove(move.To.Id, now) });
-            tx.AddEvent(new ClusterEvent(now, EventType.TaskMoving, $"{move.Task.Name} moves from node {move.From.Name} to {move.To.Name}: {move.Why}.")
-            {
-                Stack = move.Task.Stack,
-                Service = move.Task.Service,
-                TaskId = move.Task.Id,
-                NodeId = move.From.Id,
-                Actor = actor?.Name,
-                Address = actor?.Address,
-            });
+            tx.AddEvent(
+                new ClusterEvent(
+                    now,
+                    EventType.TaskMoving,
+                    $"{move.Task.Name} moves from node {move.From.Name} to {move.To.Name}: {move.Why}."
+                )
+                {
+                    Stack = move.Task.Stack,
+                    Service = move.Task.Service,
+                    TaskId = move.Task.Id,
+                    NodeId = move.From.Id,
+                    Actor = actor?.Name,
+                    Address = actor?.Address,
+                }
+            );
         }
     }
 
@@ -40,9 +46,18 @@ internal static class Rebalancer
     public static void PutWhenCalm(Transaction tx, DateTimeOffset now)
     {
         var state = tx.State;
-        if (state.Settings.Rebalance != RebalanceMode.Auto || state.Nodes.Any(n => IsRecent(n.StateSince)) || state.Tasks.Any(t => IsRecent(t.Move?.Since)))
+        if (
+            state.Settings.Rebalance != RebalanceMode.Auto
+            || state.Nodes.Any(n => IsRecent(n.StateSince))
+            || state.Tasks.Any(t => IsRecent(t.Move?.Since))
+        )
             return;
-        Put(tx, RebalancePlan.Create(state, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, now), actor: null, now);
+        Put(
+            tx,
+            RebalancePlan.Create(state, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, now),
+            actor: null,
+            now
+        );
 
         bool IsRecent(DateTimeOffset? timestamp) => timestamp is { } known && now - known < Cooldown;
     }

@@ -20,28 +20,50 @@ internal static class TaskMoveEvaluator
     {
         if (target.IsTroubled || target.RecentFailures > source.RecentFailures)
             return null;
-        if (source.Branches.Zip(target.Branches).FirstOrDefault(level => level.First.Tasks != level.Second.Tasks) is ({ } mine, { } other))
+        if (
+            source.Branches.Zip(target.Branches).FirstOrDefault(level => level.First.Tasks != level.Second.Tasks) is
+            ({ } mine, { } other)
+        )
             return CompareSpread(mine, other, service);
         if (source.Wished != target.Wished)
             return ComparePreferences(source, target);
         return source.ServiceTasks == target.ServiceTasks ? CompareLoad(source, target)
-            : source.ServiceTasks > target.ServiceTasks ? (new MoveGain(2, source.ServiceTasks - target.ServiceTasks), $"{source.Node} has {source.ServiceTasks + 1} of {service}, {target.Node} {target.ServiceTasks}")
+            : source.ServiceTasks > target.ServiceTasks
+                ? (
+                    new MoveGain(2, source.ServiceTasks - target.ServiceTasks),
+                    $"{source.Node} has {source.ServiceTasks + 1} of {service}, {target.Node} {target.ServiceTasks}"
+                )
             : null;
     }
 
-    private static (MoveGain, string)? CompareSpread(SpreadGroupTaskCount source, SpreadGroupTaskCount target, string service) => source.Tasks > target.Tasks
-        ? (new MoveGain(0, source.Tasks - target.Tasks), $"{source.Property} '{source.Value}' has {source.Tasks + 1} of {service}, '{target.Value}' {target.Tasks}")
-        : null;
+    private static (MoveGain, string)? CompareSpread(
+        SpreadGroupTaskCount source,
+        SpreadGroupTaskCount target,
+        string service
+    ) =>
+        source.Tasks > target.Tasks
+            ? (
+                new MoveGain(0, source.Tasks - target.Tasks),
+                $"{source.Property} '{source.Value}' has {source.Tasks + 1} of {service}, '{target.Value}' {target.Tasks}"
+            )
+            : null;
 
-    private static (MoveGain, string)? ComparePreferences(NodeScore source, NodeScore target) => source.Wished is { } mine && target.Wished is { } other && other > mine
-        ? (new MoveGain(1, other - mine), $"{target.Node} has the preference weight {other}, {source.Node} {mine}")
-        : null;
+    private static (MoveGain, string)? ComparePreferences(NodeScore source, NodeScore target) =>
+        source.Wished is { } mine && target.Wished is { } other && other > mine
+            ? (new MoveGain(1, other - mine), $"{target.Node} has the preference weight {other}, {source.Node} {mine}")
+            : null;
 
     private static (MoveGain, string)? CompareLoad(NodeScore source, NodeScore target)
     {
         var share = source.HeldShareAfter - target.HeldShareAfter;
         if (share >= MinShare)
-            return (new MoveGain(3, share), string.Create(CultureInfo.InvariantCulture, $"{source.HeldShareAfter:0%} of {source.Node} is reserved, and only {target.HeldShareAfter:0%} of {target.Node} would be after the move"));
+            return (
+                new MoveGain(3, share),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{source.HeldShareAfter:0%} of {source.Node} is reserved, and only {target.HeldShareAfter:0%} of {target.Node} would be after the move"
+                )
+            );
         var tasks = source.Tasks - target.Tasks;
         return tasks >= MinTasks && share > -MinShare
             ? (new MoveGain(4, tasks), $"{source.Node} runs {source.Tasks + 1} tasks, {target.Node} {target.Tasks}")
@@ -57,5 +79,6 @@ internal static class TaskMoveEvaluator
 internal readonly record struct MoveGain(int Rank, double Size) : IComparable<MoveGain>
 {
     /// <summary>Sorts greater gains first.</summary>
-    public int CompareTo(MoveGain other) => Rank != other.Rank ? Rank.CompareTo(other.Rank) : other.Size.CompareTo(Size);
+    public int CompareTo(MoveGain other) =>
+        Rank != other.Rank ? Rank.CompareTo(other.Rank) : other.Size.CompareTo(Size);
 }

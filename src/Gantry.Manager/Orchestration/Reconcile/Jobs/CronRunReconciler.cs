@@ -13,7 +13,9 @@ internal static class CronRunReconciler
     /// <summary>A run that starts later than this was missed. A restart of the server takes less.</summary>
     private static readonly TimeSpan StartTolerance = TimeSpan.FromMinutes(1);
 
-    /// <summary>If a stored time is further ahead than this, the clock was badly wrong and the schedule starts anew.</summary>
+    /// <summary>
+    /// If a stored time is further ahead than this, the clock was badly wrong and the schedule starts anew.
+    /// </summary>
     private static readonly TimeSpan MaxClockLead = TimeSpan.FromHours(1);
 
     /// <summary>Runs that never finish, for example because no node has room, must not fill the store.</summary>
@@ -34,12 +36,28 @@ internal static class CronRunReconciler
         var until = context.Now - delay;
         var handled = GetLastHandledTime(context, service, cron);
         if (handled is null || handled > context.Now + MaxClockLead)
-            Restart(context, service, new ObservedCronSchedule(cron.Schedule, cron.TimeZone, context.Now, context.Tx.State.GetRuns(service.Id).LastOrDefault()?.Number ?? 0));
+            Restart(
+                context,
+                service,
+                new ObservedCronSchedule(
+                    cron.Schedule,
+                    cron.TimeZone,
+                    context.Now,
+                    context.Tx.State.GetRuns(service.Id).LastOrDefault()?.Number ?? 0
+                )
+            );
         else if (schedule.GetLastOccurrence(handled.Value, until) is { } due)
             CreateScheduledRun(context, service, cron, due, isLate: until - due > StartTolerance);
 
         // Never earlier than the time from which the schedule counts.
-        if (schedule.GetNextOccurrence(handled > until ? handled.Value : handled is null ? context.Now : until) is { } next)
+        if (
+            schedule.GetNextOccurrence(
+                handled > until ? handled.Value
+                : handled is null ? context.Now
+                : until
+            ) is
+            { } next
+        )
             context.Schedule.Schedule(service.Id, next + delay);
     }
 
@@ -48,7 +66,10 @@ internal static class CronRunReconciler
     {
         if (service.CronStart is not { } start || start.Schedule != cron.Schedule || start.TimeZone != cron.TimeZone)
             return null;
-        var newest = context.Tx.State.GetRuns(service.Id).LastOrDefault(r => r.ScheduledFor is not null && r.Number > start.AfterRun)?.ScheduledFor;
+        var newest = context
+            .Tx.State.GetRuns(service.Id)
+            .LastOrDefault(r => r.ScheduledFor is not null && r.Number > start.AfterRun)
+            ?.ScheduledFor;
         return newest > start.At ? newest : start.At;
     }
 
@@ -58,17 +79,30 @@ internal static class CronRunReconciler
             context.Tx.Put(service with { CronStart = start });
     }
 
-    private static void CreateScheduledRun(ReconcileContext context, Service service, CronPolicy cron, DateTimeOffset due, bool isLate)
+    private static void CreateScheduledRun(
+        ReconcileContext context,
+        Service service,
+        CronPolicy cron,
+        DateTimeOffset due,
+        bool isLate
+    )
     {
         var earlier = context.Tx.State.GetRuns(service.Id).Where(r => !r.HasFinished).ToList();
         var run = JobReconciler.Create(context, service, JobTrigger.Cron, due);
         if (isLate && cron.Missed == CronMissedRunPolicy.Skip)
-            JobReconciler.Finish(context, run, JobRunState.Skipped, "No server was running at the scheduled time, or the clock was changed.");
+            JobReconciler.Finish(
+                context,
+                run,
+                JobRunState.Skipped,
+                "No server was running at the scheduled time, or the clock was changed."
+            );
         else if (cron.Overlap == CronOverlapPolicy.Forbid && earlier.Count > 0)
             JobReconciler.Finish(context, run, JobRunState.Skipped, $"Run {earlier[0].Number} had not finished.");
         else if (earlier.Count >= MaxUnfinished)
             JobReconciler.Finish(context, run, JobRunState.Skipped, $"{earlier.Count} earlier runs have not finished.");
         else if (cron.Overlap == CronOverlapPolicy.Replace)
-            earlier.ForEach(old => JobReconciler.Finish(context, old, JobRunState.Cancelled, $"Replaced by run {run.Number}."));
+            earlier.ForEach(old =>
+                JobReconciler.Finish(context, old, JobRunState.Cancelled, $"Replaced by run {run.Number}.")
+            );
     }
 }

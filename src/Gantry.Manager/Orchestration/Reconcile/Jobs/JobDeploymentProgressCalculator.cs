@@ -12,7 +12,12 @@ internal static class JobDeploymentProgressCalculator
     {
         var state = context.Tx.State;
         if (service.IsStopped || service.WantedReplicas == 0)
-            return new ServiceDeploymentProgress(service.Name, state.GetTasks(service.Id).All(t => t.IsOver) ? DeploymentState.Succeeded : DeploymentState.Running, 0, 0);
+            return new ServiceDeploymentProgress(
+                service.Name,
+                state.GetTasks(service.Id).All(t => t.IsOver) ? DeploymentState.Succeeded : DeploymentState.Running,
+                0,
+                0
+            );
 
         // A schedule runs nothing at the deploy.
         if (service.Spec.Cron is not null)
@@ -23,7 +28,12 @@ internal static class JobDeploymentProgressCalculator
             return new ServiceDeploymentProgress(service.Name, DeploymentState.Running, desired, 0);
         if (run.Trigger == JobTrigger.Rollback)
             return new ServiceDeploymentProgress(service.Name, DeploymentState.Succeeded, 0, 0);
-        return new ServiceDeploymentProgress(service.Name, ToDeploymentState(run), run.Wanted > 0 ? run.Wanted : desired, run.Succeeded)
+        return new ServiceDeploymentProgress(
+            service.Name,
+            ToDeploymentState(run),
+            run.Wanted > 0 ? run.Wanted : desired,
+            run.Succeeded
+        )
         {
             Failures = run.Failed,
             Blocked = run.State == JobRunState.Succeeded ? null : run.Reason,
@@ -31,5 +41,7 @@ internal static class JobDeploymentProgressCalculator
     }
 
     private static DeploymentState ToDeploymentState(JobRun run) =>
-        !run.HasFinished ? DeploymentState.Running : run.State == JobRunState.Succeeded ? DeploymentState.Succeeded : DeploymentState.Failed;
+        !run.HasFinished ? DeploymentState.Running
+        : run.State == JobRunState.Succeeded ? DeploymentState.Succeeded
+        : DeploymentState.Failed;
 }

@@ -5,8 +5,8 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 
 /// <summary>
-/// Limits how many finished runs are kept, with their tasks and containers for their output. Unlike other services, a job
-/// keeps them regardless of their age: the last run of a monthly job is a month old.
+/// Limits how many finished runs are kept, with their tasks and containers for their output. Unlike other services, a
+/// job keeps them regardless of their age: the last run of a monthly job is a month old.
 /// </summary>
 internal static class JobHistoryPruner
 {
@@ -18,7 +18,12 @@ internal static class JobHistoryPruner
         var runs = tx.State.GetRuns(service.Id).ToList();
         var retained = service.IsRemoved ? [] : GetRetainedRuns(service, runs);
         var tasks = tx.State.GetTasks(service.Id).ToList();
-        foreach (var task in tasks.Where(t => t.HasEnded).GroupBy(t => (t.Run, t.Slot, Node: t.Slot > 0 ? null : t.NodeId)).SelectMany(slot => FindSurplusTasks(retained, slot.Key.Run, slot)))
+        foreach (
+            var task in tasks
+                .Where(t => t.HasEnded)
+                .GroupBy(t => (t.Run, t.Slot, Node: t.Slot > 0 ? null : t.NodeId))
+                .SelectMany(slot => FindSurplusTasks(retained, slot.Key.Run, slot))
+        )
         {
             if (tx.IsFull)
                 return;
@@ -28,15 +33,24 @@ internal static class JobHistoryPruner
         }
 
         var used = tasks.Select(t => t.Run).ToHashSet();
-        foreach (var run in runs.Where(r => !retained.Contains(r.Number) && !used.Contains(r.Number)).TakeWhile(_ => !tx.IsFull))
+        foreach (
+            var run in runs.Where(r => !retained.Contains(r.Number) && !used.Contains(r.Number))
+                .TakeWhile(_ => !tx.IsFull)
+        )
             tx.Remove(run);
     }
 
-    private static IEnumerable<ServiceTask> FindSurplusTasks(HashSet<int> retained, int? run, IEnumerable<ServiceTask> slot) =>
-        run is { } number && retained.Contains(number) ? slot.OrderByDescending(t => t.CreatedAt).ThenByDescending(t => t.RestartCount).Skip(TasksPerSlot) : slot;
+    private static IEnumerable<ServiceTask> FindSurplusTasks(
+        HashSet<int> retained,
+        int? run,
+        IEnumerable<ServiceTask> slot
+    ) =>
+        run is { } number && retained.Contains(number)
+            ? slot.OrderByDescending(t => t.CreatedAt).ThenByDescending(t => t.RestartCount).Skip(TasksPerSlot)
+            : slot;
 
-    // Two more decide what happens next: without the last success a job would run again, and without the last time of its
-    // schedule a run could be started twice.
+    // Two more decide what happens next: without the last success a job would run again, and without the last time of
+    // its schedule a run could be started twice.
     private static HashSet<int> GetRetainedRuns(Service service, List<JobRun> runs)
     {
         var max = service.Spec.Cron?.History ?? JobPolicy.DefaultHistory;

@@ -6,8 +6,8 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 
 /// <summary>
-/// Reconciles the runs of a job: a deploy of a new revision and the schedule create them, and each is carried out until it
-/// has finished. Idempotent.
+/// Reconciles the runs of a job: a deploy of a new revision and the schedule create them, and each is carried out until
+/// it has finished. Idempotent.
 /// </summary>
 internal static class JobReconciler
 {
@@ -22,17 +22,29 @@ internal static class JobReconciler
             CreateDue(context, service);
 
         var unfinished = context.Tx.State.GetRuns(service.Id).Where(r => !r.HasFinished).ToList();
-        var waitsFor = unfinished.Count > 0 ? ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) : null;
+        var waitsFor =
+            unfinished.Count > 0 ? ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) : null;
         foreach (var run in unfinished.TakeWhile(_ => !context.Tx.IsFull))
             JobRunReconciler.Apply(context, service, run, waitsFor);
         StopLeftOvers(context, service);
         JobHistoryPruner.Apply(context, service);
     }
 
-    /// <summary>Creates a run. Its number is the next one in the store, so that a repeated transaction creates the same run again.</summary>
-    public static JobRun Create(ReconcileContext context, Service service, JobTrigger trigger, DateTimeOffset? scheduledFor = null)
+    /// <summary>
+    /// Creates a run. Its number is the next one in the store, so that a repeated transaction creates the same run
+    /// again.
+    /// </summary>
+    public static JobRun Create(
+        ReconcileContext context,
+        Service service,
+        JobTrigger trigger,
+        DateTimeOffset? scheduledFor = null
+    )
     {
-        var run = JobRunQueries.CreateNextRun(context.Tx.State, service, trigger, context.Now) with { ScheduledFor = scheduledFor };
+        var run = JobRunQueries.CreateNextRun(context.Tx.State, service, trigger, context.Now) with
+        {
+            ScheduledFor = scheduledFor,
+        };
         context.Tx.Put(run);
         return run;
     }
@@ -41,7 +53,17 @@ internal static class JobReconciler
     {
         context.Tx.Put(run with { State = state, Reason = reason, FinishedAt = context.Now });
         var word = state.ToString().ToLowerInvariant();
-        context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.FromFinalState(state), $"{run.Name} {word}{(reason is null ? "." : $": {reason}")}") { Stack = run.Stack, Service = run.Service });
+        context.Tx.AddEvent(
+            new ClusterEvent(
+                context.Now,
+                EventType.FromFinalState(state),
+                $"{run.Name} {word}{(reason is null ? "." : $": {reason}")}"
+            )
+            {
+                Stack = run.Stack,
+                Service = run.Service,
+            }
+        );
     }
 
     private static void CreateDue(ReconcileContext context, Service service)
@@ -54,11 +76,19 @@ internal static class JobReconciler
         }
 
         // A run that has not started yet gets the newest revision.
-        foreach (var run in tx.State.GetRuns(service.Id).Where(r => r is { HasFinished: false, StartedAt: null } && r.Revision != service.Revision).ToList())
+        foreach (
+            var run in tx
+                .State.GetRuns(service.Id)
+                .Where(r => r is { HasFinished: false, StartedAt: null } && r.Revision != service.Revision)
+                .ToList()
+        )
             tx.Put(run with { Revision = service.Revision });
         if (service.Spec.Cron is { } cron)
             CronRunReconciler.Apply(context, service, cron);
-        else if (service.WantedReplicas > 0 && JobRunQueries.GetCurrentRuns(tx.State, service).All(run => JobRunQueries.IsToBeRepeated(service, run)))
+        else if (
+            service.WantedReplicas > 0
+            && JobRunQueries.GetCurrentRuns(tx.State, service).All(run => JobRunQueries.IsToBeRepeated(service, run))
+        )
             Create(context, service, JobTrigger.Deploy);
     }
 
@@ -74,8 +104,19 @@ internal static class JobReconciler
 
     private static void CancelAll(ReconcileContext context, Service service)
     {
-        foreach (var run in context.Tx.State.GetRuns(service.Id).Where(r => !r.HasFinished).ToList().TakeWhile(_ => !context.Tx.IsFull))
-            Finish(context, run, JobRunState.Cancelled, service.IsRemoved ? "The service was removed." : "The stack was stopped.");
+        foreach (
+            var run in context
+                .Tx.State.GetRuns(service.Id)
+                .Where(r => !r.HasFinished)
+                .ToList()
+                .TakeWhile(_ => !context.Tx.IsFull)
+        )
+            Finish(
+                context,
+                run,
+                JobRunState.Cancelled,
+                service.IsRemoved ? "The service was removed." : "The stack was stopped."
+            );
 
         // Runs that were due while the service was stopped are skipped.
         if (service.CronStart is not null)
@@ -87,7 +128,13 @@ internal static class JobReconciler
     {
         var state = context.Tx.State;
         var unfinished = state.GetRuns(service.Id).Where(r => !r.HasFinished).Select(r => (int?)r.Number).ToHashSet();
-        foreach (var task in state.GetTasks(service.Id).Where(t => !t.HasEnded && !t.IsStopRequested && !unfinished.Contains(t.Run)).ToList().TakeWhile(_ => !context.Tx.IsFull))
+        foreach (
+            var task in state
+                .GetTasks(service.Id)
+                .Where(t => !t.HasEnded && !t.IsStopRequested && !unfinished.Contains(t.Run))
+                .ToList()
+                .TakeWhile(_ => !context.Tx.IsFull)
+        )
             context.Stop(task);
     }
 }

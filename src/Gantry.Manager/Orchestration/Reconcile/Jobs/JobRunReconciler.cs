@@ -7,8 +7,8 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 
 /// <summary>
-/// Carries out one run of a job: starts as many tasks at a time as allowed, replaces those that fail, and ends the run when
-/// every slot has completed, or one has failed too often. Idempotent.
+/// Carries out one run of a job: starts as many tasks at a time as allowed, replaces those that fail, and ends the run
+/// when every slot has completed, or one has failed too often. Idempotent.
 /// </summary>
 internal static class JobRunReconciler
 {
@@ -28,12 +28,23 @@ internal static class JobRunReconciler
         else if (slots.Count > 0 && next.Succeeded == next.Wanted)
             JobReconciler.Finish(context, next, JobRunState.Succeeded, reason: null);
         else if (GetExceededDeadline(context, service, next) is { } timeout)
-            JobReconciler.Finish(context, next, JobRunState.Failed, $"It did not finish within its deadline of {timeout.TotalSeconds:0.###} s.");
+            JobReconciler.Finish(
+                context,
+                next,
+                JobRunState.Failed,
+                $"It did not finish within its deadline of {timeout.TotalSeconds:0.###} s."
+            );
         else
             Continue(context, service, Put(context, run, next), slots, canStart: waitsFor is null);
     }
 
-    private static JobRun UpdateCounts(ReconcileContext context, Service service, JobRun run, List<JobSlot> slots, string? waitsFor)
+    private static JobRun UpdateCounts(
+        ReconcileContext context,
+        Service service,
+        JobRun run,
+        List<JobSlot> slots,
+        string? waitsFor
+    )
     {
         var next = run with
         {
@@ -42,7 +53,13 @@ internal static class JobRunReconciler
             Failed = slots.Sum(s => s.Failures),
             Reason = waitsFor ?? (slots.Count == 0 ? context.MissingNodeOf(service) : null),
         };
-        return waitsFor is null && run.StartedAt is null ? next with { State = JobRunState.Running, StartedAt = context.Now } : next;
+        return waitsFor is null && run.StartedAt is null
+            ? next with
+            {
+                State = JobRunState.Running,
+                StartedAt = context.Now,
+            }
+            : next;
     }
 
     /// <returns>Which earlier run it waits for, for display; null when it may start.</returns>
@@ -53,13 +70,23 @@ internal static class JobRunReconciler
         var state = context.Tx.State;
         if (state.GetRuns(service.Id).FirstOrDefault(r => !r.HasFinished && r.Number < run.Number) is { } unfinished)
             return $"waiting for run {unfinished.Number} to finish{(unfinished.Revision == run.Revision ? "" : ", which runs the previous version")}";
-        return state.GetTasks(service.Id).FirstOrDefault(t => t.Run != run.Number && !t.IsOver) is { } task ? $"waiting for {task.Name} of an earlier run to stop" : null;
+        return state.GetTasks(service.Id).FirstOrDefault(t => t.Run != run.Number && !t.IsOver) is { } task
+            ? $"waiting for {task.Name} of an earlier run to stop"
+            : null;
     }
 
-    private static void Continue(ReconcileContext context, Service service, JobRun run, List<JobSlot> slots, bool canStart)
+    private static void Continue(
+        ReconcileContext context,
+        Service service,
+        JobRun run,
+        List<JobSlot> slots,
+        bool canStart
+    )
     {
         var capacity = service.Spec.Job?.Parallelism ?? int.MaxValue;
-        foreach (var task in slots.SelectMany(s => s.Tasks.Tasks).Where(t => t.IsLive).TakeWhile(_ => !context.Tx.IsFull))
+        foreach (
+            var task in slots.SelectMany(s => s.Tasks.Tasks).Where(t => t.IsLive).TakeWhile(_ => !context.Tx.IsFull)
+        )
         {
             ReconcileTask(context, service, run, task, canStart);
             capacity--;
@@ -68,25 +95,46 @@ internal static class JobRunReconciler
         foreach (var slot in slots.Where(s => s.IsVacant).TakeWhile(_ => capacity > 0 && !context.Tx.IsFull))
         {
             var delay = slot.GetRetryDelay(service.Spec.Restart);
-            context.CreateTask(service, slot.Tasks, canStart ? DesiredTaskState.Running : DesiredTaskState.Ready, delay > TimeSpan.Zero ? context.Now + delay : null, slot.Failures, run: run);
+            context.CreateTask(
+                service,
+                slot.Tasks,
+                canStart ? DesiredTaskState.Running : DesiredTaskState.Ready,
+                delay > TimeSpan.Zero ? context.Now + delay : null,
+                slot.Failures,
+                run: run
+            );
             capacity--;
         }
     }
 
-    private static void ReconcileTask(ReconcileContext context, Service service, JobRun run, ServiceTask task, bool canStart)
+    private static void ReconcileTask(
+        ReconcileContext context,
+        Service service,
+        JobRun run,
+        ServiceTask task,
+        bool canStart
+    )
     {
-        if (task.Revision != run.Revision || (task.NodeId is { } id && context.Tx.State.Find(id) is { Availability: NodeAvailability.Drain }))
+        if (
+            task.Revision != run.Revision
+            || (task.NodeId is { } id && context.Tx.State.Find(id) is { Availability: NodeAvailability.Drain })
+        )
             context.Stop(task);
         else if (task is { Observed.Health: TaskHealth.Unhealthy, State: TaskState.Running })
             context.SetDesired(task, DesiredTaskState.Shutdown);
         else if (canStart && task.Desired == DesiredTaskState.Ready)
             context.SetDesired(task, DesiredTaskState.Running);
-        else if (task.WantsNode && RestartDecision.FindEarlierRestartTime(task, service.Spec.Restart, context.Now) is { } sooner)
+        else if (
+            task.WantsNode
+            && RestartDecision.FindEarlierRestartTime(task, service.Spec.Restart, context.Now) is { } sooner
+        )
             context.Tx.Put(task with { NotBefore = sooner });
     }
 
     private static string DescribeFailure(ReconcileContext context, ServiceTask final) =>
-        final.RestartCount == 0 ? context.DescribeFailure(final) : $"{context.DescribeFailure(final).TrimEnd('.')}, after {final.RestartCount} {(final.RestartCount == 1 ? "retry" : "retries")}.";
+        final.RestartCount == 0
+            ? context.DescribeFailure(final)
+            : $"{context.DescribeFailure(final).TrimEnd('.')}, after {final.RestartCount} {(final.RestartCount == 1 ? "retry" : "retries")}.";
 
     /// <returns>The deadline if it has passed; otherwise null.</returns>
     private static TimeSpan? GetExceededDeadline(ReconcileContext context, Service service, JobRun run)

@@ -26,12 +26,20 @@ internal sealed record JobSlot(SlotTasks Tasks)
         if (!service.Spec.Mode.IsGlobal)
         {
             var bySlot = tasks.ToLookup(t => t.Slot);
-            return [.. Enumerable.Range(1, run.Wanted > 0 ? run.Wanted : service.WantedReplicas).Select(slot => new JobSlot(SlotTasks.OrderByAge(slot, null, [.. bySlot[slot]])))];
+            return
+            [
+                .. Enumerable
+                    .Range(1, run.Wanted > 0 ? run.Wanted : service.WantedReplicas)
+                    .Select(slot => new JobSlot(SlotTasks.OrderByAge(slot, null, [.. bySlot[slot]]))),
+            ];
         }
 
         // A node that is drained or removed meanwhile no longer counts, unless it has completed.
         var byNode = tasks.Where(t => t.NodeId is not null).ToLookup(t => t.NodeId!.Value);
-        var nodes = context.NodesFor(service).Union(byNode.Where(group => group.Any(t => t.HasCompleted || !t.IsOver)).Select(group => group.Key)).Order();
+        var nodes = context
+            .NodesFor(service)
+            .Union(byNode.Where(group => group.Any(t => t.HasCompleted || !t.IsOver)).Select(group => group.Key))
+            .Order();
         return [.. nodes.Select(node => new JobSlot(SlotTasks.OrderByAge(0, node, [.. byNode[node]])))];
     }
 
@@ -47,12 +55,17 @@ internal sealed record JobSlot(SlotTasks Tasks)
     }
 
     /// <summary>How long to wait before the next task.</summary>
-    public TimeSpan GetRetryDelay(RestartPolicy policy) => Last is not null && HasFailed(Last) ? policy.GetDelay(Failures) : TimeSpan.Zero;
+    public TimeSpan GetRetryDelay(RestartPolicy policy) =>
+        Last is not null && HasFailed(Last) ? policy.GetDelay(Failures) : TimeSpan.Zero;
 
     /// <summary>
-    /// Whether the end of the task counts against the retries. One that was told to stop, or whose node was lost, is replaced
-    /// without that; if it must never run twice, it was not marked as lost.
+    /// Whether the end of the task counts against the retries. One that was told to stop, or whose node was lost, is
+    /// replaced without that; if it must never run twice, it was not marked as lost.
     /// </summary>
-    private static bool HasFailed(ServiceTask task) => task is { IsStopRequested: false, IsLost: false }
-        && (task.State is TaskState.Failed or TaskState.Rejected or TaskState.Orphaned || task is { State: TaskState.Shutdown, Observed.Health: TaskHealth.Unhealthy });
+    private static bool HasFailed(ServiceTask task) =>
+        task is { IsStopRequested: false, IsLost: false }
+        && (
+            task.State is TaskState.Failed or TaskState.Rejected or TaskState.Orphaned
+            || task is { State: TaskState.Shutdown, Observed.Health: TaskHealth.Unhealthy }
+        );
 }

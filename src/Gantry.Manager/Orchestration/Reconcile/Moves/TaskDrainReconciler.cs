@@ -5,10 +5,10 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile.Moves;
 
 /// <summary>
-/// Moves the task of one slot off a node that it must leave. Its replacement first starts on another node, or is prepared
-/// there if the two must not run at the same time (<see cref="StartFirstPolicy"/>). If no node fits, or the replacement fails, a
-/// task on a drained node is stopped anyway, but never more tasks of a service at a time than may be out of service; a
-/// misplaced one runs on.
+/// Moves the task of one slot off a node that it must leave. Its replacement first starts on another node, or is
+/// prepared there if the two must not run at the same time (<see cref="StartFirstPolicy"/>). If no node fits, or the
+/// replacement fails, a task on a drained node is stopped anyway, but never more tasks of a service at a time than may
+/// be out of service; a misplaced one runs on.
 /// </summary>
 internal static class TaskDrainReconciler
 {
@@ -16,16 +16,24 @@ internal static class TaskDrainReconciler
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
     /// <returns>True when the slot has changed.</returns>
-    public static bool Apply(ReconcileContext context, Service service, SlotTasks slot, Lazy<DisruptionBudget> budget, TasksLeavingNode leaving)
+    public static bool Apply(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        Lazy<DisruptionBudget> budget,
+        TasksLeavingNode leaving
+    )
     {
-        // Tasks of a global service are stopped with their node; the service's constraints decide which nodes it runs on.
+        // Tasks of a global service are stopped with their node; the service's constraints decide which nodes it runs
+        // on.
         if (service.Spec.Mode == ServiceMode.Global)
             return false;
 
         var isChanged = false;
         foreach (var task in slot.Tasks.Where(t => t.IsLive).ToList())
         {
-            var hasChanged = leaving.IsOnDrained(task) ? DrainTask(context, service, slot, task, budget, leaving)
+            var hasChanged =
+                leaving.IsOnDrained(task) ? DrainTask(context, service, slot, task, budget, leaving)
                 : leaving.IsMisplaced(task) ? Relocate(context, service, slot, task, budget, leaving)
                 : CancelReplacement(context, service, slot, task, leaving);
             if (!hasChanged)
@@ -37,7 +45,14 @@ internal static class TaskDrainReconciler
         return isChanged;
     }
 
-    private static bool DrainTask(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, Lazy<DisruptionBudget> budget, TasksLeavingNode leaving)
+    private static bool DrainTask(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        ServiceTask task,
+        Lazy<DisruptionBudget> budget,
+        TasksLeavingNode leaving
+    )
     {
         var successor = FindSuccessor(slot, task, leaving);
         var hasFailed = slot.Tasks.Any(t => t.HasEnded && t.CreatedAt > task.CreatedAt);
@@ -53,7 +68,14 @@ internal static class TaskDrainReconciler
         return true;
     }
 
-    private static bool Relocate(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, Lazy<DisruptionBudget> budget, TasksLeavingNode leaving)
+    private static bool Relocate(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        ServiceTask task,
+        Lazy<DisruptionBudget> budget,
+        TasksLeavingNode leaving
+    )
     {
         if (task.State != TaskState.Running)
         {
@@ -63,7 +85,8 @@ internal static class TaskDrainReconciler
 
         if (FindSuccessor(slot, task, leaving) is not { } successor)
         {
-            var retryAt = slot.Tasks.Where(t => t.HasEnded && t.CreatedAt > task.CreatedAt).Max(t => t.EndedAt) + RetryDelay;
+            var retryAt =
+                slot.Tasks.Where(t => t.HasEnded && t.CreatedAt > task.CreatedAt).Max(t => t.EndedAt) + RetryDelay;
             if (retryAt > context.Now)
                 context.Schedule.Schedule(service.Id, retryAt.Value);
             else if (leaving.CanReplace(slot))
@@ -74,26 +97,45 @@ internal static class TaskDrainReconciler
         if (!StartFirstPolicy.IsReady(service, successor) || !budget.Value.TryReserveStop(task))
             return false;
         context.Stop(task);
-        context.RecordEvent(task, EventType.TaskMoved, $"{task.Name} is being stopped on node {GetNodeName(context, task)}, because the placement rules of its service no longer allow this node; its replacement is on node {GetNodeName(context, successor)}.");
+        context.RecordEvent(
+            task,
+            EventType.TaskMoved,
+            $"{task.Name} is being stopped on node {GetNodeName(context, task)}, because the placement rules of its service no longer allow this node; its replacement is on node {GetNodeName(context, successor)}."
+        );
         return true;
     }
 
-    private static string? GetNodeName(ReconcileContext context, ServiceTask task) => task.NodeId is { } id ? context.Tx.State.Find(id)?.Name : null;
+    private static string? GetNodeName(ReconcileContext context, ServiceTask task) =>
+        task.NodeId is { } id ? context.Tx.State.Find(id)?.Name : null;
 
     private static ServiceTask? FindSuccessor(SlotTasks slot, ServiceTask task, TasksLeavingNode leaving) =>
         slot.Tasks.FirstOrDefault(t => t.Id != task.Id && t.IsLive && !leaving.Contains(t));
 
     /// <summary>The replacement is not ready yet, and placing it has not failed.</summary>
     private static bool IsOnItsWay(Service service, ServiceTask successor) =>
-        !StartFirstPolicy.IsReady(service, successor) && (successor.NodeId is not null || successor.Observed.Message == TaskStatusMessages.NoNodeYet);
+        !StartFirstPolicy.IsReady(service, successor)
+        && (successor.NodeId is not null || successor.Observed.Message == TaskStatusMessages.NoNodeYet);
 
-    /// <summary>Stops the replacement because it is no longer needed: the node accepts tasks again, or the task need not move.</summary>
-    private static bool CancelReplacement(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
+    /// <summary>
+    /// Stops the replacement because it is no longer needed: the node accepts tasks again, or the task need not move.
+    /// </summary>
+    private static bool CancelReplacement(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        ServiceTask task,
+        TasksLeavingNode leaving
+    )
     {
-        var others = task.Desired == DesiredTaskState.Ready ? slot.Tasks.Where(t => t.Id != task.Id)
+        var others =
+            task.Desired == DesiredTaskState.Ready ? slot.Tasks.Where(t => t.Id != task.Id)
             : StartFirstPolicy.IsSafe(service) ? slot.Tasks.TakeWhile(t => t.Id != task.Id)
             : [];
-        var isSpare = others.Any(t => t is { IsLive: true, Desired: DesiredTaskState.Running, Move: null } && t.Revision == task.Revision && !leaving.Contains(t));
+        var isSpare = others.Any(t =>
+            t is { IsLive: true, Desired: DesiredTaskState.Running, Move: null }
+            && t.Revision == task.Revision
+            && !leaving.Contains(t)
+        );
         if (isSpare)
             context.Stop(task);
         return isSpare;

@@ -19,9 +19,12 @@ internal static class OneTimeJobSkipper
     }
 
     // After 'stack rollback --run-jobs' has failed, the job has the old revision already.
-    private static bool IsOutstanding(Snapshot state, Service service) => service.Spec.Mode.IsJob
-        ? JobRunQueries.FindDecidingRun(state, service) is not { State: JobRunState.Running }
-        : !SlotTasks.GetCurrentTasks(state, service).Any(t => !t.IsStopRequested && (t.HasCompleted || t.State == TaskState.Running));
+    private static bool IsOutstanding(Snapshot state, Service service) =>
+        service.Spec.Mode.IsJob
+            ? JobRunQueries.FindDecidingRun(state, service) is not { State: JobRunState.Running }
+            : !SlotTasks
+                .GetCurrentTasks(state, service)
+                .Any(t => !t.IsStopRequested && (t.HasCompleted || t.State == TaskState.Running));
 
     /// <summary>Makes the service's current revision count as done without running it.</summary>
     public static void Skip(ReconcileContext context, Service service)
@@ -37,7 +40,9 @@ internal static class OneTimeJobSkipper
             return;
 
         // A queued run would get the restored revision. One that has started may finish: half a migration is worse.
-        foreach (var queued in tx.State.GetRuns(service.Id).Where(r => r is { HasFinished: false, StartedAt: null }).ToList())
+        foreach (
+            var queued in tx.State.GetRuns(service.Id).Where(r => r is { HasFinished: false, StartedAt: null }).ToList()
+        )
             JobReconciler.Finish(context, queued, JobRunState.Cancelled, "The stack was rolled back.");
         var run = JobRunQueries.CreateNextRun(tx.State, service, JobTrigger.Rollback, context.Now);
         JobReconciler.Finish(context, run, JobRunState.Skipped, "A rollback does not run the job again.");

@@ -18,7 +18,14 @@ internal static class LostTaskReconciler
 
     public static void Apply(ReconcileContext context, Service service)
     {
-        foreach (var task in context.Tx.State.GetTasks(service.Id).Where(t => t is { NodeId: not null, HasEnded: false, State: >= TaskState.Assigned } || HasCompletedLate(t)).ToList())
+        foreach (
+            var task in context
+                .Tx.State.GetTasks(service.Id)
+                .Where(t =>
+                    t is { NodeId: not null, HasEnded: false, State: >= TaskState.Assigned } || HasCompletedLate(t)
+                )
+                .ToList()
+        )
         {
             if (context.Tx.IsFull)
                 return;
@@ -29,15 +36,20 @@ internal static class LostTaskReconciler
         }
     }
 
-    /// <summary>Since when a node's engine has been unavailable; null while it is available, or may be again in a moment.</summary>
-    private static DateTimeOffset? GetLostTime(ReconcileContext context, Node node) => node switch
-    {
-        { State: NodeState.Down, StateSince: { } since } => ClampToObservedTime(context, since),
+    /// <summary>
+    /// Since when a node's engine has been unavailable; null while it is available, or may be again in a moment.
+    /// </summary>
+    private static DateTimeOffset? GetLostTime(ReconcileContext context, Node node) =>
+        node switch
+        {
+            { State: NodeState.Down, StateSince: { } since } => ClampToObservedTime(context, since),
 
-        // The worker is connected but its engine does not respond: after the same timeout, the containers count as lost.
-        { State: NodeState.EngineDown, StateSince: { } since } => ClampToObservedTime(context, since) + context.Tx.State.Settings.Liveness.DownAfter,
-        _ => null,
-    };
+            // The worker is connected but its engine does not respond: after the same timeout, the containers count as
+            // lost.
+            { State: NodeState.EngineDown, StateSince: { } since } => ClampToObservedTime(context, since)
+                + context.Tx.State.Settings.Liveness.DownAfter,
+            _ => null,
+        };
 
     // After a weekend without power or a clock change, nobody watched whether the node came back: its timeout restarts.
     // The same applies if the time was stored by a clock that was hours ahead of this one.
@@ -47,21 +59,40 @@ internal static class LostTaskReconciler
     private static void Evaluate(ReconcileContext context, Service service, ServiceTask task)
     {
         if (context.Tx.State.Find(task.NodeId!.Value) is not { } node)
-            MarkOrphaned(context, LostTaskRetentionReason.Find(context.Tx.State, service) is null ? task with { LostAt = task.LostAt ?? context.Now } : task, "The node of this task was removed from the cluster.");
+            MarkOrphaned(
+                context,
+                LostTaskRetentionReason.Find(context.Tx.State, service) is null
+                    ? task with
+                    {
+                        LostAt = task.LostAt ?? context.Now,
+                    }
+                    : task,
+                "The node of this task was removed from the cluster."
+            );
         else if (GetLostTime(context, node) is { } since)
             HandleMissingTask(context, service, task, node, since);
         else if (node.State == NodeState.Ready && task is { IsLost: true, Desired: <= DesiredTaskState.Running })
             HandleReturnedTask(context, service, task, node);
     }
 
-    private static void HandleMissingTask(ReconcileContext context, Service service, ServiceTask task, Node node, DateTimeOffset since)
+    private static void HandleMissingTask(
+        ReconcileContext context,
+        Service service,
+        ServiceTask task,
+        Node node,
+        DateTimeOffset since
+    )
     {
         var retentionReason = LostTaskRetentionReason.Find(context.Tx.State, service);
         var due = task switch
         {
-            { IsLost: true, Desired: <= DesiredTaskState.Running, LostAt: { } lost } => ClampToObservedTime(context, lost) + OrphanTimeout,
+            { IsLost: true, Desired: <= DesiredTaskState.Running, LostAt: { } lost } => ClampToObservedTime(
+                context,
+                lost
+            ) + OrphanTimeout,
             { Desired: > DesiredTaskState.Running } => since,
-            _ => since + (retentionReason is null ? service.Spec.NodeLoss?.ReplaceAfter ?? TimeSpan.Zero : OrphanTimeout),
+            _ => since
+                + (retentionReason is null ? service.Spec.NodeLoss?.ReplaceAfter ?? TimeSpan.Zero : OrphanTimeout),
         };
         if (due > context.Now)
             context.Schedule.Schedule(service.Id, due);
@@ -74,12 +105,19 @@ internal static class LostTaskReconciler
     private static void MarkLost(ReconcileContext context, ServiceTask task, Node node)
     {
         context.Tx.Put(task with { LostAt = context.Now });
-        context.RecordEvent(task, EventType.TaskLost, $"{task.Name} is being replaced: node {node.Name} is unreachable.");
+        context.RecordEvent(
+            task,
+            EventType.TaskLost,
+            $"{task.Name} is being replaced: node {node.Name} is unreachable."
+        );
     }
 
     private static void HandleReturnedTask(ReconcileContext context, Service service, ServiceTask task, Node node)
     {
-        var others = context.Tx.State.GetTasks(service.Id).Where(t => t.Id != task.Id && t.Slot == task.Slot && t.Run == task.Run).ToList();
+        var others = context
+            .Tx.State.GetTasks(service.Id)
+            .Where(t => t.Id != task.Id && t.Slot == task.Slot && t.Run == task.Run)
+            .ToList();
         var successors = others.FindAll(t => t.IsLive);
         var isDone = IsJob(service) && others.Exists(t => t.HasCompleted && t.CreatedAt > task.CreatedAt);
         if (isDone || successors.Any(t => t.State >= TaskState.Starting))
@@ -105,34 +143,51 @@ internal static class LostTaskReconciler
     /// </summary>
     private static void AcceptLateCompletion(ReconcileContext context, Service service, ServiceTask task)
     {
-        var successors = context.Tx.State.GetTasks(service.Id).Where(t => t.Slot == task.Slot && t.Run == task.Run && t.CreatedAt > task.CreatedAt).ToList();
+        var successors = context
+            .Tx.State.GetTasks(service.Id)
+            .Where(t => t.Slot == task.Slot && t.Run == task.Run && t.CreatedAt > task.CreatedAt)
+            .ToList();
         if (!IsJob(service) || !IsCurrent(service, task) || successors.Any(t => t.State >= TaskState.Starting))
             return;
         context.Tx.Put(task with { LostAt = null });
         successors.ForEach(context.Stop);
     }
 
-    private static bool HasCompletedLate(ServiceTask task) => task is { State: TaskState.Complete, IsLost: true, IsStopRequested: false };
+    private static bool HasCompletedLate(ServiceTask task) =>
+        task is { State: TaskState.Complete, IsLost: true, IsStopRequested: false };
 
     // A run of a job keeps its revision when a new one is deployed.
-    private static bool IsCurrent(Service service, ServiceTask task) => task.Run is not null || task.Revision == service.Revision;
+    private static bool IsCurrent(Service service, ServiceTask task) =>
+        task.Run is not null || task.Revision == service.Revision;
 
-    private static bool IsJob(Service service) => service.Spec.Restart.Condition is RestartCondition.OnFailure or RestartCondition.None;
+    private static bool IsJob(Service service) =>
+        service.Spec.Restart.Condition is RestartCondition.OnFailure or RestartCondition.None;
 
     // The manager sets this state, because no worker can. If the container still exists when the node returns, it
     // belongs to no known task, and the worker removes it.
     private static void MarkOrphaned(ReconcileContext context, ServiceTask task, string reason)
     {
-        context.Tx.Put(task with
-        {
-            Observed = task.Observed with { State = TaskState.Orphaned, At = context.Now, Message = reason, Addresses = [], IsContainerGone = true },
-            EndedAt = context.Now,
-        });
+        context.Tx.Put(
+            task with
+            {
+                Observed = task.Observed with
+                {
+                    State = TaskState.Orphaned,
+                    At = context.Now,
+                    Message = reason,
+                    Addresses = [],
+                    IsContainerGone = true,
+                },
+                EndedAt = context.Now,
+            }
+        );
         context.RecordEvent(task, EventType.FromFinalState(TaskState.Orphaned), $"{task.Name}: {reason}");
     }
 }
 
-/// <summary>Why the tasks of a service stay assigned to a lost node instead of being replaced elsewhere. Pure.</summary>
+/// <summary>
+/// Why the tasks of a service stay assigned to a lost node instead of being replaced elsewhere. Pure.
+/// </summary>
 /// <param name="Why">User-facing text, after "because".</param>
 internal sealed record LostTaskRetentionReason(string Why)
 {
@@ -140,7 +195,9 @@ internal sealed record LostTaskRetentionReason(string Why)
     public static LostTaskRetentionReason? Find(Snapshot state, Service service)
     {
         if (service.Spec.NodeLoss is { Keeps: true })
-            return new LostTaskRetentionReason("the compose file disables it (x-gantry.node_loss.replace_after: never)");
+            return new LostTaskRetentionReason(
+                "the compose file disables it (x-gantry.node_loss.replace_after: never)"
+            );
         if (service.Spec.Mode.IsGlobal)
             return new LostTaskRetentionReason("its service is global and has its own task on each node");
         return service.Spec.Restart.Condition == RestartCondition.None && !IsAwaited(state, service)
@@ -149,6 +206,13 @@ internal sealed record LostTaskRetentionReason(string Why)
     }
 
     // As for a Kubernetes job: "no" means that a failure is final, but others cannot start until one run has completed.
-    private static bool IsAwaited(Snapshot state, Service job) => state.GetServices(job.Stack).Any(
-        s => !s.IsRemoved && s.Spec.DependsOn.Any(d => d.Service == job.Name && d.Condition == DependencyCondition.CompletedSuccessfully));
+    private static bool IsAwaited(Snapshot state, Service job) =>
+        state
+            .GetServices(job.Stack)
+            .Any(s =>
+                !s.IsRemoved
+                && s.Spec.DependsOn.Any(d =>
+                    d.Service == job.Name && d.Condition == DependencyCondition.CompletedSuccessfully
+                )
+            );
 }

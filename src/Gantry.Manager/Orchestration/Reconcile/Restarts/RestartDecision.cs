@@ -7,7 +7,9 @@ namespace Gantry.Manager.Orchestration.Reconcile.Restarts;
 /// <summary>What happens to a slot whose task has ended. Pure. A closed set: the constructor is private.</summary>
 internal abstract record RestartDecision
 {
-    /// <summary>A task that was in service this long was not in a crash loop: the slot's restart count is reset.</summary>
+    /// <summary>
+    /// A task that was in service this long was not in a crash loop: the slot's restart count is reset.
+    /// </summary>
     private static readonly TimeSpan BackoffResetUptime = TimeSpan.FromMinutes(1);
 
     /// <summary>This many restarts in a row are a crash loop.</summary>
@@ -34,14 +36,25 @@ internal abstract record RestartDecision
     public sealed record GiveUp(string Reason) : RestartDecision;
 
     /// <summary>When a task of a crash loop will have run long enough to end it. Null: it is not in service.</summary>
-    public static DateTimeOffset? GetCrashLoopEnd(ServiceTask task) => task.IsInService ? task.InServiceSince + BackoffResetUptime : null;
+    public static DateTimeOffset? GetCrashLoopEnd(ServiceTask task) =>
+        task.IsInService ? task.InServiceSince + BackoffResetUptime : null;
 
-    /// <returns>The task whose failure is final, if a slot of the service stays without a task of the current revision for that reason; otherwise null.</returns>
-    public static ServiceTask? FindFinalFailure(Snapshot state, Service service, DateTimeOffset now) => SlotTasks.ListForService(state, service)
-        .Where(slot => slot.FindCurrent(service.Revision) is null && slot.Newest is { IsOver: true } newest && newest.Revision == service.Revision
-            && slot.Slot <= service.WantedReplicas && Decide(slot, service, now) is GiveUp)
-        .Select(slot => slot.Newest)
-        .FirstOrDefault();
+    /// <returns>
+    /// The task whose failure is final, if a slot of the service stays without a task of the current revision for that
+    /// reason; otherwise null.
+    /// </returns>
+    public static ServiceTask? FindFinalFailure(Snapshot state, Service service, DateTimeOffset now) =>
+        SlotTasks
+            .ListForService(state, service)
+            .Where(slot =>
+                slot.FindCurrent(service.Revision) is null
+                && slot.Newest is { IsOver: true } newest
+                && newest.Revision == service.Revision
+                && slot.Slot <= service.WantedReplicas
+                && Decide(slot, service, now) is GiveUp
+            )
+            .Select(slot => slot.Newest)
+            .FirstOrDefault();
 
     /// <summary>What happens to a slot whose newest task has ended at the service's revision.</summary>
     public static RestartDecision Decide(SlotTasks slot, Service service, DateTimeOffset now)
@@ -49,28 +62,44 @@ internal abstract record RestartDecision
         var newest = slot.Newest ?? throw new ArgumentException("The slot has no task.", nameof(slot));
 
         // A user who changes or deploys a service wants another attempt: failures before that do not count.
-        var history = slot.Tasks.Where(t => t.Revision == service.Revision && !t.IsStopRequested && t.CreatedAt >= service.UpdatedAt);
+        var history = slot.Tasks.Where(t =>
+            t.Revision == service.Revision && !t.IsStopRequested && t.CreatedAt >= service.UpdatedAt
+        );
         var decision = DecideAfterExit(newest, service.Spec.Restart, history, now);
         return decision is GiveUp && newest.EndedAt < service.UpdatedAt ? new Restart(null, 0) : decision;
     }
 
-    public static RestartDecision DecideAfterExit(ServiceTask ended, RestartPolicy policy, IEnumerable<ServiceTask> history, DateTimeOffset now)
+    public static RestartDecision DecideAfterExit(
+        ServiceTask ended,
+        RestartPolicy policy,
+        IEnumerable<ServiceTask> history,
+        DateTimeOffset now
+    )
     {
         // The task was healthy but asked to stop, by a drain or by scaling down and up again: its slot is simply
-        // refilled. So is the slot of a lost node's task, unless it must never run twice: then it was not marked as lost.
-        var wasRequested = ended.State == TaskState.Orphaned && !ended.IsLost
-            ? policy.Condition != RestartCondition.None
-            : ended.IsLost || ended.IsStopRequested || (ended.State == TaskState.Shutdown && ended.Observed.Health != TaskHealth.Unhealthy);
+        // refilled. So is the slot of a lost node's task, unless it must never run twice: then it was not marked as
+        // lost.
+        var wasRequested =
+            ended.State == TaskState.Orphaned && !ended.IsLost
+                ? policy.Condition != RestartCondition.None
+                : ended.IsLost
+                    || ended.IsStopRequested
+                    || (ended.State == TaskState.Shutdown && ended.Observed.Health != TaskHealth.Unhealthy);
         if (wasRequested)
             return new Restart(null, 0);
-        if (ended.State == TaskState.Complete && policy.Condition is (RestartCondition.None or RestartCondition.OnFailure))
+        if (
+            ended.State == TaskState.Complete
+            && policy.Condition is (RestartCondition.None or RestartCondition.OnFailure)
+        )
             return new Completed();
 
         // A rejected task never ran, so that the next one is still the first run.
         if (policy.Condition == RestartCondition.None && ended.State != TaskState.Rejected)
             return new GiveUp($"{ended.Name} failed and its restart policy is 'none': {ended.Observed.Reason}");
         if (IsSpent(ended, policy, history, now))
-            return new GiveUp($"{ended.Name} was restarted {policy.MaxAttempts} times, the maximum of its restart policy: {ended.Observed.Reason}");
+            return new GiveUp(
+                $"{ended.Name} was restarted {policy.MaxAttempts} times, the maximum of its restart policy: {ended.Observed.Reason}"
+            );
 
         return ScheduleRestart(ended, policy, now);
     }
@@ -78,7 +107,8 @@ internal abstract record RestartDecision
     private static Restart ScheduleRestart(ServiceTask ended, RestartPolicy policy, DateTimeOffset now)
     {
         var count = CountConsecutiveRestarts(ended) + 1;
-        var delay = count == 1 && GetTimeInService(ended) >= ImmediateRestartUptime ? policy.Delay : policy.GetDelay(count);
+        var delay =
+            count == 1 && GetTimeInService(ended) >= ImmediateRestartUptime ? policy.Delay : policy.GetDelay(count);
         return new Restart(delay == TimeSpan.Zero ? null : GetDueTime(ended.EndedAt ?? now, delay, now), count);
     }
 
@@ -104,10 +134,18 @@ internal abstract record RestartDecision
     /// must be kept so that it can be counted.
     /// </summary>
     public static bool IsInWindow(ServiceTask restarted, RestartPolicy policy, DateTimeOffset ended) =>
-        policy.MaxAttempts is not null && policy.Window > TimeSpan.Zero && restarted.RestartCount > 0 && restarted.CreatedAt >= ended - policy.Window;
+        policy.MaxAttempts is not null
+        && policy.Window > TimeSpan.Zero
+        && restarted.RestartCount > 0
+        && restarted.CreatedAt >= ended - policy.Window;
 
     // Counted back from the end, not from now: a decision to give up must not change when it is evaluated again later.
-    private static bool IsSpent(ServiceTask ended, RestartPolicy policy, IEnumerable<ServiceTask> history, DateTimeOffset now)
+    private static bool IsSpent(
+        ServiceTask ended,
+        RestartPolicy policy,
+        IEnumerable<ServiceTask> history,
+        DateTimeOffset now
+    )
     {
         if (policy.MaxAttempts is not { } max)
             return false;
@@ -116,7 +154,8 @@ internal abstract record RestartDecision
             : CountConsecutiveRestarts(ended) >= max;
     }
 
-    private static int CountConsecutiveRestarts(ServiceTask ended) => GetTimeInService(ended) >= BackoffResetUptime ? 0 : ended.RestartCount;
+    private static int CountConsecutiveRestarts(ServiceTask ended) =>
+        GetTimeInService(ended) >= BackoffResetUptime ? 0 : ended.RestartCount;
 
     private static TimeSpan GetTimeInService(ServiceTask ended) =>
         ended is { InServiceSince: { } since, EndedAt: { } end } ? end - since : TimeSpan.Zero;

@@ -11,10 +11,18 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 internal sealed record DeploymentFailures(int Count, bool HasExcused, DateTimeOffset Since)
 {
     /// <param name="current">The tasks of the service's current revision.</param>
-    public static DeploymentFailures Find(ReconcileContext context, Service service, Deployment deployment, List<ServiceTask> current)
+    public static DeploymentFailures Find(
+        ReconcileContext context,
+        Service service,
+        Deployment deployment,
+        List<ServiceTask> current
+    )
     {
         var judge = new StartupFailureJudge(context, service, deployment.CreatedAt);
-        var failed = current.Where(t => (t.HasFailed || RolloutFailure.HasEndedEarly(service, t)) && !(t.EndedAt < deployment.CreatedAt))
+        var failed = current
+            .Where(t =>
+                (t.HasFailed || RolloutFailure.HasEndedEarly(service, t)) && !(t.EndedAt < deployment.CreatedAt)
+            )
             .ToLookup(judge.IsExcused);
         var count = failed[false].Count(t => t.HasFailed && t.CreatedAt >= deployment.CreatedAt);
         return new DeploymentFailures(count, failed[true].Any(), deployment.CreatedAt);
@@ -25,11 +33,15 @@ internal sealed record DeploymentFailures(int Count, bool HasExcused, DateTimeOf
     public bool ExceedsLimit(List<ServiceTask> current) =>
         Count >= StartupFailureJudge.AllowedFailures || current.Exists(IsCrashLoop);
 
-    /// <summary>Whether the task's slot is in a crash loop that has gone on during the deployment, without an excuse.</summary>
+    /// <summary>
+    /// Whether the task's slot is in a crash loop that has gone on during the deployment, without an excuse.
+    /// </summary>
     public bool IsCrashLoop(ServiceTask task) =>
         task is { IsLive: true, IsCrashLooping: true } && task.CreatedAt >= Since && !HasExcused;
 
-    /// <summary>How long a task without a health check must run to count as done: longer after an earlier crash loop.</summary>
+    /// <summary>
+    /// How long a task without a health check must run to count as done: longer after an earlier crash loop.
+    /// </summary>
     public TimeSpan GetProofTime(ServiceTask task) =>
         task.IsCrashLooping && !HasExcused ? RolloutReconciler.MonitorPeriod : TaskStabilityCheck.MinStableTime;
 }

@@ -28,7 +28,12 @@ internal static class DeploymentProgressRecorder
         foreach (var deployment in deployments.Where(d => d.State == DeploymentState.Running))
         {
             if (IsTakenOver(deployment, deployments))
-                Finish(context, deployment, DeploymentState.Superseded, $"Superseded by deployment {newest?.Id.Value.Shown}.");
+                Finish(
+                    context,
+                    deployment,
+                    DeploymentState.Superseded,
+                    $"Superseded by deployment {newest?.Id.Value.Shown}."
+                );
             else
                 Follow(context, deployment);
         }
@@ -36,19 +41,47 @@ internal static class DeploymentProgressRecorder
         if (newest is { State: DeploymentState.Succeeded, FinishedAt: { } finishedAt })
             FailLate(context, newest, finishedAt);
 
-        foreach (var old in FindExpired(context, stack, deployments).Where(d => d.State != DeploymentState.Running).ToList())
+        foreach (
+            var old in FindExpired(context, stack, deployments).Where(d => d.State != DeploymentState.Running).ToList()
+        )
             context.Tx.Remove(old.Id);
     }
 
-    /// <summary>An update is watched for a while after its deployment has succeeded: if it is rolled back then, the deployment has failed after all.</summary>
+    /// <summary>
+    /// An update is watched for a while after its deployment has succeeded: if it is rolled back then, the deployment
+    /// has failed after all.
+    /// </summary>
     private static void FailLate(ReconcileContext context, Deployment deployment, DateTimeOffset finishedAt)
     {
-        var undone = context.Tx.State.GetServices(deployment.Stack).FirstOrDefault(s => (deployment.Service is null || s.Name == deployment.Service) && s.Rollback is { IsRequested: false, CausedBy: null } rollback && rollback.At >= finishedAt);
+        var undone = context
+            .Tx.State.GetServices(deployment.Stack)
+            .FirstOrDefault(s =>
+                (deployment.Service is null || s.Name == deployment.Service)
+                && s.Rollback is { IsRequested: false, CausedBy: null } rollback
+                && rollback.At >= finishedAt
+            );
         if (undone is not null)
-            Finish(context, deployment with { Services = [.. deployment.Services.Select(s => s.Service == undone.Name ? s with { State = DeploymentState.Failed } : s)] }, DeploymentState.Failed, $"{undone.Rollback!.Reason} {DeploymentRelease.RolledBack}");
+            Finish(
+                context,
+                deployment with
+                {
+                    Services =
+                    [
+                        .. deployment.Services.Select(s =>
+                            s.Service == undone.Name ? s with { State = DeploymentState.Failed } : s
+                        ),
+                    ],
+                },
+                DeploymentState.Failed,
+                $"{undone.Rollback!.Reason} {DeploymentRelease.RolledBack}"
+            );
     }
 
-    private static IEnumerable<Deployment> FindExpired(ReconcileContext context, string stack, List<Deployment> deployments)
+    private static IEnumerable<Deployment> FindExpired(
+        ReconcileContext context,
+        string stack,
+        List<Deployment> deployments
+    )
     {
         var pushedOut = deployments.GroupBy(d => d.Service).SelectMany(g => g.SkipLast(MaxRetainedDeployments));
         return context.Tx.State.FindStack(stack) is null
@@ -68,13 +101,23 @@ internal static class DeploymentProgressRecorder
 
         var services = GetServices(state, deployment);
         var release = DeploymentRelease.Find(state, deployment);
-        var progress = services.Select(s => DeploymentRelease.Adjust(state, release, s, GetProgress(context, s, deployment))).ToList();
-        if (deployment.Kind == DeploymentTrigger.Remove && deployment.Service is null && stack is not null && services.Count == 0)
+        var progress = services
+            .Select(s => DeploymentRelease.Adjust(state, release, s, GetProgress(context, s, deployment)))
+            .ToList();
+        if (
+            deployment.Kind == DeploymentTrigger.Remove
+            && deployment.Service is null
+            && stack is not null
+            && services.Count == 0
+        )
             return;
         var next = deployment with
         {
             Services = progress,
-            AllowedActions = [.. Enum.GetValues<RolloutAction>().Where(action => services.Any(s => context.Tx.Allows(s, action)))],
+            AllowedActions =
+            [
+                .. Enum.GetValues<RolloutAction>().Where(action => services.Any(s => context.Tx.Allows(s, action))),
+            ],
             Failures = TaskOutcomeCollector.CollectFailures(state, services, deployment),
             EngineWarnings = [.. EngineWarningCollector.Collect(state, services, deployment)],
         };
@@ -87,19 +130,38 @@ internal static class DeploymentProgressRecorder
     }
 
     private static List<Service> GetServices(Snapshot state, Deployment deployment) =>
-        [.. state.GetServices(deployment.Stack).Where(s => deployment.Service is null ? s.OneOffOf is null : s.Name == deployment.Service)];
+        [
+            .. state
+                .GetServices(deployment.Stack)
+                .Where(s => deployment.Service is null ? s.OneOffOf is null : s.Name == deployment.Service),
+        ];
 
     private static bool HasNews(Deployment before, Deployment after) =>
-        !after.Services.SequenceEqual(before.Services) || after.Failures.Count != before.Failures.Count
-        || !after.AllowedActions.SequenceEqual(before.AllowedActions) || !after.EngineWarnings.SequenceEqual(before.EngineWarnings);
+        !after.Services.SequenceEqual(before.Services)
+        || after.Failures.Count != before.Failures.Count
+        || !after.AllowedActions.SequenceEqual(before.AllowedActions)
+        || !after.EngineWarnings.SequenceEqual(before.EngineWarnings);
 
     // The health of a service that is waiting to be stopped does not fail the stop.
-    private static ServiceDeploymentProgress GetProgress(ReconcileContext context, Service service, Deployment deployment) =>
-        !service.IsRemoved && context.Tx.State.FindStack(service.Stack) is { } stack && (stack.IsRemoved || (stack.IsStopped && !service.IsStopped))
-            ? new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted: 0, Done: 0) { Blocked = "waiting for the services that depend on it to stop" }
+    private static ServiceDeploymentProgress GetProgress(
+        ReconcileContext context,
+        Service service,
+        Deployment deployment
+    ) =>
+        !service.IsRemoved
+        && context.Tx.State.FindStack(service.Stack) is { } stack
+        && (stack.IsRemoved || (stack.IsStopped && !service.IsStopped))
+            ? new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted: 0, Done: 0)
+            {
+                Blocked = "waiting for the services that depend on it to stop",
+            }
             : GetOwnProgress(context, service, deployment);
 
-    private static ServiceDeploymentProgress GetOwnProgress(ReconcileContext context, Service service, Deployment deployment)
+    private static ServiceDeploymentProgress GetOwnProgress(
+        ReconcileContext context,
+        Service service,
+        Deployment deployment
+    )
     {
         if (service.Spec.Mode.IsJob && !service.IsRemoved)
             return GetJobProgress(context, service);
@@ -107,10 +169,18 @@ internal static class DeploymentProgressRecorder
         if (service.Rollback is not { IsRequested: false } rollback || rollback.At < deployment.CreatedAt)
             return progress;
         if (progress.State == DeploymentState.Running)
-            return progress with { Blocked = rollback.CausedBy is { } other ? $"rolling back, because {other} failed" : $"rolling back: {rollback.Reason}" };
+            return progress with
+            {
+                Blocked = rollback.CausedBy is { } other
+                    ? $"rolling back, because {other} failed"
+                    : $"rolling back: {rollback.Reason}",
+            };
         if (rollback.CausedBy is { } cause && progress.State != DeploymentState.Failed)
             return progress with { State = DeploymentState.Failed, Blocked = $"rolled back, because {cause} failed" };
-        var end = progress.State == DeploymentState.Failed ? $"The rollback failed, too: {progress.Blocked}" : DeploymentRelease.RolledBack;
+        var end =
+            progress.State == DeploymentState.Failed
+                ? $"The rollback failed, too: {progress.Blocked}"
+                : DeploymentRelease.RolledBack;
         return progress with { State = DeploymentState.Failed, Blocked = $"{rollback.Reason} {end}" };
     }
 
@@ -118,32 +188,56 @@ internal static class DeploymentProgressRecorder
     {
         var progress = JobDeploymentProgressCalculator.Calculate(context, service);
         return progress is { State: DeploymentState.Running, Blocked: null }
-            ? progress with { Blocked = GetBlockedReason(context, service, [.. SlotTasks.GetCurrentTasks(context.Tx.State, service)], lastFailure: null) }
+            ? progress with
+            {
+                Blocked = GetBlockedReason(
+                    context,
+                    service,
+                    [.. SlotTasks.GetCurrentTasks(context.Tx.State, service)],
+                    lastFailure: null
+                ),
+            }
             : progress;
     }
 
-    private static ServiceDeploymentProgress GetCurrentProgress(ReconcileContext context, Service service, Deployment deployment)
+    private static ServiceDeploymentProgress GetCurrentProgress(
+        ReconcileContext context,
+        Service service,
+        Deployment deployment
+    )
     {
         var tasks = context.Tx.State.GetTasks(service.Id).ToList();
         var current = SlotTasks.GetCurrentTasks(context.Tx.State, service).ToList();
         var misplaced = context.MisplacedOf(service);
 
-        // A lost task may still be running, but nobody can stop it until its node returns: the deployment does not wait for that.
+        // A lost task may still be running, but nobody can stop it until its node returns: the deployment does not wait
+        // for that.
         var leaving = tasks.Count(t => !t.IsOver && (IsLeaving(service, t) || misplaced.Contains(t.Id)));
         var failures = DeploymentFailures.Find(context, service, deployment, current);
-        var progress = new ServiceDeploymentProgress(service.Name, DeploymentState.Running, CountDesired(context, service), CountDone(context, service, current, failures))
+        var progress = new ServiceDeploymentProgress(
+            service.Name,
+            DeploymentState.Running,
+            CountDesired(context, service),
+            CountDone(context, service, current, failures)
+        )
         {
             Old = tasks.Count(t => t.Revision != service.Revision && !t.IsOver),
             Failures = failures.Count,
         };
         if (service.IsRemoved)
-            return progress with { Blocked = leaving > 0 ? $"stopping {leaving} {(leaving == 1 ? "task" : "tasks")}" : null };
+            return progress with
+            {
+                Blocked = leaving > 0 ? $"stopping {leaving} {(leaving == 1 ? "task" : "tasks")}" : null,
+            };
         if (HasHaltFailed(service))
             return progress with { State = DeploymentState.Failed, Blocked = service.HaltReason };
         if (RolloutProgressLimit.GetWaitReason(service) is { } stage)
             return progress with { Blocked = stage, NeedsUser = RolloutProgressLimit.NeedsUser(service) };
         return progress.Done >= progress.Wanted && leaving == 0 && IsThrough(context, service)
-            ? progress with { State = DeploymentState.Succeeded }
+            ? progress with
+            {
+                State = DeploymentState.Succeeded,
+            }
             : GetPendingProgress(context, service, current, misplaced, progress, failures);
     }
 
@@ -152,43 +246,92 @@ internal static class DeploymentProgressRecorder
         service is { IsHalted: true, IsStopped: false } && (service.Spec.Mode.IsGlobal || service.WantedReplicas > 0);
 
     private static bool IsThrough(ReconcileContext context, Service service) =>
-        HasItsPorts(context, service) && (service.WantedReplicas == 0 || !RolloutProgressLimit.HasStepsLeft(service, service.Rollout));
+        HasItsPorts(context, service)
+        && (service.WantedReplicas == 0 || !RolloutProgressLimit.HasStepsLeft(service, service.Rollout));
 
     private static ServiceDeploymentProgress GetPendingProgress(
-        ReconcileContext context, Service service, List<ServiceTask> current, IReadOnlySet<TaskId> misplaced, ServiceDeploymentProgress progress, DeploymentFailures failures) =>
+        ReconcileContext context,
+        Service service,
+        List<ServiceTask> current,
+        IReadOnlySet<TaskId> misplaced,
+        ServiceDeploymentProgress progress,
+        DeploymentFailures failures
+    ) =>
         DescribeStrandedTask(context, service, current.Where(t => misplaced.Contains(t.Id))) is { } stranded
-            ? progress with { State = DeploymentState.Failed, Blocked = stranded }
+            ? progress with
+            {
+                State = DeploymentState.Failed,
+                Blocked = stranded,
+            }
             : GetUnfinishedProgress(context, service, current, progress, failures);
 
     // The old tasks of a blue-green release stay for a while after the switch, which is what the deployment is about.
     private static bool IsLeaving(Service service, ServiceTask task) =>
-        task.Desired >= DesiredTaskState.Shutdown || (task.Revision != service.Revision && service.ServingRevision != service.Revision);
+        task.Desired >= DesiredTaskState.Shutdown
+        || (task.Revision != service.Revision && service.ServingRevision != service.Revision);
 
     /// <returns>
     /// Why a task stays where its service may no longer run, for display; null when each can still move.
     /// </returns>
-    private static string? DescribeStrandedTask(ReconcileContext context, Service service, IEnumerable<ServiceTask> misplaced) => misplaced
-        .Select(task => (Task: task, Next: context.Tx.State.GetTasks(service.Id).LastOrDefault(t => t.Slot == task.Slot && t.CreatedAt > task.CreatedAt)))
-        .Where(pair => pair.Next is { HasEnded: true, IsStopRequested: false } or { IsLive: true, NodeId: null } && pair.Next.Observed.Message != TaskStatusMessages.NoNodeYet)
-        .Select(pair => $"{pair.Task.Name} is still running on node {context.Tx.State.Find(pair.Task.NodeId!.Value)?.Name}, which its placement rules no longer allow, and cannot be moved: {pair.Next!.Observed.Reason}")
-        .FirstOrDefault();
+    private static string? DescribeStrandedTask(
+        ReconcileContext context,
+        Service service,
+        IEnumerable<ServiceTask> misplaced
+    ) =>
+        misplaced
+            .Select(task =>
+                (
+                    Task: task,
+                    Next: context
+                        .Tx.State.GetTasks(service.Id)
+                        .LastOrDefault(t => t.Slot == task.Slot && t.CreatedAt > task.CreatedAt)
+                )
+            )
+            .Where(pair =>
+                pair.Next is { HasEnded: true, IsStopRequested: false } or { IsLive: true, NodeId: null }
+                && pair.Next.Observed.Message != TaskStatusMessages.NoNodeYet
+            )
+            .Select(pair =>
+                $"{pair.Task.Name} is still running on node {context.Tx.State.Find(pair.Task.NodeId!.Value)?.Name}, which its placement rules no longer allow, and cannot be moved: {pair.Next!.Observed.Reason}"
+            )
+            .FirstOrDefault();
 
     private static ServiceDeploymentProgress GetUnfinishedProgress(
-        ReconcileContext context, Service service, List<ServiceTask> current, ServiceDeploymentProgress progress, DeploymentFailures failures)
+        ReconcileContext context,
+        Service service,
+        List<ServiceTask> current,
+        ServiceDeploymentProgress progress,
+        DeploymentFailures failures
+    )
     {
         var lastFailure = current.Where(t => t.HasFailed).MaxBy(t => t.CreatedAt);
         if (failures.ExceedsLimit(current))
-            return progress with { State = DeploymentState.Failed, Blocked = lastFailure is null ? null : context.DescribeFailure(lastFailure) };
+            return progress with
+            {
+                State = DeploymentState.Failed,
+                Blocked = lastFailure is null ? null : context.DescribeFailure(lastFailure),
+            };
         return RestartDecision.FindFinalFailure(context.Tx.State, service, context.Now) is { } final
-            ? progress with { State = DeploymentState.Failed, Blocked = context.DescribeFailure(final) }
-            : progress with { Blocked = GetBlockedReason(context, service, current, lastFailure) };
+            ? progress with
+            {
+                State = DeploymentState.Failed,
+                Blocked = context.DescribeFailure(final),
+            }
+            : progress with
+            {
+                Blocked = GetBlockedReason(context, service, current, lastFailure),
+            };
     }
 
     // A worker receives a new port once it is stored, and reports within a moment if another process holds it. Starting
     // new tasks takes longer than that; if only the ports changed, this wait is needed.
     private static bool HasItsPorts(ReconcileContext context, Service service)
     {
-        if (service.Spec.Ports.Count == 0 || service.WantedReplicas == 0 || context.Tx.State.GetTasks(service.Id).Where(t => t.IsInService).All(t => t.Observed.IsPublished))
+        if (
+            service.Spec.Ports.Count == 0
+            || service.WantedReplicas == 0
+            || context.Tx.State.GetTasks(service.Id).Where(t => t.IsInService).All(t => t.Observed.IsPublished)
+        )
             return true;
         var lastContactAt = service.UpdatedAt + TaskStabilityCheck.MinStableTime;
         if (lastContactAt > context.Now)
@@ -200,8 +343,17 @@ internal static class DeploymentProgressRecorder
         return ConflictingPortDetector.DescribeConflict(context.Tx.State, service) is null;
     }
 
-    private static int CountDone(ReconcileContext context, Service service, List<ServiceTask> current, DeploymentFailures failures) =>
-        current.Where(t => IsDone(context, service, t, failures)).Select(t => (t.Slot, t.Slot == 0 ? t.NodeId : null)).Distinct().Count();
+    private static int CountDone(
+        ReconcileContext context,
+        Service service,
+        List<ServiceTask> current,
+        DeploymentFailures failures
+    ) =>
+        current
+            .Where(t => IsDone(context, service, t, failures))
+            .Select(t => (t.Slot, t.Slot == 0 ? t.NodeId : null))
+            .Distinct()
+            .Count();
 
     private static int CountDesired(ReconcileContext context, Service service) =>
         service.Spec.Mode == ServiceMode.Global ? CountDesiredNodes(context, service) : service.WantedReplicas;
@@ -211,7 +363,8 @@ internal static class DeploymentProgressRecorder
         if (service.IsStopped || service.IsRemoved)
             return 0;
 
-        // Before the first node is ready, how many there will be is unknown, but a deployment without any task is no success.
+        // Before the first node is ready, how many there will be is unknown, but a deployment without any task is no
+        // success.
         var nodes = context.NodesFor(service).Count;
         return nodes == 0 && context.MissingNodeOf(service) is not null ? 1 : nodes;
     }
@@ -219,10 +372,14 @@ internal static class DeploymentProgressRecorder
     private static bool IsDone(ReconcileContext context, Service service, ServiceTask task, DeploymentFailures failures)
     {
         if (task.State == TaskState.Complete)
-            return task is { HasCompleted: true, IsStopRequested: false } && service.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure;
+            return task is { HasCompleted: true, IsStopRequested: false }
+                && service.Spec.Restart.Condition is RestartCondition.None or RestartCondition.OnFailure;
 
         // An explicit monitor period applies to every task, including healthy ones.
-        var doneAt = service.UpdatePolicy.Monitor is { } monitor && task.IsInService ? task.InServiceSince + monitor : task.GetStableTime(failures.GetProofTime(task));
+        var doneAt =
+            service.UpdatePolicy.Monitor is { } monitor && task.IsInService
+                ? task.InServiceSince + monitor
+                : task.GetStableTime(failures.GetProofTime(task));
         if (failures.IsCrashLoop(task) || doneAt is not { } stableAt)
             return false;
         if (stableAt <= context.Now)
@@ -231,38 +388,70 @@ internal static class DeploymentProgressRecorder
         return false;
     }
 
-    private static string? GetBlockedReason(ReconcileContext context, Service service, List<ServiceTask> current, ServiceTask? lastFailure)
+    private static string? GetBlockedReason(
+        ReconcileContext context,
+        Service service,
+        List<ServiceTask> current,
+        ServiceTask? lastFailure
+    )
     {
-        if ((ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) ?? context.MissingNodeOf(service)) is { } waiting)
+        if (
+            (
+                ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) ?? context.MissingNodeOf(service)
+            ) is
+            { } waiting
+        )
             return waiting;
         var stuck = current.FirstOrDefault(t => t is { IsLive: true, State: TaskState.Pending } && t.NotBefore is null);
         if (stuck is { Observed.Message: { Length: > 0 } message } && message != TaskStatusMessages.NoNodeYet)
             return $"{stuck.Name}: {message}";
         return lastFailure is not null && !current.Any(t => t.IsInService && t.Slot == lastFailure.Slot)
             ? context.DescribeFailure(lastFailure)
-            : CheckSays(current) ?? TaskStartupStatusFormatter.Format(context, service, current) ?? ConflictingPortDetector.DescribeConflict(context.Tx.State, service);
+            : CheckSays(current)
+                ?? TaskStartupStatusFormatter.Format(context, service, current)
+                ?? ConflictingPortDetector.DescribeConflict(context.Tx.State, service);
     }
 
     // The engine only reports a task as unhealthy after several failures, which can take minutes: the check's output is
     // available earlier.
     private static string? CheckSays(List<ServiceTask> current)
     {
-        var unsure = current.FirstOrDefault(t => t is { IsLive: true, State: TaskState.Running, Observed.Health: TaskHealth.Starting });
-        return unsure?.Observed.HealthWords is { } message ? $"{unsure.Name}: its health check has not passed yet: {message}" : null;
+        var unsure = current.FirstOrDefault(t =>
+            t is { IsLive: true, State: TaskState.Running, Observed.Health: TaskHealth.Starting }
+        );
+        return unsure?.Observed.HealthWords is { } message
+            ? $"{unsure.Name}: its health check has not passed yet: {message}"
+            : null;
     }
 
     private static void Finish(ReconcileContext context, Deployment deployment, DeploymentState state, string? reason)
     {
-        var retained = state == DeploymentState.Failed ? DeploymentRelease.FindKeptChanges(context.Tx.State, deployment) : [];
+        var retained =
+            state == DeploymentState.Failed ? DeploymentRelease.FindKeptChanges(context.Tx.State, deployment) : [];
         reason = DeploymentRelease.AppendKeptChanges(reason, retained);
-        var finished = deployment with { State = state, Reason = reason, FinishedAt = context.Now, AllowedActions = [], KeptChanges = retained };
-        context.Tx.Put(TaskOutcomeCollector.WithOutcomes(context.Tx.State, GetServices(context.Tx.State, deployment), finished));
-        var word = state.ToString().ToLowerInvariant();
-        context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.FromFinalState(state), $"Deployment {deployment.Id.Value.Shown} of {deployment.Stack} {word}{(reason is null ? "." : $": {reason}")}")
+        var finished = deployment with
         {
-            Stack = deployment.Stack,
-            Service = deployment.Service,
-            Actor = deployment.CreatedBy,
-        });
+            State = state,
+            Reason = reason,
+            FinishedAt = context.Now,
+            AllowedActions = [],
+            KeptChanges = retained,
+        };
+        context.Tx.Put(
+            TaskOutcomeCollector.WithOutcomes(context.Tx.State, GetServices(context.Tx.State, deployment), finished)
+        );
+        var word = state.ToString().ToLowerInvariant();
+        context.Tx.AddEvent(
+            new ClusterEvent(
+                context.Now,
+                EventType.FromFinalState(state),
+                $"Deployment {deployment.Id.Value.Shown} of {deployment.Stack} {word}{(reason is null ? "." : $": {reason}")}"
+            )
+            {
+                Stack = deployment.Stack,
+                Service = deployment.Service,
+                Actor = deployment.CreatedBy,
+            }
+        );
     }
 }

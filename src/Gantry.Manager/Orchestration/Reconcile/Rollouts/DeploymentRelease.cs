@@ -16,25 +16,44 @@ internal static class DeploymentRelease
 
     /// <returns>The release that the deployment carries out; null if it has none, as a change of one service.</returns>
     public static StackRelease? Find(Snapshot state, Deployment deployment) =>
-        deployment.Service is null && state.FindStack(deployment.Stack)?.Release is { } release && release.Revision == deployment.ToRevision
-        && (deployment.FromRevision != deployment.ToRevision || (deployment.Kind == DeploymentTrigger.Start && HasFailedSince(state, deployment, release)))
+        deployment.Service is null
+        && state.FindStack(deployment.Stack)?.Release is { } release
+        && release.Revision == deployment.ToRevision
+        && (
+            deployment.FromRevision != deployment.ToRevision
+            || (deployment.Kind == DeploymentTrigger.Start && HasFailedSince(state, deployment, release))
+        )
             ? release
             : null;
 
     /// <summary>Corrects the progress of a service by what only the release knows.</summary>
-    public static ServiceDeploymentProgress Adjust(Snapshot state, StackRelease? release, Service service, ServiceDeploymentProgress progress)
+    public static ServiceDeploymentProgress Adjust(
+        Snapshot state,
+        StackRelease? release,
+        Service service,
+        ServiceDeploymentProgress progress
+    )
     {
         // The restored job counts as done, but it is the one that failed.
-        if (release?.Failure is { } failure && failure.Service == service.Name && progress.State == DeploymentState.Succeeded)
+        if (
+            release?.Failure is { } failure
+            && failure.Service == service.Name
+            && progress.State == DeploymentState.Succeeded
+        )
             return progress with { State = DeploymentState.Failed, Blocked = $"{failure.Reason} {RolledBack}" };
         if (release?.AlreadyFailing.Contains(service.Name) != true || progress.State == DeploymentState.Succeeded)
             return progress;
 
         var tasks = state.GetTasks(service.Id).ToList();
-        if (progress.State == DeploymentState.Running && !tasks.Exists(t => t is { IsLive: true, IsCrashLooping: true }))
+        if (
+            progress.State == DeploymentState.Running
+            && !tasks.Exists(t => t is { IsLive: true, IsCrashLooping: true })
+        )
             return progress;
-        var note = tasks.Count(t => t.IsInService) >= progress.Wanted ? null
-            : $"it was failing before this deployment, which does not change it. To see why: gantry explain {service.FullName}";
+        var note =
+            tasks.Count(t => t.IsInService) >= progress.Wanted
+                ? null
+                : $"it was failing before this deployment, which does not change it. To see why: gantry explain {service.FullName}";
         return progress with { State = DeploymentState.Succeeded, Blocked = note };
     }
 
@@ -44,12 +63,20 @@ internal static class DeploymentRelease
     public static string? FindFailure(Snapshot state, StackRelease? release, Deployment deployment)
     {
         if (release?.Failure is not { } failure)
-            return deployment.Services.FirstOrDefault(p => p.State == DeploymentState.Failed) is { } failed ? failed.Blocked ?? $"{failed.Service} failed." : null;
-        if (release.Services.Values.Any(change => change.IsToBeUndone) || deployment.Services.Any(p => IsGoingBack(release, p)))
+            return deployment.Services.FirstOrDefault(p => p.State == DeploymentState.Failed) is { } failed
+                ? failed.Blocked ?? $"{failed.Service} failed."
+                : null;
+        if (
+            release.Services.Values.Any(change => change.IsToBeUndone)
+            || deployment.Services.Any(p => IsGoingBack(release, p))
+        )
             return null;
-        return state.GetServices(deployment.Stack).FirstOrDefault(s => s is { IsRollingBack: true, IsHalted: true }) is { } halted
+        return
+            state.GetServices(deployment.Stack).FirstOrDefault(s => s is { IsRollingBack: true, IsHalted: true })
+                is { } halted
             ? $"{failure.Reason} The rollback failed, too: {halted.HaltReason}"
-            : deployment.Services.FirstOrDefault(p => p.Service == failure.Service)?.Blocked ?? $"{failure.Reason} {RolledBack}";
+            : deployment.Services.FirstOrDefault(p => p.Service == failure.Service)?.Blocked
+                ?? $"{failure.Reason} {RolledBack}";
     }
 
     /// <returns>The services that a failed deployment leaves changed.</returns>
@@ -58,7 +85,9 @@ internal static class DeploymentRelease
             ? KeptChangeFinder.FindRemaining(state, deployment.Stack, release)
             : [];
 
-    /// <summary>Names the services in the reason, which lists, events and the last line of a pipeline's log show.</summary>
+    /// <summary>
+    /// Names the services in the reason, which lists, events and the last line of a pipeline's log show.
+    /// </summary>
     public static string? AppendKeptChanges(string? reason, IReadOnlyList<KeptChange> retained)
     {
         if (retained.Count == 0)
@@ -70,9 +99,13 @@ internal static class DeploymentRelease
 
     // A canary goes on after 'stack stop' and 'stack start', under the deployment of the start.
     private static bool HasFailedSince(Snapshot state, Deployment deployment, StackRelease release) =>
-        release.Failure is { } failure && state.FindService(deployment.Stack, failure.Service)?.Rollback?.At >= deployment.CreatedAt;
+        release.Failure is { } failure
+        && state.FindService(deployment.Stack, failure.Service)?.Rollback?.At >= deployment.CreatedAt;
 
     private static bool IsGoingBack(StackRelease release, ServiceDeploymentProgress progress) =>
         progress is { State: DeploymentState.Running, NeedsUser: false }
-        && (progress.Service == release.Failure?.Service || release.Services.GetValueOrDefault(progress.Service) is { IsUndone: true });
+        && (
+            progress.Service == release.Failure?.Service
+            || release.Services.GetValueOrDefault(progress.Service) is { IsUndone: true }
+        );
 }

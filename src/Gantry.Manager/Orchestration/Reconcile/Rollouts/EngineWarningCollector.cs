@@ -13,16 +13,21 @@ internal static class EngineWarningCollector
     private const int MaxNamesShown = 3;
 
     public static IReadOnlyList<string> Collect(Snapshot state, IEnumerable<Service> services, Deployment deployment) =>
-    [
-        .. from service in services
-           from message in state.GetTasks(service.Id)
-               .Where(t => t.Revision == service.Revision && t.CreatedAt >= deployment.CreatedAt)
-               .SelectMany(t => t.Observed.EngineWarnings.Select(text => (Words: text, Node: t.NodeId is { } id ? state.Find(id)?.Name ?? $"{id}" : "")))
-               .Distinct()
-               .GroupBy(w => w.Words, w => w.Node)
-               .OrderBy(g => g.Key, StringComparer.Ordinal)
-           select $"Service '{service.Name}': warning from the engine of {FormatNodeNames(message)}: {message.Key}",
-    ];
+        [
+            .. from service in services
+            from message in state
+                .GetTasks(service.Id)
+                .Where(t => t.Revision == service.Revision && t.CreatedAt >= deployment.CreatedAt)
+                .SelectMany(t =>
+                    t.Observed.EngineWarnings.Select(text =>
+                        (Words: text, Node: t.NodeId is { } id ? state.Find(id)?.Name ?? $"{id}" : "")
+                    )
+                )
+                .Distinct()
+                .GroupBy(w => w.Words, w => w.Node)
+                .OrderBy(g => g.Key, StringComparer.Ordinal)
+            select $"Service '{service.Name}': warning from the engine of {FormatNodeNames(message)}: {message.Key}",
+        ];
 
     private static string FormatNodeNames(IEnumerable<string> nodes)
     {

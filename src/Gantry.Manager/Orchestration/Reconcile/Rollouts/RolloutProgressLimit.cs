@@ -4,16 +4,21 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 
 /// <summary>
-/// How far an update may go now (<see cref="RolloutPolicy"/>). A rolling one goes to the end. A canary stops after each step, until its
-/// pause is over or a user promotes it. A blue-green one starts all new tasks beside the old ones; those serve until the last new task
-/// is in service, and stop some time after. A plan shows the end, not the stages.
+/// How far an update may go now (<see cref="RolloutPolicy"/>). A rolling one goes to the end. A canary stops after each
+/// step, until its pause is over or a user promotes it. A blue-green one starts all new tasks beside the old ones;
+/// those serve until the last new task is in service, and stop some time after. A plan shows the end, not the stages.
 /// </summary>
 internal static class RolloutProgressLimit
 {
     private const int FullPercent = 100;
 
     /// <returns>The slots that may run the new revision by now; none while the update is paused.</returns>
-    public static IReadOnlyList<SlotTasks> GetSlotsToReplace(ReconcileContext context, Service service, Rollout rollout, IReadOnlyList<SlotTasks> slots)
+    public static IReadOnlyList<SlotTasks> GetSlotsToReplace(
+        ReconcileContext context,
+        Service service,
+        Rollout rollout,
+        IReadOnlyList<SlotTasks> slots
+    )
     {
         if (context.IsPlan)
             return slots;
@@ -26,9 +31,15 @@ internal static class RolloutProgressLimit
         return slots;
     }
 
-    /// <summary>Whether it is a canary that has not passed its last step. It waits there although all tasks may be new, as the only one of a service is.</summary>
+    /// <summary>
+    /// Whether it is a canary that has not passed its last step. It waits there although all tasks may be new, as the
+    /// only one of a service is.
+    /// </summary>
     public static bool HasStepsLeft(Service service, Rollout? rollout) =>
-        service.Release.Strategy == ReleaseStrategy.Canary && !service.IsRollingBack && rollout is { IsRollback: false } && rollout.StepsDone < service.Release.Steps.Count;
+        service.Release.Strategy == ReleaseStrategy.Canary
+        && !service.IsRollingBack
+        && rollout is { IsRollback: false }
+        && rollout.StepsDone < service.Release.Steps.Count;
 
     /// <summary>How many of the slots run the new version at the present step of a canary: the first ones.</summary>
     public static int CountCanaries(Service service, Rollout rollout, int slots) =>
@@ -48,22 +59,38 @@ internal static class RolloutProgressLimit
     }
 
     /// <returns>Why the update is waiting; null if it will continue on its own shortly.</returns>
-    public static string? GetWaitReason(Service service) => service.Rollout switch
-    {
-        _ when service.WantedReplicas == 0 => null,
-        { IsPaused: true } => $"paused; to continue: gantry deployment resume {service.Stack}",
-        { StepReachedAt: not null, StepsDone: var done } when HasStepsLeft(service, service.Rollout) =>
-            service.Release.Steps[done] is { Pause: { } pause, Percent: var share }
+    public static string? GetWaitReason(Service service) =>
+        service.Rollout switch
+        {
+            _ when service.WantedReplicas == 0 => null,
+            { IsPaused: true } => $"paused; to continue: gantry deployment resume {service.Stack}",
+            { StepReachedAt: not null, StepsDone: var done } when HasStepsLeft(service, service.Rollout) => service
+                .Release
+                .Steps[done]
+                is { Pause: { } pause, Percent: var share }
                 ? $"canary at {share} %, continues after {pause.TotalSeconds:0} s"
                 : $"canary at {service.Release.Steps[done].Percent} %; to continue: gantry deployment promote {service.Stack}",
-        _ => null,
-    };
+            _ => null,
+        };
 
     /// <summary>Whether the update needs a user action to continue.</summary>
-    public static bool NeedsUser(Service service) => service.Rollout is { } rollout
-        && (rollout.IsPaused || (rollout.StepReachedAt is not null && HasStepsLeft(service, rollout) && service.Release.Steps[rollout.StepsDone].Pause is null));
+    public static bool NeedsUser(Service service) =>
+        service.Rollout is { } rollout
+        && (
+            rollout.IsPaused
+            || (
+                rollout.StepReachedAt is not null
+                && HasStepsLeft(service, rollout)
+                && service.Release.Steps[rollout.StepsDone].Pause is null
+            )
+        );
 
-    private static List<SlotTasks> SelectCanarySlots(ReconcileContext context, Service service, Rollout rollout, IReadOnlyList<SlotTasks> slots)
+    private static List<SlotTasks> SelectCanarySlots(
+        ReconcileContext context,
+        Service service,
+        Rollout rollout,
+        IReadOnlyList<SlotTasks> slots
+    )
     {
         var step = service.Release.Steps[rollout.StepsDone];
         var canaries = slots.Take(CountCanaries(service, rollout, slots.Count)).ToList();
@@ -78,27 +105,44 @@ internal static class RolloutProgressLimit
         if (rollout.StepReachedAt + step.Pause is not { } end)
             return canaries;
 
-        // The pause is a window in which the canaries must stay in service. If one has not, the step has to be reached again.
+        // The pause is a window in which the canaries must stay in service. If one has not, the step has to be reached
+        // again.
         if (!canaries.All(slot => slot.FindCurrent(service.Revision) is { IsInService: true }))
             Put(context, service, rollout with { StepReachedAt = null, ProgressAt = context.Now });
         else if (end <= context.Now)
-            Put(context, service, rollout with { StepsDone = rollout.StepsDone + 1, StepReachedAt = null, ProgressAt = context.Now });
+            Put(
+                context,
+                service,
+                rollout with
+                {
+                    StepsDone = rollout.StepsDone + 1,
+                    StepReachedAt = null,
+                    ProgressAt = context.Now,
+                }
+            );
         else
             context.Schedule.Schedule(service.Id, end);
         return [];
     }
 
-    private static void SwitchWhenReady(ReconcileContext context, Service service, Rollout rollout, IReadOnlyList<SlotTasks> slots)
+    private static void SwitchWhenReady(
+        ReconcileContext context,
+        Service service,
+        Rollout rollout,
+        IReadOnlyList<SlotTasks> slots
+    )
     {
         // Without any old task in service, a new one that is ready is better than none.
-        var isOnlyNewServing = !slots.Any(slot => slot.Tasks.Any(t => t.IsInService && t.Revision != service.Revision))
+        var isOnlyNewServing =
+            !slots.Any(slot => slot.Tasks.Any(t => t.IsInService && t.Revision != service.Revision))
             && slots.Any(slot => slot.FindCurrent(service.Revision) is { IsInService: true });
         if (isOnlyNewServing || slots.All(slot => IsReplaced(context, service, slot)))
             Put(context, service, rollout with { StepReachedAt = context.Now });
     }
 
     private static bool IsReplaced(ReconcileContext context, Service service, SlotTasks slot) =>
-        slot.FindCurrent(service.Revision) is { } task && RolloutReconciler.IsStable(context, task, TaskStabilityCheck.MinStableTime);
+        slot.FindCurrent(service.Revision) is { } task
+        && RolloutReconciler.IsStable(context, task, TaskStabilityCheck.MinStableTime);
 
     private static void Put(ReconcileContext context, Service service, Rollout rollout)
     {

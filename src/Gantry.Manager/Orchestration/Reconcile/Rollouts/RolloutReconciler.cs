@@ -6,14 +6,18 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 
 /// <summary>
-/// Replaces the tasks of an earlier revision slot by slot, as many at a time as <see cref="UpdatePolicy"/> allows: prepare
-/// the new task, stop the old one, start the new one, wait until it is in service and stable; or with start-first, stop
-/// the old one only then. While the new task waits for another service, the old one keeps running. When more slots fail
-/// than allowed, <see cref="RolloutFailure"/> decides. The progress is stored in <see cref="Service.Rollout"/>.
+/// Replaces the tasks of an earlier revision slot by slot, as many at a time as <see cref="UpdatePolicy"/> allows:
+/// prepare the new task, stop the old one, start the new one, wait until it is in service and stable; or with
+/// start-first, stop the old one only then. While the new task waits for another service, the old one keeps running.
+/// When more slots fail than allowed, <see cref="RolloutFailure"/> decides. The progress is stored in
+/// <see cref="Service.Rollout"/>.
 /// </summary>
 internal static class RolloutReconciler
 {
-    /// <summary>After the last task was replaced, a failure within this time still ends the update, unless the file has a <c>monitor</c>.</summary>
+    /// <summary>
+    /// After the last task was replaced, a failure within this time still ends the update, unless the file has a
+    /// <c>monitor</c>.
+    /// </summary>
     public static readonly TimeSpan MonitorPeriod = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -25,7 +29,11 @@ internal static class RolloutReconciler
     /// <param name="canStart">Whether the service has what it needs to start.</param>
     public static void Apply(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool canStart)
     {
-        if (service.IsHalted || Follow(context, service, slots, canStart) is not { Rollout: { } rollout } updated || slots.Count == 0)
+        if (
+            service.IsHalted
+            || Follow(context, service, slots, canStart) is not { Rollout: { } rollout } updated
+            || slots.Count == 0
+        )
             return;
 
         service = updated;
@@ -39,48 +47,86 @@ internal static class RolloutReconciler
             return;
 
         // All of them at once: the new owner cannot start beside any of them.
-        var holders = slots.Select(s => s.FindOld(service.Revision)).OfType<ServiceTask>().Where(t => ExclusiveResourceHandover.IsHeldBy(context.Tx.State, service, t)).ToList();
+        var holders = slots
+            .Select(s => s.FindOld(service.Revision))
+            .OfType<ServiceTask>()
+            .Where(t => ExclusiveResourceHandover.IsHeldBy(context.Tx.State, service, t))
+            .ToList();
         if (holders.Count > 0)
             holders.ForEach(context.Stop);
         else if (RolloutProgressLimit.GetSlotsToReplace(context, service, rollout, slots) is { Count: > 0 } next)
             Advance(context, service, next, canStart);
     }
 
-    /// <returns>The record of the update, which is new and not stored yet if the update begins now; null if there is none.</returns>
+    /// <returns>
+    /// The record of the update, which is new and not stored yet if the update begins now; null if there is none.
+    /// </returns>
     public static Rollout? FindOrBegin(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
     {
         if (service.Rollout?.ToRevision == service.Revision)
             return service.Rollout;
         return slots.Select(s => s.FindOld(service.Revision)).FirstOrDefault(t => t is not null) is { } old
-            ? new Rollout(GetSourceRevision(context, service, slots, old), service.Revision, context.Now) { IsRollback = service.IsRollingBack }
+            ? new Rollout(GetSourceRevision(context, service, slots, old), service.Revision, context.Now)
+            {
+                IsRollback = service.IsRollingBack,
+            }
             : null;
     }
 
-    /// <summary>A deploy during an update: of the old tasks in each slot, one keeps serving until the newest version does.</summary>
+    /// <summary>
+    /// A deploy during an update: of the old tasks in each slot, one keeps serving until the newest version does.
+    /// </summary>
     /// <returns>Whether any was stopped.</returns>
-    private static bool StopSuperseded(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, Rollout rollout)
+    private static bool StopSuperseded(
+        ReconcileContext context,
+        Service service,
+        IReadOnlyList<SlotTasks> slots,
+        Rollout rollout
+    )
     {
-        var superseded = slots.Where(slot => !IsMoving(context, service, slot)).SelectMany(slot => slot.Tasks.Where(t => t.IsLive && t.Revision != service.Revision)
-            .OrderByDescending(t => t.IsInService).ThenByDescending(t => t.Revision == rollout.FromRevision).ThenByDescending(t => t.CreatedAt)
-            .Skip(1)).ToList();
+        var superseded = slots
+            .Where(slot => !IsMoving(context, service, slot))
+            .SelectMany(slot =>
+                slot.Tasks.Where(t => t.IsLive && t.Revision != service.Revision)
+                    .OrderByDescending(t => t.IsInService)
+                    .ThenByDescending(t => t.Revision == rollout.FromRevision)
+                    .ThenByDescending(t => t.CreatedAt)
+                    .Skip(1)
+            )
+            .ToList();
         superseded.ForEach(context.Stop);
         return superseded.Count > 0;
     }
 
     /// <summary>Whether the old task of the slot is changing its node: then the slot has two for a while.</summary>
     private static bool IsMoving(ReconcileContext context, Service service, SlotTasks slot) =>
-        slot.Tasks.Count > 1 && slot.Tasks.Any(t => t is { IsLive: true, NodeId: { } node } && t.Revision != service.Revision
-            && (t.Move is not null || context.Tx.Base.Find(node) is { Availability: NodeAvailability.Drain }));
+        slot.Tasks.Count > 1
+        && slot.Tasks.Any(t =>
+            t is { IsLive: true, NodeId: { } node }
+            && t.Revision != service.Revision
+            && (t.Move is not null || context.Tx.Base.Find(node) is { Availability: NodeAvailability.Drain })
+        );
 
     /// <summary>Begins, continues or ends the record of the update.</summary>
     /// <returns>The service as stored; without a rollout when there is nothing to update.</returns>
-    private static Service Follow(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool canStart)
+    private static Service Follow(
+        ReconcileContext context,
+        Service service,
+        IReadOnlyList<SlotTasks> slots,
+        bool canStart
+    )
     {
         // Neither the wait for another service nor a pause counts as a lack of progress.
-        var rollout = ResolveRollout(context, service, slots) is { } now ? now with { ProgressAt = canStart && !now.IsPaused ? now.ProgressAt ?? context.Now : null } : null;
+        var rollout = ResolveRollout(context, service, slots) is { } now
+            ? now with
+            {
+                ProgressAt = canStart && !now.IsPaused ? now.ProgressAt ?? context.Now : null,
+            }
+            : null;
 
         // After 'stack rollback' the service is what the stack's revision says, as after a deploy.
-        var rollback = rollout is null && service.Rollback is { IsRequested: true, IsOfStack: true } ? null : service.Rollback;
+        var rollback =
+            rollout is null && service.Rollback is { IsRequested: true, IsOfStack: true } ? null : service.Rollback;
         if (rollout == service.Rollout && rollback == service.Rollback)
             return service;
         service = service with { Rollout = rollout, Rollback = rollback };
@@ -94,29 +140,53 @@ internal static class RolloutReconciler
             return null;
 
         // Stopping the stack or scaling to 0 must neither promote a canary nor resume a paused update.
-        var waitsForUser = RolloutProgressLimit.HasStepsLeft(service, rollout) || (rollout.IsPaused && slots.Count == 0);
-        return waitsForUser || slots.Any(s => s.FindOld(service.Revision) is not null) || !slots.All(slot => IsProven(context, service, slot))
+        var waitsForUser =
+            RolloutProgressLimit.HasStepsLeft(service, rollout) || (rollout.IsPaused && slots.Count == 0);
+        return
+            waitsForUser
+            || slots.Any(s => s.FindOld(service.Revision) is not null)
+            || !slots.All(slot => IsProven(context, service, slot))
             ? rollout
             : null;
     }
 
-    // A deploy during an update: the version from before both is the one that has proved itself, as long as it runs. After the switch
-    // of a blue-green release that is the new one: the old tasks only run on for a while.
-    private static int GetSourceRevision(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, ServiceTask old)
+    // A deploy during an update: the version from before both is the one that has proved itself, as long as it runs.
+    // After the switch of a blue-green release that is the new one: the old tasks only run on for a while.
+    private static int GetSourceRevision(
+        ReconcileContext context,
+        Service service,
+        IReadOnlyList<SlotTasks> slots,
+        ServiceTask old
+    )
     {
         if (service.Rollout is not { } earlier)
             return old.Revision;
         var strategy = context.Tx.State.FindRevision(service.Id, earlier.ToRevision)?.FileSpec?.Release?.Strategy;
-        var proved = earlier.IsRollback || (earlier.StepReachedAt is not null && strategy == ReleaseStrategy.BlueGreen) ? earlier.ToRevision : earlier.FromRevision;
-        return proved != service.Revision && slots.Any(s => s.Tasks.Any(t => t.IsLive && t.Revision == proved)) ? proved : old.Revision;
+        var proved =
+            earlier.IsRollback || (earlier.StepReachedAt is not null && strategy == ReleaseStrategy.BlueGreen)
+                ? earlier.ToRevision
+                : earlier.FromRevision;
+        return proved != service.Revision && slots.Any(s => s.Tasks.Any(t => t.IsLive && t.Revision == proved))
+            ? proved
+            : old.Revision;
     }
 
     private static bool IsProven(ReconcileContext context, Service service, SlotTasks slot) =>
-        slot.FindCurrent(service.Revision) is { } task ? HasServed(context, task, service.UpdatePolicy.Monitor ?? MonitorPeriod) : slot.Newest is null or { IsOver: true };
+        slot.FindCurrent(service.Revision) is { } task
+            ? HasServed(context, task, service.UpdatePolicy.Monitor ?? MonitorPeriod)
+            : slot.Newest is null or { IsOver: true };
 
-    private static void Advance(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool canStart)
+    private static void Advance(
+        ReconcileContext context,
+        Service service,
+        IReadOnlyList<SlotTasks> slots,
+        bool canStart
+    )
     {
-        var max = service.Release.Strategy == ReleaseStrategy.BlueGreen ? int.MaxValue : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.GetMaxUnavailable(service));
+        var max =
+            service.Release.Strategy == ReleaseStrategy.BlueGreen
+                ? int.MaxValue
+                : Math.Max(context.SlotsAtATime(slots.Count), DisruptionBudget.GetMaxUnavailable(service));
         var (underWay, canBegin) = (0, IsDelayOver(context, service, slots));
         var trusted = CountTrustedSlots(context, service, slots, max);
         var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
@@ -125,10 +195,18 @@ internal static class RolloutReconciler
             var (next, isTrusted) = (slot.FindCurrent(service.Revision), index < trusted);
             if (slot.FindOld(service.Revision) is { } old)
             {
-                if ((next is null && !canBegin) || HasReplaced(context, service, slot, old, next, canStart, isTrusted) || IsLeftBehind(context, service, slot, next, judge))
+                if (
+                    (next is null && !canBegin)
+                    || HasReplaced(context, service, slot, old, next, canStart, isTrusted)
+                    || IsLeftBehind(context, service, slot, next, judge)
+                )
                     continue;
             }
-            else if (next is null || IsSettled(context, service, next, isTrusted) || IsLeftBehind(context, service, slot, next, judge))
+            else if (
+                next is null
+                || IsSettled(context, service, next, isTrusted)
+                || IsLeftBehind(context, service, slot, next, judge)
+            )
             {
                 continue;
             }
@@ -139,14 +217,32 @@ internal static class RolloutReconciler
     }
 
     /// <summary>
-    /// Whether the next slots do not wait for this one: it has failed, which the file allows. An attempt for which the old task stops
-    /// counts again, or all would stop at once when their common trouble is over.
+    /// Whether the next slots do not wait for this one: it has failed, which the file allows. An attempt for which the
+    /// old task stops counts again, or all would stop at once when their common trouble is over.
     /// </summary>
-    private static bool IsLeftBehind(ReconcileContext context, Service service, SlotTasks slot, ServiceTask? next, StartupFailureJudge judge) =>
-        RolloutFailure.HasFailed(service, slot, judge) && (next is null or { State: < TaskState.Ready } || StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next));
+    private static bool IsLeftBehind(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        ServiceTask? next,
+        StartupFailureJudge judge
+    ) =>
+        RolloutFailure.HasFailed(service, slot, judge)
+        && (
+            next is null or { State: < TaskState.Ready }
+            || StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next)
+        );
 
     /// <returns>True if the new task serves already, so that the next slot need not wait for this one.</returns>
-    private static bool HasReplaced(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old, ServiceTask? next, bool canStart, bool isTrusted)
+    private static bool HasReplaced(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        ServiceTask old,
+        ServiceTask? next,
+        bool canStart,
+        bool isTrusted
+    )
     {
         if (next is null)
         {
@@ -166,25 +262,50 @@ internal static class RolloutReconciler
         service.ServingRevision == old.Revision && StartFirstPolicy.ShouldStartFirst(service);
 
     /// <returns>
-    /// How many of the first slots need not run for some time before the next ones follow: all, once a task of the new version has;
-    /// until then as many as keep the update within <see cref="UnprovenOneIn"/>.
+    /// How many of the first slots need not run for some time before the next ones follow: all, once a task of the new
+    /// version has; until then as many as keep the update within <see cref="UnprovenOneIn"/>.
     /// </returns>
-    private static int CountTrustedSlots(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, int atATime) =>
-        slots.Any(s => s.FindCurrent(service.Revision)?.GetStableTime(TaskStabilityCheck.MinStableTime) <= context.Now) ? slots.Count : (slots.Count / UnprovenOneIn) - atATime;
+    private static int CountTrustedSlots(
+        ReconcileContext context,
+        Service service,
+        IReadOnlyList<SlotTasks> slots,
+        int atATime
+    ) =>
+        slots.Any(s => s.FindCurrent(service.Revision)?.GetStableTime(TaskStabilityCheck.MinStableTime) <= context.Now)
+            ? slots.Count
+            : (slots.Count / UnprovenOneIn) - atATime;
 
-    /// <summary>Whether the next slot need not wait for this new task. Trust counts only where the old one has stopped already.</summary>
+    /// <summary>
+    /// Whether the next slot need not wait for this new task. Trust counts only where the old one has stopped already.
+    /// </summary>
     private static bool IsSettled(ReconcileContext context, Service service, ServiceTask next, bool isTrusted) =>
-        IsStable(context, next, TaskStabilityCheck.MinStableTime) || (isTrusted && next.IsInService && !StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next));
+        IsStable(context, next, TaskStabilityCheck.MinStableTime)
+        || (isTrusted && next.IsInService && !StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next));
 
-    // A new task that ended beside the old one is followed by another as any task: after its back-off, and as often as the file allows.
+    // A new task that ended beside the old one is followed by another as any task: after its back-off, and as often as
+    // the file allows.
     private static void Begin(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old)
     {
-        if (slot.Newest is not { IsStopRequested: false } last || last.Revision != service.Revision || last.CreatedAt < service.UpdatedAt)
+        if (
+            slot.Newest is not { IsStopRequested: false } last
+            || last.Revision != service.Revision
+            || last.CreatedAt < service.UpdatedAt
+        )
             context.CreateTask(service, slot, DesiredTaskState.Ready);
         else if (!last.IsOver)
             return;
-        else if (RestartDecision.Decide(slot, service, context.Now) is var next && next is RestartDecision.Restart again)
-            context.CreateTask(service, slot, DesiredTaskState.Ready, again.NotBefore, again.RestartCount, again.IsCrashLoop);
+        else if (
+            RestartDecision.Decide(slot, service, context.Now) is var next
+            && next is RestartDecision.Restart again
+        )
+            context.CreateTask(
+                service,
+                slot,
+                DesiredTaskState.Ready,
+                again.NotBefore,
+                again.RestartCount,
+                again.IsCrashLoop
+            );
         else if (next is RestartDecision.Completed)
             context.Stop(old);
     }
@@ -193,7 +314,9 @@ internal static class RolloutReconciler
     {
         if (!StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next))
             return next.State >= TaskState.Ready && canStart;
-        return IsStable(context, next, TaskStabilityCheck.MinStableTime) && IsReachable(context, service, next) && RolloutProgressLimit.CanStopOld(context, service);
+        return IsStable(context, next, TaskStabilityCheck.MinStableTime)
+            && IsReachable(context, service, next)
+            && RolloutProgressLimit.CanStopOld(context, service);
     }
 
     /// <summary>
@@ -228,12 +351,17 @@ internal static class RolloutReconciler
         return false;
     }
 
-    /// <summary>Whether the pause after the last replaced slot is over. A plan does not wait: no time passes in it.</summary>
+    /// <summary>
+    /// Whether the pause after the last replaced slot is over. A plan does not wait: no time passes in it.
+    /// </summary>
     private static bool IsDelayOver(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots)
     {
         if (context.IsPlan || service.UpdatePolicy.Delay is var delay && delay == TimeSpan.Zero)
             return true;
-        var last = slots.Select(s => s.FindCurrent(service.Revision)).Where(t => t?.CreatedAt >= service.UpdatedAt).Max(t => t?.InServiceSince);
+        var last = slots
+            .Select(s => s.FindCurrent(service.Revision))
+            .Where(t => t?.CreatedAt >= service.UpdatedAt)
+            .Max(t => t?.InServiceSince);
         if (last + delay is not { } next || next <= context.Now)
             return true;
         context.Schedule.Schedule(service.Id, next);

@@ -16,7 +16,14 @@ internal sealed class SlotVersionSelector
     private readonly int _slots;
     private readonly int _previousReplicas;
 
-    private SlotVersionSelector(Snapshot state, Service service, ServiceRevision previous, Rollout? rollout, int slots, bool canStart)
+    private SlotVersionSelector(
+        Snapshot state,
+        Service service,
+        ServiceRevision previous,
+        Rollout? rollout,
+        int slots,
+        bool canStart
+    )
     {
         (_service, _rollout, _slots, _canStart) = (service, rollout, slots, canStart);
         _previousReplicas = previous.FileSpec!.Replicas;
@@ -30,8 +37,15 @@ internal sealed class SlotVersionSelector
     /// <summary>Whether the services that the previous version depends on are there.</summary>
     public bool MayStartPrevious { get; }
 
-    /// <returns>Null when every slot is to run the current revision. A plan shows the end, so it has no selector.</returns>
-    public static SlotVersionSelector? Create(ReconcileContext context, Service service, IReadOnlyList<SlotTasks> slots, bool canStart)
+    /// <returns>
+    /// Null when every slot is to run the current revision. A plan shows the end, so it has no selector.
+    /// </returns>
+    public static SlotVersionSelector? Create(
+        ReconcileContext context,
+        Service service,
+        IReadOnlyList<SlotTasks> slots,
+        bool canStart
+    )
     {
         if (context.IsPlan || (service.IsRollingBack && canStart && !service.IsHalted))
             return null;
@@ -60,44 +74,60 @@ internal sealed class SlotVersionSelector
     {
         if (service.IsHalted)
             return tx.FindLastWorkingRevision(service);
-        return rollout is null || rollout.FromRevision == service.Revision ? null : tx.FindRevision(service.Id, rollout.FromRevision);
+        return rollout is null || rollout.FromRevision == service.Revision
+            ? null
+            : tx.FindRevision(service.Id, rollout.FromRevision);
     }
 
     // A version that holds a port or an address which the new file gives to another service must stay away.
     private static bool CanRun(Snapshot state, Service service, ServiceRevision previous) =>
-        previous.FileSpec?.Mode == service.Spec.Mode && previous.Container.SidecarOf == service.Container.SidecarOf
+        previous.FileSpec?.Mode == service.Spec.Mode
+        && previous.Container.SidecarOf == service.Container.SidecarOf
         && !ExclusiveResourceHandover.IsHeldBy(state, service, previous.Container);
 
     // The slots of a sidecar come and go with those of its host, so their positions say nothing.
-    private bool IsBeyondCanaries(int index) => RolloutProgressLimit.HasStepsLeft(_service, _rollout)
-        && !SidecarReconciler.IsOne(_service) && index >= RolloutProgressLimit.CountCanaries(_service, _rollout!, _slots);
+    private bool IsBeyondCanaries(int index) =>
+        RolloutProgressLimit.HasStepsLeft(_service, _rollout)
+        && !SidecarReconciler.IsOne(_service)
+        && index >= RolloutProgressLimit.CountCanaries(_service, _rollout!, _slots);
 
     // After scaling down, a canary may be in a slot beyond the step. It goes back, unless that downgrades its data.
     private SlotVersion SelectBeyondCanaries(SlotTasks slot) =>
         HasSwitchedVersion(slot) && WritableStorage.FindUpgraded(Previous.Container, _service) is not null
             ? SlotVersion.Current
-            : slot.FindCurrent(_service.Revision) is null ? SlotVersion.Previous : SlotVersion.Returning;
+        : slot.FindCurrent(_service.Revision) is null ? SlotVersion.Previous
+        : SlotVersion.Returning;
 
     private SlotVersion SelectBeforeSwitch(SlotTasks slot) =>
-        IsAddedByDeploy(slot) || HasHandedOver(slot) || !StartFirstPolicy.ShouldStartFirst(_service) ? SlotVersion.Current : SlotVersion.Both;
+        IsAddedByDeploy(slot) || HasHandedOver(slot) || !StartFirstPolicy.ShouldStartFirst(_service)
+            ? SlotVersion.Current
+            : SlotVersion.Both;
 
     private bool IsAddedByDeploy(SlotTasks slot) =>
         _service.Overrides.Replicas is null && slot.Slot > _previousReplicas && slot.FindOld(_service.Revision) is null;
 
     /// <summary>Whether the new version is the one that ran last in the slot, or is about to take it over.</summary>
-    private bool HasSwitchedVersion(SlotTasks slot) => (_canStart && HasHandedOver(slot)) || slot.Tasks
-        .Where(t => t.Desired != DesiredTaskState.Ready && (t.IsLive || t.Observed.StartedAt is not null || t.HasFailed))
-        .MaxBy(t => (t.LostAt ?? t.EndedAt ?? DateTimeOffset.MaxValue, t.Revision == _service.Revision))?.Revision == _service.Revision;
+    private bool HasSwitchedVersion(SlotTasks slot) =>
+        (_canStart && HasHandedOver(slot))
+        || slot.Tasks.Where(t =>
+                t.Desired != DesiredTaskState.Ready && (t.IsLive || t.Observed.StartedAt is not null || t.HasFailed)
+            )
+            .MaxBy(t => (t.LostAt ?? t.EndedAt ?? DateTimeOffset.MaxValue, t.Revision == _service.Revision))
+            ?.Revision == _service.Revision;
 
     /// <summary>Whether the update has stopped the old task to make room for the new one.</summary>
     private bool HasHandedOver(SlotTasks slot) =>
-        slot.FindOld(_service.Revision) is null && slot.FindCurrent(_service.Revision) is not null
+        slot.FindOld(_service.Revision) is null
+        && slot.FindCurrent(_service.Revision) is not null
         && slot.Tasks.LastOrDefault(t => t.Revision != _service.Revision) is { IsStopRequested: true };
 
     // Do not restart a broken version: the update may be the fix.
     private bool IsWaitingForItsTurn(SlotTasks slot, Rollout rollout) =>
-        !SidecarReconciler.IsOne(_service) && _service.ServingRevision is null
-        && slot.FindCurrent(_service.Revision) is null && slot.Newest is { } last && last.Revision != _service.Revision
+        !SidecarReconciler.IsOne(_service)
+        && _service.ServingRevision is null
+        && slot.FindCurrent(_service.Revision) is null
+        && slot.Newest is { } last
+        && last.Revision != _service.Revision
         && (last.IsLive || (last.HasWorked && !last.IsStopRequested && !(last.EndedAt < rollout.StartedAt)))
         && !slot.Tasks.Any(t => t.Revision == _service.Revision && t.CreatedAt >= rollout.StartedAt);
 }

@@ -47,12 +47,19 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
         var all = state.GetServices(service.Stack).ToList();
         var awaited = OneTimeJobs.FindAwaited(all.Select(s => s.FileSpec));
         var failing = state.FindStack(service.Stack)?.Release?.AlreadyFailing ?? [];
-        var others = all.Where(s => s.Id != service.Id && s.UpdatedAt >= since && s is { WantedReplicas: > 0, OneOffOf: null, Spec.Cron: null })
+        var others = all.Where(s =>
+                s.Id != service.Id
+                && s.UpdatedAt >= since
+                && s is { WantedReplicas: > 0, OneOffOf: null, Spec.Cron: null }
+            )
             .Where(s => !failing.Contains(s.Name) && !IsAwaitedDependency(state, s))
-            .Select(s => (Service: s, UpAt: FindUpTime(state, s, OneTimeJobs.Contains(s.Spec, awaited)))).ToList();
+            .Select(s => (Service: s, UpAt: FindUpTime(state, s, OneTimeJobs.Contains(s.Spec, awaited))))
+            .ToList();
         var lastUpAt = others.Where(other => other.UpAt >= since).Max(other => other.UpAt);
         var deadline = since + service.Release.EffectiveDeadline;
-        var isAnotherStarting = deadline > context.Now && others.Exists(other => other.UpAt is null && IsStarting(state, other.Service, lastUpAt));
+        var isAnotherStarting =
+            deadline > context.Now
+            && others.Exists(other => other.UpAt is null && IsStarting(state, other.Service, lastUpAt));
         if (isAnotherStarting)
         {
             context.Schedule.Schedule(service.Id, deadline);
@@ -63,10 +70,13 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
     }
 
     // The service's tasks did not start before this one was up.
-    private bool IsAwaitedDependency(Snapshot state, Service other) => ReleaseHold.IsHeldBy(state, service, other)
+    private bool IsAwaitedDependency(Snapshot state, Service other) =>
+        ReleaseHold.IsHeldBy(state, service, other)
         || service.Spec.DependsOn.Any(d => d.Service == other.Name && d.Condition != DependencyCondition.Started);
 
-    /// <returns>When its first task of this deploy went into service, or when the job was done; null until then.</returns>
+    /// <returns>
+    /// When its first task of this deploy went into service, or when the job was done; null until then.
+    /// </returns>
     private DateTimeOffset? FindUpTime(Snapshot state, Service other, bool isOneTime)
     {
         if (other.Spec.Mode.IsJob)
@@ -74,14 +84,24 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
         var tasks = state.GetTasks(other.Id).Where(t => t.Revision == other.Revision);
         return isOneTime
             ? tasks.Where(t => t is { HasCompleted: true, IsStopRequested: false }).Max(t => t.EndedAt)
-            : tasks.Where(t => t.HasWorked && (!(t.EndedAt < since) || t is { HasCompleted: true, IsStopRequested: false })).Min(t => t.InServiceSince);
+            : tasks
+                .Where(t =>
+                    t.HasWorked && (!(t.EndedAt < since) || t is { HasCompleted: true, IsStopRequested: false })
+                )
+                .Min(t => t.InServiceSince);
     }
 
     private bool IsStarting(Snapshot state, Service other, DateTimeOffset? lastUpAt)
     {
-        if (other.IsHalted || other.Rollout is { IsPaused: true } || ServiceStartPrerequisiteCheck.GetWaitReason(state, other) is not null)
+        if (
+            other.IsHalted
+            || other.Rollout is { IsPaused: true }
+            || ServiceStartPrerequisiteCheck.GetWaitReason(state, other) is not null
+        )
             return false;
-        return other.Spec.Mode.IsJob ? JobRunQueries.FindFinalFailure(state, other) is null : CanComeUp(state, other, lastUpAt);
+        return other.Spec.Mode.IsJob
+            ? JobRunQueries.FindFinalFailure(state, other) is null
+            : CanComeUp(state, other, lastUpAt);
     }
 
     private bool CanComeUp(Snapshot state, Service other, DateTimeOffset? lastUpAt)

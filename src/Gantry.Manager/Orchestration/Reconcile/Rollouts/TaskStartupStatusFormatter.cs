@@ -18,8 +18,13 @@ internal static class TaskStartupStatusFormatter
     public static string? Format(ReconcileContext context, Service service, IEnumerable<ServiceTask> current)
     {
         // A task in state ready that may not start yet is waiting for its predecessor.
-        var starting = current.FirstOrDefault(t => t.IsLive && (t.State is TaskState.Assigned or TaskState.Preparing
-            || t is { State: TaskState.Starting, Desired: DesiredTaskState.Running }));
+        var starting = current.FirstOrDefault(t =>
+            t.IsLive
+            && (
+                t.State is TaskState.Assigned or TaskState.Preparing
+                || t is { State: TaskState.Starting, Desired: DesiredTaskState.Running }
+            )
+        );
         if (starting is not { NodeId: { } id } || context.Tx.State.Find(id) is not { } node)
             return null;
         var placed = starting.NotBefore is { } due && due > starting.CreatedAt ? due : starting.CreatedAt;

@@ -15,10 +15,14 @@ internal static class DependentServiceRestarter
         var state = context.Tx.State;
         var depths = new Dictionary<ServiceId, int>();
 
-        // Services that others depend on come first, so that each is restarted once even if several dependencies lead to it.
-        var dependent = ids.Select(state.Find).OfType<Service>()
+        // Services that others depend on come first, so that each is restarted once even if several dependencies lead
+        // to it.
+        var dependent = ids.Select(state.Find)
+            .OfType<Service>()
             .Where(s => !s.IsRemoved && s.Spec.DependsOn.Count > 0)
-            .OrderBy(s => GetDependencyDepth(state, s, depths)).ThenBy(s => s.Id).ToList();
+            .OrderBy(s => GetDependencyDepth(state, s, depths))
+            .ThenBy(s => s.Id)
+            .ToList();
         foreach (var service in dependent.TakeWhile(_ => !context.Tx.IsFull))
             Follow(context, service);
     }
@@ -35,10 +39,17 @@ internal static class DependentServiceRestarter
             present[dependency.Service] = other.Revision;
 
             // A sidecar is replaced with each task that it runs beside.
-            isRestarted |= dependency.Restart && service.Spec.Container.SidecarOf != dependency.Service && known.TryGetValue(dependency.Service, out var followed) && followed != other.Revision;
+            isRestarted |=
+                dependency.Restart
+                && service.Spec.Container.SidecarOf != dependency.Service
+                && known.TryGetValue(dependency.Service, out var followed)
+                && followed != other.Revision;
         }
 
-        if (present.Count == known.Count && present.All(p => known.TryGetValue(p.Key, out var followed) && followed == p.Value))
+        if (
+            present.Count == known.Count
+            && present.All(p => known.TryGetValue(p.Key, out var followed) && followed == p.Value)
+        )
             return;
         var next = service with { DependencyRevisions = present };
         if (isRestarted)
@@ -50,15 +61,30 @@ internal static class DependentServiceRestarter
     private static void Restart(ReconcileContext context, Service service)
     {
         var restarted = context.Tx.PutRevised(
-            service with { Generation = service.Generation + 1, HaltedRevision = null, HaltReason = null, UpdatedAt = context.Now },
-            context.Now);
+            service with
+            {
+                Generation = service.Generation + 1,
+                HaltedRevision = null,
+                HaltReason = null,
+                UpdatedAt = context.Now,
+            },
+            context.Now
+        );
 
         // A restart that follows a rollback is part of it, and must not stop at canary steps.
         var followsRollback = service.Spec.DependsOn.Any(d =>
-            d.Restart && context.Tx.State.FindService(service.Stack, d.Service) is { IsRollingBack: true, Rollback.IsOfStack: true });
+            d.Restart
+            && context.Tx.State.FindService(service.Stack, d.Service)
+                is { IsRollingBack: true, Rollback.IsOfStack: true }
+        );
         if (!followsRollback)
             return;
-        var rollback = service.Rollback ?? new RecordedRollback(0, "A service that it depends on was rolled back.", context.Now) { IsRequested = true, IsOfStack = true };
+        var rollback = service.Rollback
+            ?? new RecordedRollback(0, "A service that it depends on was rolled back.", context.Now)
+            {
+                IsRequested = true,
+                IsOfStack = true,
+            };
         context.Tx.Put(restarted with { Rollback = rollback with { ToRevision = restarted.Revision } });
     }
 
@@ -67,9 +93,13 @@ internal static class DependentServiceRestarter
     {
         if (depths.TryGetValue(service.Id, out var known))
             return known;
-        return depths[service.Id] = service.Spec.DependsOn
-            .Where(d => d.Restart)
-            .Select(d => state.FindService(service.Stack, d.Service) is { } other ? 1 + GetDependencyDepth(state, other, depths) : 0)
+        return depths[service.Id] = service
+            .Spec.DependsOn.Where(d => d.Restart)
+            .Select(d =>
+                state.FindService(service.Stack, d.Service) is { } other
+                    ? 1 + GetDependencyDepth(state, other, depths)
+                    : 0
+            )
             .DefaultIfEmpty()
             .Max();
     }

@@ -37,9 +37,12 @@ internal static class ServiceReconciler
     private static void Reconcile(ReconcileContext context, Service service)
     {
         var present = SlotTasks.ListForService(context.Tx.State, service).ToDictionary(s => (s.Slot, s.Node));
-        var desired = GetDesiredSlots(context, service).Select(key => present.Remove(key, out var known) ? known : new SlotTasks(key.Slot, key.Node, [])).ToList();
+        var desired = GetDesiredSlots(context, service)
+            .Select(key => present.Remove(key, out var known) ? known : new SlotTasks(key.Slot, key.Node, []))
+            .ToList();
 
-        // What is left is surplus. The highest slots go first: scaling 5 -> 3 must leave 1..3, the slots that a user's templates name.
+        // What is left is surplus. The highest slots go first: scaling 5 -> 3 must leave 1..3, the slots that a user's
+        // templates name.
         foreach (var surplus in present.Values.OrderByDescending(s => s.Slot))
         {
             if (context.Tx.IsFull)
@@ -59,9 +62,11 @@ internal static class ServiceReconciler
             var slot = known;
             if (SidecarReconciler.IsOne(service) && !SidecarReconciler.Follow(context, service, known, out slot))
                 continue;
-            slots.Add(versions?.Select(index, slot) is { } version and not SlotVersion.Current
-                ? ReconcilePreviousRevision(context, service, slot, versions, version, budget, leaving)
-                : ReconcileSlot(context, service, slot, canStart, budget, leaving));
+            slots.Add(
+                versions?.Select(index, slot) is { } version and not SlotVersion.Current
+                    ? ReconcilePreviousRevision(context, service, slot, versions, version, budget, leaving)
+                    : ReconcileSlot(context, service, slot, canStart, budget, leaving)
+            );
         }
 
         RolloutReconciler.Apply(context, service, slots, canStart);
@@ -75,7 +80,9 @@ internal static class ServiceReconciler
     {
         if (service.Spec.Mode != ServiceMode.Global)
             return Enumerable.Range(1, service.WantedReplicas).Select(n => (n, (NodeId?)null));
-        return service.IsStopped || service.IsRemoved ? [] : context.NodesFor(service).Select(node => (0, (NodeId?)node));
+        return service.IsStopped || service.IsRemoved
+            ? []
+            : context.NodesFor(service).Select(node => (0, (NodeId?)node));
     }
 
     private static void StopAll(ReconcileContext context, SlotTasks slot)
@@ -85,7 +92,14 @@ internal static class ServiceReconciler
             context.Stop(task);
     }
 
-    private static SlotTasks ReconcileSlot(ReconcileContext context, Service service, SlotTasks slot, bool canStart, Lazy<DisruptionBudget> budget, TasksLeavingNode leaving)
+    private static SlotTasks ReconcileSlot(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        bool canStart,
+        Lazy<DisruptionBudget> budget,
+        TasksLeavingNode leaving
+    )
     {
         if (ReconcileLiveTasks(context, service, slot, canStart, leaving))
             slot = slot.Reload(context, service.Id);
@@ -104,36 +118,59 @@ internal static class ServiceReconciler
         SlotVersionSelector versions,
         SlotVersion version,
         Lazy<DisruptionBudget> budget,
-        TasksLeavingNode leaving)
+        TasksLeavingNode leaving
+    )
     {
-        var isShared = version is SlotVersion.Both or SlotVersion.Returning && StartFirstPolicy.ShouldStartFirst(service);
+        var isShared =
+            version is SlotVersion.Both or SlotVersion.Returning && StartFirstPolicy.ShouldStartFirst(service);
         if (slot.FindCurrent(service.Revision) is { } next)
         {
-            if (leaving.IsOnDrained(next) || (version == SlotVersion.Returning && CanRevertCanary(service, slot, next, budget)))
+            if (
+                leaving.IsOnDrained(next)
+                || (version == SlotVersion.Returning && CanRevertCanary(service, slot, next, budget))
+            )
                 context.Stop(next);
             else if (!StopIfHarmful(context, next, leaving) && version == SlotVersion.Both)
                 StartIfWaiting(context, service, slot, next, leaving);
         }
 
-        var isFree = isShared || slot.Tasks.Where(t => t.Revision == service.Revision).All(t => t.IsOver || t.Desired == DesiredTaskState.Ready);
+        var isFree =
+            isShared
+            || slot.Tasks.Where(t => t.Revision == service.Revision)
+                .All(t => t.IsOver || t.Desired == DesiredTaskState.Ready);
         var previous = slot with { Tasks = [.. slot.Tasks.Where(t => t.Revision != service.Revision)] };
         ReconcileSlot(context, versions.Previous, previous, versions.MayStartPrevious && isFree, budget, leaving);
         return slot.Reload(context, service.Id);
     }
 
     /// <summary>Whether a canary that has become surplus may make way for the previous version now.</summary>
-    private static bool CanRevertCanary(Service service, SlotTasks slot, ServiceTask canary, Lazy<DisruptionBudget> budget) =>
-        StartFirstPolicy.ShouldStartFirst(service) ? slot.FindOld(service.Revision) is { IsInService: true } : budget.Value.TryReserveStop(canary);
+    private static bool CanRevertCanary(
+        Service service,
+        SlotTasks slot,
+        ServiceTask canary,
+        Lazy<DisruptionBudget> budget
+    ) =>
+        StartFirstPolicy.ShouldStartFirst(service)
+            ? slot.FindOld(service.Revision) is { IsInService: true }
+            : budget.Value.TryReserveStop(canary);
 
     /// <summary>Stops unhealthy tasks, and starts waiting ones that may start.</summary>
-    private static bool ReconcileLiveTasks(ReconcileContext context, Service service, SlotTasks slot, bool canStart, TasksLeavingNode leaving)
+    private static bool ReconcileLiveTasks(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        bool canStart,
+        TasksLeavingNode leaving
+    )
     {
         var changed = false;
         foreach (var existing in slot.Tasks.Where(t => t.IsLive))
         {
             var task = UpdateRestartBackoff(context, service, existing);
             changed |= task != existing;
-            changed |= StopIfHarmful(context, task, leaving) || (canStart && StartIfWaiting(context, service, slot, task, leaving));
+            changed |=
+                StopIfHarmful(context, task, leaving)
+                || (canStart && StartIfWaiting(context, service, slot, task, leaving));
         }
 
         return changed;
@@ -150,9 +187,20 @@ internal static class ServiceReconciler
         return true;
     }
 
-    private static bool StartIfWaiting(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
+    private static bool StartIfWaiting(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        ServiceTask task,
+        TasksLeavingNode leaving
+    )
     {
-        var waits = task.Desired == DesiredTaskState.Ready && task.Revision == service.Revision && (!slot.HasOtherActiveTask(task) || CanStartAsReplacement(context.Tx.State, service, slot, task, leaving));
+        var waits =
+            task.Desired == DesiredTaskState.Ready
+            && task.Revision == service.Revision
+            && (
+                !slot.HasOtherActiveTask(task) || CanStartAsReplacement(context.Tx.State, service, slot, task, leaving)
+            );
         if (waits)
             context.SetDesired(task, DesiredTaskState.Running);
         return waits;
@@ -162,7 +210,10 @@ internal static class ServiceReconciler
     {
         if (task.IsCrashLooping && RestartDecision.GetCrashLoopEnd(task) is { } end)
             return EndCrashLoop(context, task, end);
-        if (!task.WantsNode || RestartDecision.FindEarlierRestartTime(task, service.Spec.Restart, context.Now) is not { } sooner)
+        if (
+            !task.WantsNode
+            || RestartDecision.FindEarlierRestartTime(task, service.Spec.Restart, context.Now) is not { } sooner
+        )
             return task;
         var next = task with { NotBefore = sooner };
         context.Tx.Put(next);
@@ -179,18 +230,39 @@ internal static class ServiceReconciler
 
         var next = task with { IsCrashLooping = false };
         context.Tx.Put(next);
-        context.RecordEvent(task, EventType.TaskCrashLoopOver, $"{task.Name} is stable again after {task.RestartCount} restarts.");
+        context.RecordEvent(
+            task,
+            EventType.TaskCrashLoopOver,
+            $"{task.Name} is stable again after {task.RestartCount} restarts."
+        );
         return next;
     }
 
-    /// <summary>Whether all other tasks of the slot are about to leave, and may keep running until this one is in service.</summary>
-    private static bool CanStartAsReplacement(Snapshot state, Service service, SlotTasks slot, ServiceTask task, TasksLeavingNode leaving)
+    /// <summary>
+    /// Whether all other tasks of the slot are about to leave, and may keep running until this one is in service.
+    /// </summary>
+    private static bool CanStartAsReplacement(
+        Snapshot state,
+        Service service,
+        SlotTasks slot,
+        ServiceTask task,
+        TasksLeavingNode leaving
+    )
     {
         var others = slot.Tasks.Where(t => t.Id != task.Id && !t.IsOver).ToList();
-        if (others.Count > 0 && StartFirstPolicy.ShouldStartFirst(state, service, task) && others.TrueForAll(t => t.IsLive && t.Revision != task.Revision))
+        if (
+            others.Count > 0
+            && StartFirstPolicy.ShouldStartFirst(state, service, task)
+            && others.TrueForAll(t => t.IsLive && t.Revision != task.Revision)
+        )
             return true;
         return StartFirstPolicy.IsSafe(service)
-            && others.TrueForAll(t => t.IsLive && t.Revision == task.Revision && t.NodeId != task.NodeId && (t.Move is not null || leaving.Contains(t)));
+            && others.TrueForAll(t =>
+                t.IsLive
+                && t.Revision == task.Revision
+                && t.NodeId != task.NodeId
+                && (t.Move is not null || leaving.Contains(t))
+            );
     }
 
     /// <returns>The new task; null when none is needed.</returns>
@@ -212,11 +284,29 @@ internal static class ServiceReconciler
             : null;
     }
 
-    private static ServiceTask Restart(ReconcileContext context, Service service, SlotTasks slot, DesiredTaskState desired, RestartDecision.Restart restart, ServiceTask last)
+    private static ServiceTask Restart(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        DesiredTaskState desired,
+        RestartDecision.Restart restart,
+        ServiceTask last
+    )
     {
-        var task = context.CreateTask(service, slot, desired, restart.NotBefore, restart.RestartCount, restart.IsCrashLoop);
+        var task = context.CreateTask(
+            service,
+            slot,
+            desired,
+            restart.NotBefore,
+            restart.RestartCount,
+            restart.IsCrashLoop
+        );
         if (restart.BeginsCrashLoop)
-            context.RecordEvent(task, EventType.TaskCrashLoop, $"{task.Name} is in a crash loop: it was restarted {restart.RestartCount} times in a row. {last.Observed.Reason}");
+            context.RecordEvent(
+                task,
+                EventType.TaskCrashLoop,
+                $"{task.Name} is in a crash loop: it was restarted {restart.RestartCount} times in a row. {last.Observed.Reason}"
+            );
         return task;
     }
 

@@ -4,7 +4,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Services;
 
-/// <summary>Limits how much history is kept: task records for users to look at, and the last containers for their logs.</summary>
+/// <summary>
+/// Limits how much history is kept: task records for users to look at, and the last containers for their logs.
+/// </summary>
 internal static class TaskHistoryPruner
 {
     private const int RecordsPerSlot = 5;
@@ -14,7 +16,9 @@ internal static class TaskHistoryPruner
 
     public static void Apply(ReconcileContext context, Service service)
     {
-        var slots = context.Tx.State.GetTasks(service.Id).Any(t => t.HasEnded) ? SlotTasks.ListForService(context.Tx.State, service) : [];
+        var slots = context.Tx.State.GetTasks(service.Id).Any(t => t.HasEnded)
+            ? SlotTasks.ListForService(context.Tx.State, service)
+            : [];
         foreach (var slot in slots)
         {
             if (context.Tx.IsFull)
@@ -34,19 +38,32 @@ internal static class TaskHistoryPruner
             var isOld = task.EndedAt is { } ended && context.Now - ended > RecordRetention;
             if (service.IsRemoved || age > ContainersPerSlot || isOld)
                 context.SetDesired(task, DesiredTaskState.Remove);
-            if (task.Observed.IsContainerGone && (service.IsRemoved || ((age > RecordsPerSlot || isOld) && !IsNeededForRestartDecision(context, service, slot, task))))
+            if (
+                task.Observed.IsContainerGone
+                && (
+                    service.IsRemoved
+                    || ((age > RecordsPerSlot || isOld) && !IsNeededForRestartDecision(context, service, slot, task))
+                )
+            )
                 context.Tx.Remove(task.Id);
         }
     }
 
     // Records that decide the slot's next step are kept: without the record of its end, a completed job would run again
-    // a day later, and without those in the window of its restart policy, a crash loop would never reach the limit. A canary
-    // may wait for days, and is only rolled back to what is known to have worked.
-    private static bool IsNeededForRestartDecision(ReconcileContext context, Service service, SlotTasks slot, ServiceTask task)
+    // a day later, and without those in the window of its restart policy, a crash loop would never reach the limit. A
+    // canary may wait for days, and is only rolled back to what is known to have worked.
+    private static bool IsNeededForRestartDecision(
+        ReconcileContext context,
+        Service service,
+        SlotTasks slot,
+        ServiceTask task
+    )
     {
         if (task.Revision == service.Rollout?.FromRevision && slot.Tasks.Last(t => t.Revision == task.Revision) == task)
             return true;
-        var isWanted = slot.Node is { } node ? context.Tx.State.Find(node) is not null : slot.Slot <= service.Spec.Replicas;
+        var isWanted = slot.Node is { } node
+            ? context.Tx.State.Find(node) is not null
+            : slot.Slot <= service.Spec.Replicas;
         if (!isWanted || task.Revision != service.Revision)
             return false;
         var end = slot.HasLive ? context.Now : slot.Newest?.EndedAt ?? context.Now;
@@ -58,7 +75,12 @@ internal static class TaskHistoryPruner
         var revisions = context.Tx.State.GetRevisions(service.Id).ToList();
         if (revisions.Count <= MaxRetainedRevisions)
             return;
-        var used = context.Tx.State.GetTasks(service.Id).Select(t => t.Revision).Concat(context.Tx.State.GetRuns(service.Id).Select(r => r.Revision)).Append(service.Revision).ToHashSet();
+        var used = context
+            .Tx.State.GetTasks(service.Id)
+            .Select(t => t.Revision)
+            .Concat(context.Tx.State.GetRuns(service.Id).Select(r => r.Revision))
+            .Append(service.Revision)
+            .ToHashSet();
         foreach (var revision in revisions.SkipLast(MaxRetainedRevisions).Where(r => !used.Contains(r.Number)))
             context.Tx.Remove(revision);
     }

@@ -32,7 +32,8 @@ internal static class ReleasePlanner
                 CanRollBack = hasWorked && revision.RollbackTo is null,
                 Independent =
                 [
-                    .. revision.Services.Where(s => s.Release?.Rollback == RollbackScope.Service)
+                    .. revision
+                        .Services.Where(s => s.Release?.Rollback == RollbackScope.Service)
                         .SelectMany(s => new[] { s.Name, PreDeployJob.GetName(s.Name) }),
                 ],
                 AlreadyFailing = [.. failing.Select(s => s.Name)],
@@ -40,13 +41,21 @@ internal static class ReleasePlanner
         };
     }
 
-    private static bool HasSucceeded(Snapshot state, Stack stack) => state.GetDeployments(stack.Name).Any(d =>
-        d is { State: DeploymentState.Succeeded, Kind: DeploymentTrigger.Deploy } && d.CreatedAt >= stack.CreatedAt);
+    private static bool HasSucceeded(Snapshot state, Stack stack) =>
+        state
+            .GetDeployments(stack.Name)
+            .Any(d =>
+                d is { State: DeploymentState.Succeeded, Kind: DeploymentTrigger.Deploy }
+                && d.CreatedAt >= stack.CreatedAt
+            );
 
     // A deployment that failed or was superseded may have converged afterwards.
     private static bool IsRunningWell(Snapshot state, Service service)
     {
-        if (service is not { Rollback: null, IsHalted: false, IsStopped: false } || RolloutProgressLimit.HasStepsLeft(service, service.Rollout))
+        if (
+            service is not { Rollback: null, IsHalted: false, IsStopped: false }
+            || RolloutProgressLimit.HasStepsLeft(service, service.Rollout)
+        )
             return false;
         if (service.Spec.Mode.IsJob)
             return service.Spec.Cron is not null || service.WantedReplicas == 0 || JobRunQueries.IsDone(state, service);
@@ -54,12 +63,19 @@ internal static class ReleasePlanner
         return working.DistinctBy(t => t.Slot).Count() >= (service.Spec.Mode.IsGlobal ? 1 : service.WantedReplicas);
     }
 
-    private static bool IsFailing(Snapshot state, Service service, DateTimeOffset now) => !service.Spec.Mode.IsJob
-        && (state.GetTasks(service.Id).Any(t => t is { IsLive: true, IsCrashLooping: true })
-            || RestartDecision.FindFinalFailure(state, service, now) is not null);
+    private static bool IsFailing(Snapshot state, Service service, DateTimeOffset now) =>
+        !service.Spec.Mode.IsJob
+        && (
+            state.GetTasks(service.Id).Any(t => t is { IsLive: true, IsCrashLooping: true })
+            || RestartDecision.FindFinalFailure(state, service, now) is not null
+        );
 
     private static SortedDictionary<string, ReleasedService> FindChanges(
-        Snapshot state, Stack stack, StackRevision revision, List<Service> present)
+        Snapshot state,
+        Stack stack,
+        StackRevision revision,
+        List<Service> present
+    )
     {
         var changes = new SortedDictionary<string, ReleasedService>(StringComparer.Ordinal);
         var left = present.ToDictionary(s => s.Name);
@@ -102,11 +118,16 @@ internal static class ReleasePlanner
     {
         if (stack.Release is not { Failure: null, CanRollBack: true } earlier)
             return [];
-        var isInterrupted = state.GetDeployments(stack.Name)
-            .LastOrDefault(d => d.Service is null && d.ToRevision == earlier.Revision)
-            is { State: DeploymentState.Running or DeploymentState.Superseded };
-        return earlier.Services.Where(change => state.FindService(stack.Name, change.Key) is var service
-            && service?.Rollback is null && (isInterrupted || service is { IsHalted: true }));
+        var isInterrupted =
+            state
+                .GetDeployments(stack.Name)
+                .LastOrDefault(d => d.Service is null && d.ToRevision == earlier.Revision) is
+            { State: DeploymentState.Running or DeploymentState.Superseded };
+        return earlier.Services.Where(change =>
+            state.FindService(stack.Name, change.Key) is var service
+            && service?.Rollback is null
+            && (isInterrupted || service is { IsHalted: true })
+        );
     }
 
     /// <param name="hasWorked">
@@ -114,15 +135,22 @@ internal static class ReleasePlanner
     /// <c>depends_on</c>, and the job would wait for a database that waits for the job.
     /// </param>
     private static void AddHolds(
-        Snapshot state, StackRevision revision, SortedDictionary<string, ReleasedService> changes, bool hasWorked)
+        Snapshot state,
+        StackRevision revision,
+        SortedDictionary<string, ReleasedService> changes,
+        bool hasWorked
+    )
     {
         var specs = revision.Services.ToDictionary(s => s.Name);
-        var jobs = revision.Services.Where(PreDeployJob.Matches)
+        var jobs = revision
+            .Services.Where(PreDeployJob.Matches)
             .Select(job => (Job: job, Needs: DependencyFinder.FindAll(job.Name, name => specs.GetValueOrDefault(name))))
-            .OrderBy(job => job.Needs.Count).ToList();
-        var candidates = revision.Services
-            .Where(s => jobs.Count > 0 && changes.ContainsKey(s.Name) && !PreDeployJob.Matches(s))
-            .Where(s => HasTasksToStart(state, state.FindService(revision.Stack, s.Name), s)).ToList();
+            .OrderBy(job => job.Needs.Count)
+            .ToList();
+        var candidates = revision
+            .Services.Where(s => jobs.Count > 0 && changes.ContainsKey(s.Name) && !PreDeployJob.Matches(s))
+            .Where(s => HasTasksToStart(state, state.FindService(revision.Stack, s.Name), s))
+            .ToList();
 
         // A job does not hold back the dependencies of earlier jobs. Otherwise two jobs could block each other's
         // dependencies.
@@ -136,6 +164,7 @@ internal static class ReleasePlanner
 
     private static bool HasTasksToStart(Snapshot state, Service? service, ServiceSpec spec) =>
         service is not { IsRemoved: false, Rollout: null }
-        || CanonicalJson.ComputeHash(service.Container) != CanonicalJson.ComputeHash(spec.Container with { Generation = service.Generation })
+        || CanonicalJson.ComputeHash(service.Container)
+            != CanonicalJson.ComputeHash(spec.Container with { Generation = service.Generation })
         || !state.GetTasks(service.Id).Any(t => t.Revision == service.Revision && t.InServiceSince is not null);
 }

@@ -17,8 +17,10 @@ internal static class ReleaseReconciler
     /// <summary>Begins or continues the rollback of the stack, if its release has failed.</summary>
     public static void Apply(ReconcileContext context, string name)
     {
-        if (context.Tx.State.FindStack(name) is not { IsRemoved: false, Release: { } release } stack
-            || stack.AppliedRevision != stack.Revision)
+        if (
+            context.Tx.State.FindStack(name) is not { IsRemoved: false, Release: { } release } stack
+            || stack.AppliedRevision != stack.Revision
+        )
         {
             return;
         }
@@ -29,11 +31,16 @@ internal static class ReleaseReconciler
             StackRollback.Begin(context, stack, release, failure);
     }
 
-    /// <summary>Deletes the record of a release that can no longer fail. Follows <see cref="Apply"/> in the same round.</summary>
+    /// <summary>
+    /// Deletes the record of a release that can no longer fail. Follows <see cref="Apply"/> in the same round.
+    /// </summary>
     public static void EndIfProven(Transaction tx, string name)
     {
-        if (tx.State.FindStack(name) is { IsRemoved: false, Release: { Failure: null } release } stack
-            && stack.AppliedRevision == stack.Revision && HasEnded(tx.State, stack, release))
+        if (
+            tx.State.FindStack(name) is { IsRemoved: false, Release: { Failure: null } release } stack
+            && stack.AppliedRevision == stack.Revision
+            && HasEnded(tx.State, stack, release)
+        )
         {
             tx.Put(stack with { Release = null });
         }
@@ -42,16 +49,24 @@ internal static class ReleaseReconciler
     private static ReleaseFailure? FindFailure(ReconcileContext context, Stack stack, StackRelease release)
     {
         var state = context.Tx.State;
-        var services = state.GetServices(stack.Name)
-            .Where(s => !s.IsRemoved && !release.Independent.Contains(s.Name) && !release.AlreadyFailing.Contains(s.Name))
+        var services = state
+            .GetServices(stack.Name)
+            .Where(s =>
+                !s.IsRemoved && !release.Independent.Contains(s.Name) && !release.AlreadyFailing.Contains(s.Name)
+            )
             .ToList();
         var awaited = OneTimeJobs.FindAwaited(services.Select(s => s.FileSpec));
 
         // A failed migration comes first: it is the reason why the services that wait for it are rolled back.
-        var migrations = services.Where(s => !s.IsStopped && (awaited.Contains(s.Name) || PreDeployJob.Matches(s.FileSpec)))
+        var migrations = services
+            .Where(s => !s.IsStopped && (awaited.Contains(s.Name) || PreDeployJob.Matches(s.FileSpec)))
             .Select(s => (Service: s, Reason: FindJobFailure(context, s)));
-        var rolledBack = services.Select(s => (Service: s, Reason: s.Rollback is { IsRequested: false } own ? own.Reason : null));
-        return migrations.Concat(rolledBack).Concat(FindAddedFailures(context, stack, release, services))
+        var rolledBack = services.Select(s =>
+            (Service: s, Reason: s.Rollback is { IsRequested: false } own ? own.Reason : null)
+        );
+        return migrations
+            .Concat(rolledBack)
+            .Concat(FindAddedFailures(context, stack, release, services))
             .Where(failed => failed.Reason is not null && !WasChangedByHand(state, failed.Service, release))
             .Select(failed => new ReleaseFailure(failed.Service.Name, failed.Reason!))
             .FirstOrDefault();
@@ -59,9 +74,14 @@ internal static class ReleaseReconciler
 
     // If the release changes nothing else, the added service stays, so that its logs can be read.
     private static IEnumerable<(Service Service, string? Reason)> FindAddedFailures(
-        ReconcileContext context, Stack stack, StackRelease release, List<Service> services) =>
+        ReconcileContext context,
+        Stack stack,
+        StackRelease release,
+        List<Service> services
+    ) =>
         from deployment in context.Tx.State.GetDeployments(stack.Name)
-        where deployment is { Service: null, State: DeploymentState.Running } && deployment.ToRevision == release.Revision
+        where
+            deployment is { Service: null, State: DeploymentState.Running } && deployment.ToRevision == release.Revision
         where release.Services.Values.Any(change => change.Previous is not null)
         from service in services
         where release.Services.GetValueOrDefault(service.Name) is { Previous: null }
@@ -81,17 +101,28 @@ internal static class ReleaseReconciler
     {
         var state = context.Tx.State;
         if (!job.Spec.Mode.IsJob)
-            return RestartDecision.FindFinalFailure(state, job, context.Now) is { } task ? context.DescribeFailure(task) : null;
-        return job.Spec.Cron is null && JobRunQueries.FindFinalFailure(state, job) is { } run ? run.Reason ?? $"{run.Name} failed." : null;
+            return RestartDecision.FindFinalFailure(state, job, context.Now) is { } task
+                ? context.DescribeFailure(task)
+                : null;
+        return job.Spec.Cron is null && JobRunQueries.FindFinalFailure(state, job) is { } run
+            ? run.Reason ?? $"{run.Name} failed."
+            : null;
     }
 
     // A failure after 'service update' belongs to that update, not to the earlier deploy.
     private static bool WasChangedByHand(Snapshot state, Service service, StackRelease release) =>
-        state.GetDeployments(service.Stack).Any(d =>
-            d.Service == service.Name && d.Kind != DeploymentTrigger.Scale && d.CreatedAt > release.StartedAt);
+        state
+            .GetDeployments(service.Stack)
+            .Any(d =>
+                d.Service == service.Name && d.Kind != DeploymentTrigger.Scale && d.CreatedAt > release.StartedAt
+            );
 
     private static bool HasEnded(Snapshot state, Stack stack, StackRelease release) =>
         !state.GetDeployments(stack.Name).Any(d => d is { Service: null, State: DeploymentState.Running })
-        && state.GetServices(stack.Name).All(service => !release.Services.ContainsKey(service.Name)
-            || (service is { Rollout: null, IsHalted: false } && ReleaseHold.FindJob(state, service) is null));
+        && state
+            .GetServices(stack.Name)
+            .All(service =>
+                !release.Services.ContainsKey(service.Name)
+                || (service is { Rollout: null, IsHalted: false } && ReleaseHold.FindJob(state, service) is null)
+            );
 }

@@ -23,7 +23,10 @@ internal static class StackReconciler
             return [];
         if (stack.IsRemoved)
             return TearDown(context, stack);
-        if (stack.Revision == stack.AppliedRevision || context.Tx.State.FindStackRevision(name, stack.Revision) is not { } revision)
+        if (
+            stack.Revision == stack.AppliedRevision
+            || context.Tx.State.FindStackRevision(name, stack.Revision) is not { } revision
+        )
             return StopOrStart(context, stack);
 
         if (stack.Release?.Revision != revision.Number)
@@ -48,7 +51,10 @@ internal static class StackReconciler
     private static List<ServiceId> StopOrStart(ReconcileContext context, Stack stack)
     {
         var touched = new List<ServiceId>();
-        var changing = context.Tx.State.GetServices(stack.Name).Where(s => s.IsStopped != stack.IsStopped && !s.IsRemoved).ToList();
+        var changing = context
+            .Tx.State.GetServices(stack.Name)
+            .Where(s => s.IsStopped != stack.IsStopped && !s.IsRemoved)
+            .ToList();
         foreach (var service in stack.IsStopped ? GetNextToStop(context.Tx.State, stack, changing) : changing)
         {
             if (context.Tx.IsFull)
@@ -61,22 +67,38 @@ internal static class StackReconciler
     }
 
     /// <summary>
-    /// Those that no running service depends on, as Docker Compose stops them: an application may need its database to shut down. Tasks
-    /// on nodes that cannot report their end hold up nothing.
+    /// Those that no running service depends on, as Docker Compose stops them: an application may need its database to
+    /// shut down. Tasks on nodes that cannot report their end hold up nothing.
     /// </summary>
     /// <param name="left">The services of the stack that have not been marked to stop yet.</param>
     private static List<Service> GetNextToStop(Snapshot state, Stack stack, List<Service> left)
     {
         if (left.Count == 0)
             return left;
-        var running = state.GetServices(stack.Name)
-            .Where(s => s.FileSpec.DependsOn.Count > 0 && state.GetTasks(s.Id).Any(t => t is { State: TaskState.Running, IsOver: false, NodeId: { } node } && state.Find(node) is { State: NodeState.Ready }))
+        var running = state
+            .GetServices(stack.Name)
+            .Where(s =>
+                s.FileSpec.DependsOn.Count > 0
+                && state
+                    .GetTasks(s.Id)
+                    .Any(t =>
+                        t is { State: TaskState.Running, IsOver: false, NodeId: { } node }
+                        && state.Find(node) is { State: NodeState.Ready }
+                    )
+            )
             .ToList();
 
         // Also by way of one that does not run, such as a finished migration.
         HashSet<string> needed = [];
-        for (var users = running; users.Count > 0;)
-            users = [.. users.SelectMany(s => s.FileSpec.DependsOn).Where(d => needed.Add(d.Service)).Select(d => state.FindService(stack.Name, d.Service)).OfType<Service>()];
+        for (var users = running; users.Count > 0; )
+            users =
+            [
+                .. users
+                    .SelectMany(s => s.FileSpec.DependsOn)
+                    .Where(d => needed.Add(d.Service))
+                    .Select(d => state.FindService(stack.Name, d.Service))
+                    .OfType<Service>(),
+            ];
         var next = left.FindAll(s => !needed.Contains(s.Name));
 
         // After the rollback of one service, two may depend on each other.
@@ -91,15 +113,22 @@ internal static class StackReconciler
         {
             if (context.Tx.IsFull)
                 return touched;
-            touched.Add(revision.RollbackTo is null
-                ? DeriveService(context, stack, spec, revision.CreatedAt).Id
-                : RollBackService(context, stack, spec, revision, OneTimeJobs.Contains(spec, awaited)));
+            touched.Add(
+                revision.RollbackTo is null
+                    ? DeriveService(context, stack, spec, revision.CreatedAt).Id
+                    : RollBackService(context, stack, spec, revision, OneTimeJobs.Contains(spec, awaited))
+            );
         }
 
         if (!revision.Prune)
             return touched;
         var named = revision.Services.Select(s => s.Name).ToHashSet();
-        foreach (var removed in context.Tx.State.GetServices(stack.Name).Where(s => !named.Contains(s.Name) && s is { IsRemoved: false, OneOffOf: null }).ToList())
+        foreach (
+            var removed in context
+                .Tx.State.GetServices(stack.Name)
+                .Where(s => !named.Contains(s.Name) && s is { IsRemoved: false, OneOffOf: null })
+                .ToList()
+        )
         {
             if (context.Tx.IsFull)
                 return touched;
@@ -110,8 +139,16 @@ internal static class StackReconciler
         return touched;
     }
 
-    /// <summary>Derives a service for <c>stack rollback</c>: its update is a rollback, and its one-time work is skipped.</summary>
-    private static ServiceId RollBackService(ReconcileContext context, Stack stack, ServiceSpec spec, StackRevision revision, bool isOneTime)
+    /// <summary>
+    /// Derives a service for <c>stack rollback</c>: its update is a rollback, and its one-time work is skipped.
+    /// </summary>
+    private static ServiceId RollBackService(
+        ReconcileContext context,
+        Stack stack,
+        ServiceSpec spec,
+        StackRevision revision,
+        bool isOneTime
+    )
     {
         var before = context.Tx.State.FindService(stack.Name, spec.Name);
         if (before?.Rollback is { IsOfStack: true, IsRequested: true } done && done.At == revision.CreatedAt)
@@ -120,17 +157,32 @@ internal static class StackReconciler
         var service = DeriveService(context, stack, spec, revision.CreatedAt);
         if (before is not null && !spec.Mode.IsJob && !isOneTime)
         {
-            var rollback = new RecordedRollback(service.Revision, $"{revision.CreatedBy} rolled the stack back.", revision.CreatedAt)
+            var rollback = new RecordedRollback(
+                service.Revision,
+                $"{revision.CreatedBy} rolled the stack back.",
+                revision.CreatedAt
+            )
             {
                 IsRequested = true,
                 IsOfStack = true,
                 AwaitsJobs = revision.RunsJobs,
             };
-            context.Tx.Put(service with { Rollback = rollback, Rollout = before.CreateRolloutBackTo(service.Revision, context.Now) });
+            context.Tx.Put(
+                service with
+                {
+                    Rollback = rollback,
+                    Rollout = before.CreateRolloutBackTo(service.Revision, context.Now),
+                }
+            );
         }
 
         if (isOneTime)
-            OneTimeJobSkipper.Restore(context, service, revision.RunsJobs, isChanged: before?.Revision != service.Revision);
+            OneTimeJobSkipper.Restore(
+                context,
+                service,
+                revision.RunsJobs,
+                isChanged: before?.Revision != service.Revision
+            );
         return service.Id;
     }
 
@@ -139,13 +191,32 @@ internal static class StackReconciler
     /// Not the current time: a stack that needs several transactions runs this for all services in each of them, and a
     /// service that is done must not change again.
     /// </param>
-    public static Service DeriveService(ReconcileContext context, Stack stack, ServiceSpec spec, DateTimeOffset deployedAt)
+    public static Service DeriveService(
+        ReconcileContext context,
+        Stack stack,
+        ServiceSpec spec,
+        DateTimeOffset deployedAt
+    )
     {
         var tx = context.Tx;
         if (tx.State.FindService(stack.Name, spec.Name) is not { } service)
         {
-            service = new Service(context.Ids.CreateServiceId(), stack.Name, spec, ServiceOverrides.None, Revision: 0, context.Now, context.Now);
-            tx.AddEvent(new ClusterEvent(context.Now, EventType.ServiceCreated, $"Service {service.FullName} was created.") { Stack = stack.Name, Service = spec.Name });
+            service = new Service(
+                context.Ids.CreateServiceId(),
+                stack.Name,
+                spec,
+                ServiceOverrides.None,
+                Revision: 0,
+                context.Now,
+                context.Now
+            );
+            tx.AddEvent(
+                new ClusterEvent(context.Now, EventType.ServiceCreated, $"Service {service.FullName} was created.")
+                {
+                    Stack = stack.Name,
+                    Service = spec.Name,
+                }
+            );
         }
 
         // A deploy is a fresh start: it applies the file's values, starts stopped services and retries halted updates.
@@ -160,9 +231,13 @@ internal static class StackReconciler
                 HaltReason = null,
                 Rollback = null,
                 UpdatedAt = deployedAt,
-                AffinityChangedAt = service.Revision > 0 && !HasSameNeighbours(service.FileSpec.Placement, spec.Placement) ? deployedAt : service.AffinityChangedAt,
+                AffinityChangedAt =
+                    service.Revision > 0 && !HasSameNeighbours(service.FileSpec.Placement, spec.Placement)
+                        ? deployedAt
+                        : service.AffinityChangedAt,
             },
-            context.Now);
+            context.Now
+        );
     }
 
     private static bool HasSameNeighbours(Placement before, Placement after) =>
@@ -174,7 +249,13 @@ internal static class StackReconciler
             DeriveNetwork(tx, stack, spec);
 
         var named = specs.Select(s => s.Name).ToHashSet();
-        foreach (var removed in tx.State.GetNetworks(stack).Where(n => !named.Contains(n.Name)).ToList().TakeWhile(_ => !tx.IsFull))
+        foreach (
+            var removed in tx
+                .State.GetNetworks(stack)
+                .Where(n => !named.Contains(n.Name))
+                .ToList()
+                .TakeWhile(_ => !tx.IsFull)
+        )
             tx.Put(removed with { IsRemoved = true });
     }
 
@@ -190,12 +271,16 @@ internal static class StackReconciler
         tx.Put(existing is null ? network : WithKnownAddresses(existing, network));
     }
 
-    private static Network WithKnownAddresses(Network existing, Network network) => network with
-    {
-        Subnets = existing.Subnets,
-        Blocks = network.Spec.HasOneSubnet ? existing.Blocks : network.Blocks,
-        Ipv6Blocks = network.Spec.EnableIpv6 && network.Spec.Ipv6Subnet == existing.Spec.Ipv6Subnet ? existing.Ipv6Blocks : network.Ipv6Blocks,
-    };
+    private static Network WithKnownAddresses(Network existing, Network network) =>
+        network with
+        {
+            Subnets = existing.Subnets,
+            Blocks = network.Spec.HasOneSubnet ? existing.Blocks : network.Blocks,
+            Ipv6Blocks =
+                network.Spec.EnableIpv6 && network.Spec.Ipv6Subnet == existing.Spec.Ipv6Subnet
+                    ? existing.Ipv6Blocks
+                    : network.Ipv6Blocks,
+        };
 
     private static void DeriveVolumes(Transaction tx, string stack, IReadOnlyList<VolumeSpec> specs)
     {
@@ -206,7 +291,14 @@ internal static class StackReconciler
             // As for networks: whoever shares a volume does not become its owner, nor take it from them.
             if (spec.External && existing is { Stack: { } owner } && owner != stack)
                 continue;
-            tx.Put((existing ?? new Volume(null, spec, [])) with { Stack = spec.External ? null : stack, Spec = spec, IsRemoved = false });
+            tx.Put(
+                (existing ?? new Volume(null, spec, [])) with
+                {
+                    Stack = spec.External ? null : stack,
+                    Spec = spec,
+                    IsRemoved = false,
+                }
+            );
         }
     }
 
@@ -214,12 +306,17 @@ internal static class StackReconciler
     {
         var tx = context.Tx;
         var services = tx.State.GetServices(stack.Name).ToList();
-        foreach (var service in GetNextToStop(tx.State, stack, services.FindAll(s => !s.IsRemoved)).TakeWhile(_ => !tx.IsFull))
+        foreach (
+            var service in GetNextToStop(tx.State, stack, services.FindAll(s => !s.IsRemoved))
+                .TakeWhile(_ => !tx.IsFull)
+        )
             tx.Put(service with { IsRemoved = true, UpdatedAt = context.Now });
         if (services.Count > 0)
             return [.. services.Select(s => s.Id)];
 
-        foreach (var network in tx.State.GetNetworks(stack.Name).Where(n => !n.IsRemoved).ToList().TakeWhile(_ => !tx.IsFull))
+        foreach (
+            var network in tx.State.GetNetworks(stack.Name).Where(n => !n.IsRemoved).ToList().TakeWhile(_ => !tx.IsFull)
+        )
             tx.Put(network with { IsRemoved = true });
         ForgetUnusedNetworks(tx);
         if (!RemoveVolumes(tx, stack) || tx.IsFull)
@@ -229,13 +326,18 @@ internal static class StackReconciler
         foreach (var secret in tx.State.Secrets.Where(s => s.Stack == stack.Name).ToList())
             tx.Remove(secret);
         tx.Remove(stack);
-        tx.AddEvent(new ClusterEvent(context.Now, EventType.StackRemoved, $"Stack {stack.Name} was removed.") { Stack = stack.Name });
+        tx.AddEvent(
+            new ClusterEvent(context.Now, EventType.StackRemoved, $"Stack {stack.Name} was removed.")
+            {
+                Stack = stack.Name,
+            }
+        );
         return [];
     }
 
     /// <summary>
-    /// Deletes the networks that a file no longer has, and what is known of external ones, once no service and no container uses
-    /// them: other stacks may share a network with its owner, and outlive it.
+    /// Deletes the networks that a file no longer has, and what is known of external ones, once no service and no
+    /// container uses them: other stacks may share a network with its owner, and outlive it.
     /// </summary>
     public static void ForgetUnusedNetworks(Transaction tx)
     {
@@ -249,10 +351,22 @@ internal static class StackReconciler
 
     private static HashSet<string> GetUsedNetworks(Snapshot state)
     {
-        var running = from service in state.Services
-                      from number in state.GetTasks(service.Id).Where(t => !t.Observed.IsContainerGone).Select(t => t.Revision).Distinct()
-                      select state.FindRevision(service.Id, number)?.Container;
-        return [.. running.OfType<ContainerSpec>().Concat(state.Services.Select(s => s.Container)).SelectMany(c => c.Networks).Select(n => n.Network)];
+        var running =
+            from service in state.Services
+            from number in state
+                .GetTasks(service.Id)
+                .Where(t => !t.Observed.IsContainerGone)
+                .Select(t => t.Revision)
+                .Distinct()
+            select state.FindRevision(service.Id, number)?.Container;
+        return
+        [
+            .. running
+                .OfType<ContainerSpec>()
+                .Concat(state.Services.Select(s => s.Container))
+                .SelectMany(c => c.Networks)
+                .Select(n => n.Network),
+        ];
     }
 
     /// <returns>False while a node still has to remove a volume.</returns>

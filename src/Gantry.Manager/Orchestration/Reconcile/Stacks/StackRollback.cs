@@ -27,8 +27,11 @@ internal static class StackRollback
         // If the deploy changed only one service, that service's event is sufficient.
         if (changes.Keys.Any(name => name != failure.Service))
         {
-            var message = $"The release of revision {release.Revision} of stack {stack.Name} is rolled back: {failure.Reason}";
-            context.Tx.AddEvent(new ClusterEvent(context.Now, EventType.StackRolledBack, message) { Stack = stack.Name });
+            var message =
+                $"The release of revision {release.Revision} of stack {stack.Name} is rolled back: {failure.Reason}";
+            context.Tx.AddEvent(
+                new ClusterEvent(context.Now, EventType.StackRolledBack, message) { Stack = stack.Name }
+            );
         }
 
         Continue(context, stack, release);
@@ -46,7 +49,9 @@ internal static class StackRollback
         var changes = Copy(release);
 
         // Jobs go last: once one counts as done, the new versions that wait for it would start.
-        var ordered = pending.OrderBy(change => awaited.Contains(change.Key)).ThenBy(change => change.Value.Previous is not null);
+        var ordered = pending
+            .OrderBy(change => awaited.Contains(change.Key))
+            .ThenBy(change => change.Value.Previous is not null);
         foreach (var (name, change) in ordered.TakeWhile(_ => !context.Tx.IsFull))
         {
             if (TryUndo(context, stack, release.Failure!, name, change, awaited))
@@ -62,7 +67,13 @@ internal static class StackRollback
 
     /// <returns>False if it must be tried again later.</returns>
     private static bool TryUndo(
-        ReconcileContext context, Stack stack, ReleaseFailure failure, string name, ReleasedService change, HashSet<string> awaited)
+        ReconcileContext context,
+        Stack stack,
+        ReleaseFailure failure,
+        string name,
+        ReleasedService change,
+        HashSet<string> awaited
+    )
     {
         var service = context.Tx.State.FindService(stack.Name, name);
         if (change.Previous is not { } previous)
@@ -90,31 +101,53 @@ internal static class StackRollback
     private static bool IsStorageInUse(Snapshot state, string stack, ServiceSpec previous) =>
         WritableStorage.GetAll(previous.Container).ToList() is { Count: > 0 } storage
         && state.FindService(stack, previous.Name) is not { IsRemoved: false }
-        && state.GetServices(stack).Any(other => other.IsRemoved && other.Name != previous.Name
-            && WritableStorage.GetAll(other.Container).Intersect(storage).Any()
-            && state.GetTasks(other.Id).Any(t => !t.IsOver));
+        && state
+            .GetServices(stack)
+            .Any(other =>
+                other.IsRemoved
+                && other.Name != previous.Name
+                && WritableStorage.GetAll(other.Container).Intersect(storage).Any()
+                && state.GetTasks(other.Id).Any(t => !t.IsOver)
+            );
 
-    private static Service Restore(ReconcileContext context, Service service, ReleasedService change, ReleaseFailure failure)
+    private static Service Restore(
+        ReconcileContext context,
+        Service service,
+        ReleasedService change,
+        ReleaseFailure failure
+    )
     {
         var tx = context.Tx;
         var own = service.Rollback is { IsRequested: false } rollback ? rollback : null;
-        var restored = own is not null && change.WasBroken ? service : tx.PutRevised(
-            service with
-            {
-                FileSpec = change.Previous!,
-                Overrides = new ServiceOverrides { Replicas = service.Overrides.Replicas },
-                Generation = change.Previous!.Container.Generation,
-            },
-            context.Now);
+        var restored =
+            own is not null && change.WasBroken
+                ? service
+                : tx.PutRevised(
+                    service with
+                    {
+                        FileSpec = change.Previous!,
+                        Overrides = new ServiceOverrides { Replicas = service.Overrides.Replicas },
+                        Generation = change.Previous!.Container.Generation,
+                    },
+                    context.Now
+                );
         if (restored.Revision != service.Revision)
         {
             StopUnstarted(context, service);
-            restored = tx.RollBack(service, tx.FindRevision(service.Id, restored.Revision)!, own?.Reason ?? failure.Reason, context.Now);
+            restored = tx.RollBack(
+                service,
+                tx.FindRevision(service.Id, restored.Revision)!,
+                own?.Reason ?? failure.Reason,
+                context.Now
+            );
         }
 
         if (restored.Rollback is null)
             return restored;
-        restored = restored with { Rollback = restored.Rollback with { IsOfStack = true, CausedBy = FindCause(service, failure) } };
+        restored = restored with
+        {
+            Rollback = restored.Rollback with { IsOfStack = true, CausedBy = FindCause(service, failure) },
+        };
         tx.Put(restored);
         return restored;
     }
@@ -127,17 +160,23 @@ internal static class StackRollback
             : failure.Service;
 
     // Tasks of a job belong to its runs.
-    private static void StopUnstarted(ReconcileContext context, Service service) => context.Tx.State.GetTasks(service.Id)
-        .Where(t => t is { IsLive: true, Run: null } and ({ Desired: DesiredTaskState.Ready } or { NodeId: null }))
-        .Where(t => t.Revision == service.Revision)
-        .ToList().ForEach(context.Stop);
+    private static void StopUnstarted(ReconcileContext context, Service service) =>
+        context
+            .Tx.State.GetTasks(service.Id)
+            .Where(t => t is { IsLive: true, Run: null } and ({ Desired: DesiredTaskState.Ready } or { NodeId: null }))
+            .Where(t => t.Revision == service.Revision)
+            .ToList()
+            .ForEach(context.Stop);
 
     private static void RestoreNetworks(Transaction tx, Stack stack, ServiceSpec previous)
     {
         foreach (var name in previous.Container.Networks.Select(n => n.Network))
         {
-            if (tx.State.FindNetwork(name) is not { IsRemoved: false }
-                && tx.State.GetRevisions(stack.Name).SelectMany(r => r.Networks).LastOrDefault(n => n.Name == name) is { } spec)
+            if (
+                tx.State.FindNetwork(name) is not { IsRemoved: false }
+                && tx.State.GetRevisions(stack.Name).SelectMany(r => r.Networks).LastOrDefault(n => n.Name == name)
+                    is { } spec
+            )
             {
                 StackReconciler.DeriveNetwork(tx, stack.Name, spec);
             }

@@ -11,20 +11,33 @@ internal static class AffinityFilter
         return failedFilters;
     }
 
-    public static IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetRejections(CandidateNode candidate)
+    public static IEnumerable<(NodeFilterKind Filter, string Reason, string Change)> GetRejections(
+        CandidateNode candidate
+    )
     {
         foreach (var (affinity, tasks) in candidate.Query.Neighbourhood?.GetViolations(candidate.Index) ?? [])
         {
             var other = affinity.Service;
             yield return affinity.Rule switch
             {
-                AffinityKind.MustBe => (NodeFilterKind.Affinity, $"affinity: needs a task of {other}, has none", $"run a task of {other} there"),
+                AffinityKind.MustBe => (
+                    NodeFilterKind.Affinity,
+                    $"affinity: needs a task of {other}, has none",
+                    $"run a task of {other} there"
+                ),
                 AffinityKind.MustNotBeForIt => (
                     NodeFilterKind.AntiAffinity,
                     $"anti-affinity of {other}: has {tasks} of its tasks, which must not run with {candidate.Query.Service}",
-                    $"move {other} to another node"),
-                AffinityKind.MustNotBe => (NodeFilterKind.AntiAffinity, $"anti-affinity: must not run with {other}, has {tasks} of its tasks", $"move {other} to another node"),
-                AffinityKind.Weighs => throw new InvalidOperationException($"An optional affinity cannot exclude a node: {affinity}."),
+                    $"move {other} to another node"
+                ),
+                AffinityKind.MustNotBe => (
+                    NodeFilterKind.AntiAffinity,
+                    $"anti-affinity: must not run with {other}, has {tasks} of its tasks",
+                    $"move {other} to another node"
+                ),
+                AffinityKind.Weighs => throw new InvalidOperationException(
+                    $"An optional affinity cannot exclude a node: {affinity}."
+                ),
                 _ => throw new ArgumentOutOfRangeException(nameof(candidate), affinity.Rule, "No such rule."),
             };
         }

@@ -26,8 +26,18 @@ internal sealed class Constraint
         _operator = op;
         _operands = property.IsArchitecture ? [.. operands.Select(PlatformFilter.NormalizeArchitecture)] : operands;
         if (op == ConstraintOperator.Matches)
-            _pattern = new Regex(operands[0], RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, MatchTimeout);
-        if (op is ConstraintOperator.Less or ConstraintOperator.AtMost or ConstraintOperator.More or ConstraintOperator.AtLeast)
+            _pattern = new Regex(
+                operands[0],
+                RegexOptions.NonBacktracking | RegexOptions.CultureInvariant,
+                MatchTimeout
+            );
+        if (
+            op
+            is ConstraintOperator.Less
+                or ConstraintOperator.AtMost
+                or ConstraintOperator.More
+                or ConstraintOperator.AtLeast
+        )
             _bound = VersionNumber.TryParse(operands[0]);
     }
 
@@ -46,7 +56,8 @@ internal sealed class Constraint
 
         if (NodeProperty.TryParse(parts.Property) is not { } property)
         {
-            problem = $"constraint '{text}': unknown node property '{parts.Property}'. Use {NodeProperty.KnownProperties}.";
+            problem =
+                $"constraint '{text}': unknown node property '{parts.Property}'. Use {NodeProperty.KnownProperties}.";
             return null;
         }
 
@@ -95,15 +106,17 @@ internal sealed class Constraint
             : $"constraint {Text}: the value is {value}";
     }
 
-    public string SuggestFix(Node node) => (_property.NodeLabel, _operator) switch
-    {
-        ({ } label, ConstraintOperator.Equal) => $"add label {label}={_operands[0]}",
-        ({ } label, ConstraintOperator.In) => $"add label {label}={_operands[0]}",
-        ({ } label, ConstraintOperator.Exists) => $"add label {label}",
-        ({ } label, ConstraintOperator.NotEqual or ConstraintOperator.NotIn) => $"remove label {label}={_property.GetValue(node)}",
-        ({ } label, _) => $"set label {label} so that {Text}",
-        _ => $"remove constraint {Text}",
-    };
+    public string SuggestFix(Node node) =>
+        (_property.NodeLabel, _operator) switch
+        {
+            ({ } label, ConstraintOperator.Equal) => $"add label {label}={_operands[0]}",
+            ({ } label, ConstraintOperator.In) => $"add label {label}={_operands[0]}",
+            ({ } label, ConstraintOperator.Exists) => $"add label {label}",
+            ({ } label, ConstraintOperator.NotEqual or ConstraintOperator.NotIn) =>
+                $"remove label {label}={_property.GetValue(node)}",
+            ({ } label, _) => $"set label {label} so that {Text}",
+            _ => $"remove constraint {Text}",
+        };
 
     private bool MatchesOperand(string? value, string operand)
     {

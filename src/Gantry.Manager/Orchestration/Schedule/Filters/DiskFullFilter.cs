@@ -6,11 +6,15 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// </summary>
 internal static class DiskFullFilter
 {
-    public static bool Accepts(in CandidateNode candidate) => !candidate.Load.Node.IsDiskFull || candidate.Query.HasImage(candidate.Index);
+    public static bool Accepts(in CandidateNode candidate) =>
+        !candidate.Load.Node.IsDiskFull || candidate.Query.HasImage(candidate.Index);
 
     public static (string Reason, string Change) GetRejection(in CandidateNode candidate)
     {
         var node = candidate.Load.Node;
-        return ($"disk: {QuantityFormatter.FormatBytes(node.Usage.DiskUsedBytes)} of {QuantityFormatter.FormatBytes(node.Facts.DiskBytes)} used, and the image is not on the node yet", "free disk space there");
+        return (
+            $"disk: {QuantityFormatter.FormatBytes(node.Usage.DiskUsedBytes)} of {QuantityFormatter.FormatBytes(node.Facts.DiskBytes)} used, and the image is not on the node yet",
+            "free disk space there"
+        );
     }
 }

@@ -32,7 +32,8 @@ internal static class HostPortFilter
             var location = FormatAddress(holder) == FormatAddress(port) ? "" : $" on {FormatAddress(holder)}";
             yield return (
                 $"port {requested} is in use by {holder.Holder}{location}",
-                $"free port {port.Published}/{port.Protocol}, in use by {holder.Holder}");
+                $"free port {port.Published}/{port.Protocol}, in use by {holder.Holder}"
+            );
         }
     }
 

@@ -4,12 +4,16 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Orchestration.Schedule.Filters;
 
 /// <summary>The requirements of a service that do not depend on what else is placed on a node.</summary>
-/// <param name="admitsFlapping">Whether a node that is reachable again passes before it has been stable for long enough.</param>
+/// <param name="admitsFlapping">
+/// Whether a node that is reachable again passes before it has been stable for long enough.
+/// </param>
 internal sealed class LoadIndependentNodeRequirements(Placement placement, bool admitsFlapping = false)
 {
     private readonly string? _platform = placement.Platform;
     private readonly List<(Constraint? Constraint, string Problem)> _constraints =
-        [.. placement.Constraints.Select(text => (Constraint.TryParse(text, out var problem), problem))];
+    [
+        .. placement.Constraints.Select(text => (Constraint.TryParse(text, out var problem), problem)),
+    ];
 
     public bool AreMetBy(Node node) => GetFailedFilters(node) == 0;
 
@@ -31,15 +35,27 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement, bool 
         if (!IsUsable(node))
             yield return (NodeFilterKind.State, NodeStateFilter.DescribeState(node), "bring the node back");
         if (node.Availability != NodeAvailability.Active)
-            yield return (NodeFilterKind.Availability, NodeStateFilter.DescribeAvailability(node), NodeStateFilter.SuggestAvailabilityChange(node));
+            yield return (
+                NodeFilterKind.Availability,
+                NodeStateFilter.DescribeAvailability(node),
+                NodeStateFilter.SuggestAvailabilityChange(node)
+            );
         if (!PlatformFilter.Accepts(_platform, node))
-            yield return (NodeFilterKind.Platform, PlatformFilter.DescribeRejection(_platform, node), $"use an image for {PlatformFilter.FormatPlatform(node)}");
+            yield return (
+                NodeFilterKind.Platform,
+                PlatformFilter.DescribeRejection(_platform, node),
+                $"use an image for {PlatformFilter.FormatPlatform(node)}"
+            );
         foreach (var (constraint, problem) in _constraints)
         {
             if (constraint is null)
                 yield return (NodeFilterKind.Constraint, problem, "correct the constraint");
             else if (!constraint.IsMetBy(node))
-                yield return (NodeFilterKind.Constraint, constraint.DescribeMismatch(node), constraint.SuggestFix(node));
+                yield return (
+                    NodeFilterKind.Constraint,
+                    constraint.DescribeMismatch(node),
+                    constraint.SuggestFix(node)
+                );
         }
     }
 

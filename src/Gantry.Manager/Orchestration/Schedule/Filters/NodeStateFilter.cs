@@ -25,14 +25,15 @@ internal static class NodeStateFilter
         return node.Problem is null ? description + since : $"{description}{since}: {node.Problem}";
     }
 
-    public static string DescribeAvailability(Node node) => node.Availability switch
-    {
-        NodeAvailability.Active => "active",
-        NodeAvailability.Pause => "paused",
-        NodeAvailability.Drain => "drained",
-        NodeAvailability.Unrecognized => "has an availability that this version of Gantry does not know",
-        _ => throw new ArgumentOutOfRangeException(nameof(node), node.Availability, "No such availability."),
-    };
+    public static string DescribeAvailability(Node node) =>
+        node.Availability switch
+        {
+            NodeAvailability.Active => "active",
+            NodeAvailability.Pause => "paused",
+            NodeAvailability.Drain => "drained",
+            NodeAvailability.Unrecognized => "has an availability that this version of Gantry does not know",
+            _ => throw new ArgumentOutOfRangeException(nameof(node), node.Availability, "No such availability."),
+        };
 
     public static string SuggestAvailabilityChange(Node node) =>
         node.Availability == NodeAvailability.Drain ? "undrain the node" : "set the node active";

@@ -54,8 +54,13 @@ internal sealed record ParsedConstraint(string Property, ConstraintOperator Oper
 
         if (rest.Length == 0)
             return $"an operator is missing after '{property}'. Use {Operators}.";
-        var (word, op) = rest.StartsWith("notin", StringComparison.OrdinalIgnoreCase) ? ("notin", ConstraintOperator.NotIn) : ("in", ConstraintOperator.In);
-        if (!rest.StartsWith(word, StringComparison.OrdinalIgnoreCase) || !(rest.Length == word.Length || rest[word.Length] is ' ' or '('))
+        var (word, op) = rest.StartsWith("notin", StringComparison.OrdinalIgnoreCase)
+            ? ("notin", ConstraintOperator.NotIn)
+            : ("in", ConstraintOperator.In);
+        if (
+            !rest.StartsWith(word, StringComparison.OrdinalIgnoreCase)
+            || !(rest.Length == word.Length || rest[word.Length] is ' ' or '(')
+        )
             return $"'{rest.Split(' ')[0]}' is not an operator. Use {Operators}.";
 
         var list = rest[word.Length..].Trim();

@@ -24,13 +24,16 @@ internal static class PlatformFilter
     public static string FormatPlatform(Node node) =>
         node.Facts.Os.Length == 0 ? "unknown" : $"{node.Facts.Os}/{NormalizeArchitecture(node.Facts.Architecture)}";
 
-    /// <summary>Converts an architecture to its name in images: kernels and engines use other names for the same processors.</summary>
-    public static string NormalizeArchitecture(string name) => name.ToLowerInvariant() switch
-    {
-        "x86_64" or "x86-64" => "amd64",
-        "aarch64" => "arm64",
-        "armv6l" or "armv7l" or "armhf" => "arm",
-        "i386" or "i686" => "386",
-        var known => known,
-    };
+    /// <summary>
+    /// Converts an architecture to its name in images: kernels and engines use other names for the same processors.
+    /// </summary>
+    public static string NormalizeArchitecture(string name) =>
+        name.ToLowerInvariant() switch
+        {
+            "x86_64" or "x86-64" => "amd64",
+            "aarch64" => "arm64",
+            "armv6l" or "armv7l" or "armhf" => "arm",
+            "i386" or "i686" => "386",
+            var known => known,
+        };
 }

@@ -16,7 +16,8 @@ internal static class QuantityFormatter
     public static string FormatBytesRoundedUp(long bytes) => FormatBytes(bytes, decimal.Ceiling);
 
     /// <summary>Rounded down to a thousandth of a core; negative amounts are shown as 0.</summary>
-    public static string FormatCores(long nanos) => FormatNumber(decimal.Floor(Math.Max(0, nanos) / 1_000_000m) / 1_000);
+    public static string FormatCores(long nanos) =>
+        FormatNumber(decimal.Floor(Math.Max(0, nanos) / 1_000_000m) / 1_000);
 
     public static string FormatCoresRoundedUp(long nanos) => FormatNumber(decimal.Ceiling(nanos / 1_000_000m) / 1_000);
 

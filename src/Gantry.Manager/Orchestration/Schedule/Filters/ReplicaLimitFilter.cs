@@ -4,8 +4,7 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 internal static class ReplicaLimitFilter
 {
     public static bool Accepts(in CandidateNode candidate) =>
-        candidate.Query.Request.Placement.MaxReplicasPerNode is var max
-        && (max <= 0 || candidate.ServiceTasks < max);
+        candidate.Query.Request.Placement.MaxReplicasPerNode is var max && (max <= 0 || candidate.ServiceTasks < max);
 
     public static string DescribeRejection(in CandidateNode candidate) =>
         $"max_replicas_per_node {candidate.Query.Request.Placement.MaxReplicasPerNode}: "

@@ -26,7 +26,12 @@ internal readonly record struct MarginalPlacementCost(double Memory, double Cpu)
     /// Computes the cost from measured usage as of the snapshot, and from reservations; both in bytes and shares of the
     /// node.
     /// </summary>
-    public static MarginalPlacementCost Compute(NodeAllocationState load, ResourceAmount required, ResourceAmount released, int tasks)
+    public static MarginalPlacementCost Compute(
+        NodeAllocationState load,
+        ResourceAmount required,
+        ResourceAmount released,
+        int tasks
+    )
     {
         var usage = load.Node.Usage;
         var memory = Math.Max(1, load.Capacity.MemoryBytes);
@@ -37,7 +42,8 @@ internal readonly record struct MarginalPlacementCost(double Memory, double Cpu)
 
         return new MarginalPlacementCost(
             ComputeIncrease((double)usedMemory / memory, (double)required.MemoryBytes / memory) + jobs,
-            ComputeIncrease(cpuUsage / CpuScale, (double)required.CpuNanos / cpu / CpuScale) + jobs);
+            ComputeIncrease(cpuUsage / CpuScale, (double)required.CpuNanos / cpu / CpuScale) + jobs
+        );
     }
 
     /// <summary>A key that sorts like <see cref="Total"/>. Lower is better.</summary>
@@ -46,7 +52,9 @@ internal readonly record struct MarginalPlacementCost(double Memory, double Cpu)
         // The bits of positive doubles sort like the doubles. The last twelve are rounding errors: without them, equal
         // nodes tie, and fewest failures decides, then the image.
         const ulong Rounding = 0xFFF;
-        return (BitConverter.DoubleToUInt64Bits(Math.Max(0, Total)) & ~Rounding) | ((ulong)Math.Min(failures, 15) << 1) | (lacksImage ? 1UL : 0);
+        return (BitConverter.DoubleToUInt64Bits(Math.Max(0, Total)) & ~Rounding)
+            | ((ulong)Math.Min(failures, 15) << 1)
+            | (lacksImage ? 1UL : 0);
     }
 
     private static double ComputeIncrease(double used, double more) =>

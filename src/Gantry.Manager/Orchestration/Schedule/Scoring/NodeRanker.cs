@@ -18,8 +18,8 @@ internal sealed class NodeRanker(SchedulingCycle cycle, PreparedPlacementRequest
     /// <returns>The best <paramref name="max"/> of the nodes that fit, best first.</returns>
     public IEnumerable<NodeScore> Rank(Func<int, bool> isRequested, int max)
     {
-        var ranked = query.Class.ByRing.Nodes
-            .Where(isRequested)
+        var ranked = query
+            .Class.ByRing.Nodes.Where(isRequested)
             .Select(node => query.GetCandidate(node, slot))
             .Where(candidate => query.Accepts(candidate))
             .Select(candidate => (Candidate: candidate, Key: NodeSortKey.Compute(candidate)))
@@ -67,14 +67,19 @@ internal sealed class NodeRanker(SchedulingCycle cycle, PreparedPlacementRequest
             return preferences[right.Index].CompareTo(preferences[left.Index]);
 
         return leftKey == rightKey
-            ? TieBreaker.GetDistance(start, GetTieBreakPosition(left)).CompareTo(TieBreaker.GetDistance(start, GetTieBreakPosition(right)))
+            ? TieBreaker
+                .GetDistance(start, GetTieBreakPosition(left))
+                .CompareTo(TieBreaker.GetDistance(start, GetTieBreakPosition(right)))
             : leftKey.CompareTo(rightKey);
     }
 
-    private int[] GetPath(in CandidateNode candidate) => query.SpreadMap.GetPath(query.SpreadMap.GetLeaf(candidate.Index));
+    private int[] GetPath(in CandidateNode candidate) =>
+        query.SpreadMap.GetPath(query.SpreadMap.GetLeaf(candidate.Index));
 
     private ulong GetTieBreakPosition(in CandidateNode candidate) =>
-        query.Strategy == SchedulingStrategy.RoundRobin ? (ulong)cycle.GetNameRank(candidate.Index) : candidate.Load.RingPlace;
+        query.Strategy == SchedulingStrategy.RoundRobin
+            ? (ulong)cycle.GetNameRank(candidate.Index)
+            : candidate.Load.RingPlace;
 
     private NodeScore ComputeScore(in CandidateNode candidate)
     {
@@ -93,9 +98,14 @@ internal sealed class NodeRanker(SchedulingCycle cycle, PreparedPlacementRequest
             ReservedShare.Compute(reserved, load.Capacity) / 1_000_000.0,
             ReservedShare.Compute(reserved + query.Need, load.Capacity) / 1_000_000.0,
             tasks,
-            query.Strategy == SchedulingStrategy.Epvm ? MarginalPlacementCost.Compute(load, query.Need, candidate.Vacated.Amount, tasks) : null,
-            query.Strategy == SchedulingStrategy.RoundRobin ? GetRoundRobinOffset(cycle.GetNameRank(candidate.Index)) : null,
-            query.NodesWithImage.Length > 0 && !query.IsImageMissing(candidate.Index));
+            query.Strategy == SchedulingStrategy.Epvm
+                ? MarginalPlacementCost.Compute(load, query.Need, candidate.Vacated.Amount, tasks)
+                : null,
+            query.Strategy == SchedulingStrategy.RoundRobin
+                ? GetRoundRobinOffset(cycle.GetNameRank(candidate.Index))
+                : null,
+            query.NodesWithImage.Length > 0 && !query.IsImageMissing(candidate.Index)
+        );
     }
 
     private int GetRoundRobinOffset(int nameRank) => (nameRank - (int)start + cycle.Nodes.Length) % cycle.Nodes.Length;

@@ -29,7 +29,8 @@ internal sealed record NodeScore(
     int Tasks,
     MarginalPlacementCost? Epvm,
     int? Turn,
-    bool HasImage);
+    bool HasImage
+);
 
 /// <summary>The number of the service's tasks in the node's branch.</summary>
 /// <param name="Property">For example <c>node.labels.zone</c>.</param>

@@ -23,13 +23,28 @@ internal static class NodeSortKey
         var lacksImage = query.IsImageMissing(candidate.Index);
         var key = query.Strategy switch
         {
-            SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized =>
-                SpreadSortKey.Compute(candidate.ServiceTasks, failures, load.GetReservedShare(released), tasks, lacksImage),
-            SchedulingStrategy.Binpack =>
-                BinpackSortKey.Compute(ReservedShare.Compute(load.Held - released + query.Need, load.Capacity), tasks, failures, lacksImage),
+            SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized => SpreadSortKey.Compute(
+                candidate.ServiceTasks,
+                failures,
+                load.GetReservedShare(released),
+                tasks,
+                lacksImage
+            ),
+            SchedulingStrategy.Binpack => BinpackSortKey.Compute(
+                ReservedShare.Compute(load.Held - released + query.Need, load.Capacity),
+                tasks,
+                failures,
+                lacksImage
+            ),
             SchedulingStrategy.RoundRobin => 0UL,
-            SchedulingStrategy.Epvm => MarginalPlacementCost.Compute(load, query.Need, released, tasks).ToKey(failures, lacksImage),
-            _ => throw new ArgumentOutOfRangeException(nameof(candidate), query.Strategy, "No such scheduling strategy."),
+            SchedulingStrategy.Epvm => MarginalPlacementCost
+                .Compute(load, query.Need, released, tasks)
+                .ToKey(failures, lacksImage),
+            _ => throw new ArgumentOutOfRangeException(
+                nameof(candidate),
+                query.Strategy,
+                "No such scheduling strategy."
+            ),
         };
         return failures >= FailureThreshold ? key | FailingNodeBit : key;
     }

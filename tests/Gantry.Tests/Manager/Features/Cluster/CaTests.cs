@@ -25,12 +25,39 @@ public sealed class CaTests
             {
                 var ids = IdGenerator.CreateSeeded(9);
                 var own = tx.State.FindNode("n1")!;
-                tx.Put(own with { Id = ids.CreateNodeId(), Name = "old", Index = 1, KeyHash = "a", Authority = calm.Fingerprint });
-                tx.Put(own with { Id = ids.CreateNodeId(), Name = "new", Index = 2, KeyHash = "b", Authority = "next" });
+                tx.Put(
+                    own with
+                    {
+                        Id = ids.CreateNodeId(),
+                        Name = "old",
+                        Index = 1,
+                        KeyHash = "a",
+                        Authority = calm.Fingerprint,
+                    }
+                );
+                tx.Put(
+                    own with
+                    {
+                        Id = ids.CreateNodeId(),
+                        Name = "new",
+                        Index = 2,
+                        KeyHash = "b",
+                        Authority = "next",
+                    }
+                );
                 tx.Put(own with { Id = ids.CreateNodeId(), Name = "unseen", Index = 3, KeyHash = "c" });
-                tx.Put(tx.State.Settings with { CaRotation = new CaRotation(calm.Fingerprint, TimeProvider.System.GetUtcNow(), "ana") { To = "next" } });
+                tx.Put(
+                    tx.State.Settings with
+                    {
+                        CaRotation = new CaRotation(calm.Fingerprint, TimeProvider.System.GetUtcNow(), "ana")
+                        {
+                            To = "next",
+                        },
+                    }
+                );
             },
-            Ct);
+            Ct
+        );
 
         var under = await rig.GetAsync("/v1/ca", ApiJsonContext.Default.CaItem);
 
@@ -48,22 +75,41 @@ public sealed class CaTests
         using var first = await rig.SendAsync(HttpMethod.Post, Rotate, "{}");
         using var second = await rig.SendAsync(HttpMethod.Post, Rotate, "{}");
 
-        var (begun, shown) = (await ApiRig.ReadAsync(first, ApiJsonContext.Default.CaItem), await ApiRig.ReadAsync(second, ApiJsonContext.Default.CaItem));
+        var (begun, shown) = (
+            await ApiRig.ReadAsync(first, ApiJsonContext.Default.CaItem),
+            await ApiRig.ReadAsync(second, ApiJsonContext.Default.CaItem)
+        );
         Assert.Equal(begun.Rotation!.BeganAt, shown.Rotation!.BeganAt);
-        Assert.Single(await rig.Store.ReadEventsAsync(new(default, 1_000), Ct), e => e.Event.Type == EventType.CaRotating);
+        Assert.Single(await rig.Store.ReadEventsAsync(new(default, 1_000), Ct), e =>
+            e.Event.Type == EventType.CaRotating
+        );
     }
 
     [Fact]
     public async Task To_finish_without_the_missing_names_them_in_the_event()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { Id = IdGenerator.CreateSeeded(9).CreateNodeId(), Name = "n2", Index = 1, KeyHash = "a" }), Ct);
+        await rig.Store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    tx.State.FindNode("n1")! with
+                    {
+                        Id = IdGenerator.CreateSeeded(9).CreateNodeId(),
+                        Name = "n2",
+                        Index = 1,
+                        KeyHash = "a",
+                    }
+                ),
+            Ct
+        );
         (await rig.SendAsync(HttpMethod.Post, Rotate, "{}")).Dispose();
 
         using var response = await rig.SendAsync(HttpMethod.Post, Rotate, """{"finish":true}""");
 
         Assert.True((await ApiRig.ReadAsync(response, ApiJsonContext.Default.CaItem)).Rotation!.IsFinishing);
-        var last = (await rig.Store.ReadEventsAsync(new(default, 1_000), Ct)).Last(e => e.Event.Type == EventType.CaRotating);
+        var last = (await rig.Store.ReadEventsAsync(new(default, 1_000), Ct)).Last(e =>
+            e.Event.Type == EventType.CaRotating
+        );
         Assert.Contains("without n2", last.Event.Message, StringComparison.Ordinal);
     }
 
@@ -75,7 +121,11 @@ public sealed class CaTests
         using var response = await rig.SendAsync(HttpMethod.Post, Rotate, """{"finish":true}""");
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
-        Assert.Contains("No CA rotation is in progress", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "No CA rotation is in progress",
+            (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -83,13 +133,18 @@ public sealed class CaTests
     {
         await using var rig = await ApiRig.StartAsync();
         var seen = await rig.ETagAsync("/v1/ca");
-        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"rebalance":"auto"}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"rebalance":"auto"}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
 
         using var stale = await rig.SendAsync(HttpMethod.Post, Rotate, "{}", ("If-Match", seen));
         rig.Rights = AccessLevel.Write;
         using var rejected = await rig.SendAsync(HttpMethod.Post, Rotate, "{}");
 
-        Assert.Equal((HttpStatusCode.PreconditionFailed, HttpStatusCode.Forbidden), (stale.StatusCode, rejected.StatusCode));
+        Assert.Equal(
+            (HttpStatusCode.PreconditionFailed, HttpStatusCode.Forbidden),
+            (stale.StatusCode, rejected.StatusCode)
+        );
         Assert.Null(rig.Store.Current.Settings.CaRotation);
     }
 }

@@ -22,8 +22,14 @@ public sealed class ClusterTests
 
         var cluster = await rig.GetAsync("/v1/cluster", ApiJsonContext.Default.ClusterItem);
 
-        Assert.Equal(("10.128.0.0/9", 511, SchedulingStrategy.Spread), (cluster.AddressPool, cluster.MostNodes, cluster.Strategy));
-        Assert.Equal(new NodeAddressPool("n1", "10.128.0.0/18", Used: 1, Blocked: 2, Total: 127), Assert.Single(cluster.Nodes));
+        Assert.Equal(
+            ("10.128.0.0/9", 511, SchedulingStrategy.Spread),
+            (cluster.AddressPool, cluster.MostNodes, cluster.Strategy)
+        );
+        Assert.Equal(
+            new NodeAddressPool("n1", "10.128.0.0/18", Used: 1, Blocked: 2, Total: 127),
+            Assert.Single(cluster.Nodes)
+        );
     }
 
     [Fact]
@@ -34,27 +40,52 @@ public sealed class ClusterTests
         await rig.DeployShopAsync();
         Assert.Single(Assert.Single(rig.Store.Current.Networks).Problems);
 
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"addressPool":"172.20.0.0/14"}""");
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/cluster/update",
+            """{"addressPool":"172.20.0.0/14"}"""
+        );
 
         response.EnsureSuccessStatusCode();
         // At once, not when the reconcile duty looks at everything, as it does every 30 s.
         await rig.WhenAsync(
-            state => state.Networks.All(n => n.Problems.Count == 0 && n.Subnets.Values.SequenceEqual(["172.20.0.0/25"])), seconds: 15);
+            state =>
+                state.Networks.All(n => n.Problems.Count == 0 && n.Subnets.Values.SequenceEqual(["172.20.0.0/25"])),
+            seconds: 15
+        );
         using var events = await rig.SendAsync(HttpMethod.Get, "/v1/events");
-        Assert.Contains(" changed the cluster settings: address pool 172.20.0.0/14.", await events.Content.ReadAsStringAsync(Ct), StringComparison.Ordinal);
+        Assert.Contains(
+            " changed the cluster settings: address pool 172.20.0.0/14.",
+            await events.Content.ReadAsStringAsync(Ct),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task How_long_certificates_of_nodes_are_good_is_shown_and_changed()
     {
         await using var rig = await ApiRig.StartAsync();
-        Assert.Equal(TimeSpan.FromDays(90), (await rig.GetAsync("/v1/cluster", ApiJsonContext.Default.ClusterItem)).NodeCertificateLife);
+        Assert.Equal(
+            TimeSpan.FromDays(90),
+            (await rig.GetAsync("/v1/cluster", ApiJsonContext.Default.ClusterItem)).NodeCertificateLife
+        );
 
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"nodeCertificateLife":"12:00:00"}""");
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/cluster/update",
+            """{"nodeCertificateLife":"12:00:00"}"""
+        );
 
-        Assert.Equal(TimeSpan.FromHours(12), (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ClusterItem)).NodeCertificateLife);
+        Assert.Equal(
+            TimeSpan.FromHours(12),
+            (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ClusterItem)).NodeCertificateLife
+        );
         using var events = await rig.SendAsync(HttpMethod.Get, "/v1/events");
-        Assert.Contains(" changed the cluster settings: node certificate lifetime 12 h.", await events.Content.ReadAsStringAsync(Ct), StringComparison.Ordinal);
+        Assert.Contains(
+            " changed the cluster settings: node certificate lifetime 12 h.",
+            await events.Content.ReadAsStringAsync(Ct),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -63,11 +94,31 @@ public sealed class ClusterTests
     public async Task The_strategy_of_the_cluster_ranks_nodes_for_services_that_name_none(string strategy, int nodes)
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { Id = IdGenerator.CreateSeeded(9).CreateNodeId(), Name = "n2", Index = 1 }), Ct);
+        await rig.Store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    tx.State.FindNode("n1")! with
+                    {
+                        Id = IdGenerator.CreateSeeded(9).CreateNodeId(),
+                        Name = "n2",
+                        Index = 1,
+                    }
+                ),
+            Ct
+        );
 
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", $$"""{"strategy":"{{strategy}}"}""");
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/cluster/update",
+            $$"""{"strategy":"{{strategy}}"}"""
+        );
         response.EnsureSuccessStatusCode();
-        (await rig.DeployAsync("shop", "services: {web: {image: web:1, deploy: {replicas: 4, resources: {reservations: {cpus: '0.1'}}}}}")).Dispose();
+        (
+            await rig.DeployAsync(
+                "shop",
+                "services: {web: {image: web:1, deploy: {replicas: 4, resources: {reservations: {cpus: '0.1'}}}}}"
+            )
+        ).Dispose();
 
         await rig.WhenAsync(state => state.Tasks.Count(t => t.NodeId is not null) == 4);
         Assert.Equal(nodes, rig.Store.Current.Tasks.Select(t => t.NodeId).Distinct().Count());
@@ -104,7 +155,11 @@ public sealed class ClusterTests
         await using var rig = await ApiRig.StartAsync();
         await ChangeNodeAsync(rig, n => n with { Index = 4 });
 
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"addressPool":"10.0.0.0/16"}""");
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/cluster/update",
+            """{"addressPool":"10.0.0.0/16"}"""
+        );
 
         var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Matches(@"10\.0\.0\.0/16 .* 3 nodes .*/18 .* 5\b", problem.Detail);
@@ -115,11 +170,22 @@ public sealed class ClusterTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var first = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"downAfter":"00:00:12","rebalance":"auto"}""");
-        using var second = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"heartbeatEvery":"00:00:00.5"}""");
+        using var first = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/cluster/update",
+            """{"downAfter":"00:00:12","rebalance":"auto"}"""
+        );
+        using var second = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/cluster/update",
+            """{"heartbeatEvery":"00:00:00.5"}"""
+        );
 
         var shown = await rig.GetAsync("/v1/cluster", ApiJsonContext.Default.ClusterItem);
-        Assert.Equal("heartbeat interval 500 ms, suspected after 3 s, down after 12 s, grace period after a manager restart 15 s", shown.Liveness.ToString());
+        Assert.Equal(
+            "heartbeat interval 500 ms, suspected after 3 s, down after 12 s, grace period after a manager restart 15 s",
+            shown.Liveness.ToString()
+        );
         Assert.Equal((RebalanceMode.Auto, shown.Liveness), (shown.Rebalance, rig.Store.Current.Settings.Liveness));
     }
 
@@ -130,13 +196,19 @@ public sealed class ClusterTests
         var seen = ("If-Match", await rig.ETagAsync("/v1/cluster"));
 
         using var first = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"strategy":"epvm"}""", seen);
-        using var second = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"strategy":"binpack"}""", seen);
+        using var second = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/cluster/update",
+            """{"strategy":"binpack"}""",
+            seen
+        );
 
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.PreconditionFailed), (first.StatusCode, second.StatusCode));
         Assert.Equal(SchedulingStrategy.Epvm, rig.Store.Current.Settings.Scheduling);
     }
 
-    private static Task SetForeignAsync(ApiRig rig, string range) => ChangeNodeAsync(rig, n => n with { ForeignRanges = [range] });
+    private static Task SetForeignAsync(ApiRig rig, string range) =>
+        ChangeNodeAsync(rig, n => n with { ForeignRanges = [range] });
 
     private static async Task ChangeNodeAsync(ApiRig rig, Func<Node, Node> change) =>
         await rig.Store.UpdateAsync(tx => tx.Put(change(tx.State.FindNode("n1")!)), Ct);

@@ -5,7 +5,9 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Deployments;
 
-/// <summary>What users are told beforehand about updates that interrupt a service, and about schedules when the clocks change.</summary>
+/// <summary>
+/// What users are told beforehand about updates that interrupt a service, and about schedules when the clocks change.
+/// </summary>
 public sealed class ReleaseAdviceTests
 {
     [Theory]
@@ -21,22 +23,44 @@ public sealed class ReleaseAdviceTests
 
         using var response = await rig.DeployAsync("shop", Compose("web:2"), "?dryRun=true");
 
-        var plan = await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(reason is not null, plan.Contains("its old task stops before the new one starts", StringComparison.Ordinal));
+        var plan = await response
+            .EnsureSuccessStatusCode()
+            .Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(
+            reason is not null,
+            plan.Contains("its old task stops before the new one starts", StringComparison.Ordinal)
+        );
         Assert.Contains(reason ?? "", plan, StringComparison.Ordinal);
 
-        string Compose(string image) => $"services: {{web: {{image: '{image}', {setting}}}}}\nvolumes: {{data: {{}}}}\nnetworks: {{lan: {{ipam: {{config: [{{subnet: 10.74.1.0/24}}]}}}}}}";
+        string Compose(string image) =>
+            $"services: {{web: {{image: '{image}', {setting}}}}}\nvolumes: {{data: {{}}}}\nnetworks: {{lan: {{ipam: {{config: [{{subnet: 10.74.1.0/24}}]}}}}}}";
     }
 
     [Fact]
     public async Task The_list_of_schedules_shows_the_runs_on_the_day_when_the_clocks_change()
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.DeployAsync("shop", "services: {report: {image: a, x-gantry: {cron: {schedule: '30 2 * * *', timezone: Europe/Berlin}}}}")).EnsureSuccessStatusCode().Dispose();
+        (
+            await rig.DeployAsync(
+                "shop",
+                "services: {report: {image: a, x-gantry: {cron: {schedule: '30 2 * * *', timezone: Europe/Berlin}}}}"
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
         await rig.WhenAsync(state => state.Services.Any());
         var jobs = await rig.GetAsync("/v1/jobs", ApiJsonContext.Default.ListResponseJobItem);
-        var runs = Gantry.Model.Jobs.CronSchedule.FromPolicy(rig.Store.Current.Services.Single().Spec.Cron!)!.GetRunsAtClockChange(DateTimeOffset.Parse("2027-03-27T12:00:00Z", CultureInfo.InvariantCulture));
-        await using var server = new ScriptedServer().Json("GET /v1/jobs?scheduled=true", jobs with { Items = [jobs.Items.Single() with { ClockChangeRuns = runs }] }, ApiJsonContext.Default.ListResponseJobItem);
+        var runs = Gantry
+            .Model.Jobs.CronSchedule.FromPolicy(rig.Store.Current.Services.Single().Spec.Cron!)!
+            .GetRunsAtClockChange(DateTimeOffset.Parse("2027-03-27T12:00:00Z", CultureInfo.InvariantCulture));
+        await using var server = new ScriptedServer().Json(
+            "GET /v1/jobs?scheduled=true",
+            jobs with
+            {
+                Items = [jobs.Items.Single() with { ClockChangeRuns = runs }],
+            },
+            ApiJsonContext.Default.ListResponseJobItem
+        );
 
         var listed = await new CliRun(server).RunAsync(["cron", "ls"]);
 

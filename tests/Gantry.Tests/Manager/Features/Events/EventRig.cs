@@ -13,7 +13,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Features.Events;
 
-/// <summary>A server's store and keys, with events that are sealed, and that a test changes behind the server's back.</summary>
+/// <summary>
+/// A server's store and keys, with events that are sealed, and that a test changes behind the server's back.
+/// </summary>
 internal sealed class EventRig : IDisposable
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
@@ -27,11 +29,12 @@ internal sealed class EventRig : IDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     /// <summary>Runs a server that writes these events, each in a commit of its own, and stops.</summary>
-    public Task HappenAsync(params IEnumerable<string> messages) => RunAsync(async store =>
-    {
-        foreach (var message in messages)
-            await HappenAsync(store, message);
-    });
+    public Task HappenAsync(params IEnumerable<string> messages) =>
+        RunAsync(async store =>
+        {
+            foreach (var message in messages)
+                await HappenAsync(store, message);
+        });
 
     public async Task HappenAsync(StateStore store, string message) =>
         await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(Time.GetUtcNow(), "test", message)), Ct);
@@ -54,16 +57,26 @@ internal sealed class EventRig : IDisposable
         change(database);
 
         // Whoever does this can also count and write checksums.
-        var revision = new ClusterRevision(database.ReadNumber("SELECT epoch FROM meta"), database.ReadNumber("SELECT revision FROM meta"));
+        var revision = new ClusterRevision(
+            database.ReadNumber("SELECT epoch FROM meta"),
+            database.ReadNumber("SELECT revision FROM meta")
+        );
         var objects = database.ReadNumber("SELECT count(*) FROM objects");
-        database.Execute($"UPDATE meta SET objects = {objects}, checksum = {Schema.ComputeMetaChecksum(revision, objects)}");
+        database.Execute(
+            $"UPDATE meta SET objects = {objects}, checksum = {Schema.ComputeMetaChecksum(revision, objects)}"
+        );
     }
 
     /// <summary>Writes an event into the file, or over the one that is there.</summary>
     public static void Write(DatabaseConnection database, long revision, string message)
     {
-        using var insert = database.Prepare($"INSERT OR REPLACE INTO events ({EventBatchRowMapper.Columns}) VALUES (?1, ?2, ?3, ?4, ?5)");
-        EventBatchRowMapper.Bind(insert, new EventBatch(revision, [new ClusterEvent(State.SampleObjects.Time, "test", message)]));
+        using var insert = database.Prepare(
+            $"INSERT OR REPLACE INTO events ({EventBatchRowMapper.Columns}) VALUES (?1, ?2, ?3, ?4, ?5)"
+        );
+        EventBatchRowMapper.Bind(
+            insert,
+            new EventBatch(revision, [new ClusterEvent(State.SampleObjects.Time, "test", message)])
+        );
         insert.Run();
     }
 
@@ -78,8 +91,13 @@ internal sealed class EventRig : IDisposable
     }
 
     /// <summary>Problems as <c>missing 1..3</c>: their kind, and the messages of the events around them.</summary>
-    public async Task<string> ProblemsAsync() => string.Join(", ", (await VerifyAsync()).Problems.Select(p =>
-        $"{p.Kind} {p.After?.Event.Message}..{p.Before?.Event.Message}{(p.Stored is { } stored ? $" {stored.Event.Message}" : "")}"));
+    public async Task<string> ProblemsAsync() =>
+        string.Join(
+            ", ",
+            (await VerifyAsync()).Problems.Select(p =>
+                $"{p.Kind} {p.After?.Event.Message}..{p.Before?.Event.Message}{(p.Stored is { } stored ? $" {stored.Event.Message}" : "")}"
+            )
+        );
 
     public async Task<string> EventsAsync()
     {
@@ -88,7 +106,12 @@ internal sealed class EventRig : IDisposable
     }
 
     public static async Task<string> EventsAsync(StateStore store) =>
-        string.Join(' ', (await store.ReadEventsAsync(new EventQuery(ClusterRevision.None, int.MaxValue), Ct)).Select(e => e.Event.Message));
+        string.Join(
+            ' ',
+            (await store.ReadEventsAsync(new EventQuery(ClusterRevision.None, int.MaxValue), Ct)).Select(e =>
+                e.Event.Message
+            )
+        );
 
     /// <param name="name">A folder that does not exist yet.</param>
     public void CopyTo(string name) => Copy("data", name);
@@ -109,18 +132,33 @@ internal sealed class EventRig : IDisposable
     }
 
     /// <summary>Changes the newest seal, as somebody without the key can.</summary>
-    public void ChangeSeal(Func<EventSeal, EventSeal> change) => Change(database =>
-    {
-        var kind = (long)StoredObjectKind.EventSeal;
-        var key = database.ReadTexts($"SELECT max(key) FROM objects WHERE kind = {kind}").Single();
-        var modified = database.ReadNumber($"SELECT modified FROM objects WHERE kind = {kind} AND key = '{key}'");
-        var value = JsonWithoutDefaults.WriteBytes(change(JsonWithoutDefaults.Read<EventSeal>(Encoding.UTF8.GetBytes(database.ReadTexts($"SELECT value FROM objects WHERE kind = {kind} AND key = '{key}'").Single()))));
-        var name = SqliteRowKey.Create("", key, stackalloc byte[SqliteRowKey.MaxBytes]);
-        using var update = database.Prepare($"UPDATE objects SET checksum = ?1, value = ?2 WHERE kind = {kind} AND key = '{key}'");
-        update.Bind(1, RowChecksum.Compute(kind, modified, name.Whole, value)).Bind(2, value).Run();
-    });
+    public void ChangeSeal(Func<EventSeal, EventSeal> change) =>
+        Change(database =>
+        {
+            var kind = (long)StoredObjectKind.EventSeal;
+            var key = database.ReadTexts($"SELECT max(key) FROM objects WHERE kind = {kind}").Single();
+            var modified = database.ReadNumber($"SELECT modified FROM objects WHERE kind = {kind} AND key = '{key}'");
+            var value = JsonWithoutDefaults.WriteBytes(
+                change(
+                    JsonWithoutDefaults.Read<EventSeal>(
+                        Encoding.UTF8.GetBytes(
+                            database
+                                .ReadTexts($"SELECT value FROM objects WHERE kind = {kind} AND key = '{key}'")
+                                .Single()
+                        )
+                    )
+                )
+            );
+            var name = SqliteRowKey.Create("", key, stackalloc byte[SqliteRowKey.MaxBytes]);
+            using var update = database.Prepare(
+                $"UPDATE objects SET checksum = ?1, value = ?2 WHERE kind = {kind} AND key = '{key}'"
+            );
+            update.Bind(1, RowChecksum.Compute(kind, modified, name.Whole, value)).Bind(2, value).Run();
+        });
 
-    /// <summary>Lets time pass until it is so: the sealing goes on in a thread of its own after each step of the clock.</summary>
+    /// <summary>
+    /// Lets time pass until it is so: the sealing goes on in a thread of its own after each step of the clock.
+    /// </summary>
     public async Task AdvanceUntilAsync(Func<Task<bool>> isSo)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
@@ -138,13 +176,23 @@ internal sealed class EventRig : IDisposable
 
     public void DeleteKey() => File.Delete(_folder.File("data/keys/events.key"));
 
-    private Task<StateStore> OpenAsync() => StateStore.OpenAsync(new SqliteBackend(Path), IdGenerator.CreateSeeded(1), Time, NullLogger<StateStore>.Instance, Ct);
+    private Task<StateStore> OpenAsync() =>
+        StateStore.OpenAsync(
+            new SqliteBackend(Path),
+            IdGenerator.CreateSeeded(1),
+            Time,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
 
     private void Copy(string from, string to)
     {
         foreach (var file in Directory.GetFiles(_folder.File(from), "*", SearchOption.AllDirectories))
         {
-            var copy = System.IO.Path.Combine(_folder.File(to), System.IO.Path.GetRelativePath(_folder.File(from), file));
+            var copy = System.IO.Path.Combine(
+                _folder.File(to),
+                System.IO.Path.GetRelativePath(_folder.File(from), file)
+            );
             Directory.CreateDirectory(System.IO.Path.GetDirectoryName(copy)!);
             File.Copy(file, copy);
         }

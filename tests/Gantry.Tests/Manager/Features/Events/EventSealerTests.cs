@@ -31,7 +31,9 @@ public sealed class EventSealerTests : IDisposable
 
         _rig.Change(database =>
         {
-            database.Execute($"DELETE FROM events WHERE revision IN ({EventRig.GetRevision(database, "3")}, {EventRig.GetRevision(database, "4")})");
+            database.Execute(
+                $"DELETE FROM events WHERE revision IN ({EventRig.GetRevision(database, "3")}, {EventRig.GetRevision(database, "4")})"
+            );
             EventRig.Write(database, EventRig.GetRevision(database, "7"), "changed");
             database.Execute($"DELETE FROM events WHERE revision = {EventRig.GetRevision(database, "299")}");
         });
@@ -47,7 +49,10 @@ public sealed class EventSealerTests : IDisposable
         await _rig.RunAsync(async store =>
         {
             await _rig.HappenAsync(store, "1");
-            await store.UpdateAsync(tx => tx.Put(State.SampleObjects.Stack("shop")), TestContext.Current.CancellationToken);
+            await store.UpdateAsync(
+                tx => tx.Put(State.SampleObjects.Stack("shop")),
+                TestContext.Current.CancellationToken
+            );
             await _rig.HappenAsync(store, "2");
         });
 
@@ -67,7 +72,9 @@ public sealed class EventSealerTests : IDisposable
         _rig.Change(database =>
         {
             var after = EventRig.GetRevision(database, first);
-            var seal = database.ReadTexts($"SELECT key FROM objects WHERE kind = {(int)StoredObjectKind.EventSeal} ORDER BY key")[int.Parse(first, CultureInfo.InvariantCulture) / 256];
+            var seal = database.ReadTexts(
+                $"SELECT key FROM objects WHERE kind = {(int)StoredObjectKind.EventSeal} ORDER BY key"
+            )[int.Parse(first, CultureInfo.InvariantCulture) / 256];
             database.Execute($"DELETE FROM events WHERE revision >= {after} AND revision < {after + 256}");
             database.Execute($"DELETE FROM objects WHERE kind = {(int)StoredObjectKind.EventSeal} AND key = '{seal}'");
         });
@@ -148,30 +155,39 @@ public sealed class EventSealerTests : IDisposable
     }
 
     [Fact]
-    public async Task An_idle_server_seals_its_last_events_and_then_writes_nothing() => await _rig.RunAsync(async store =>
-    {
-        await _rig.HappenAsync(store, "1");
-        await _rig.AdvanceUntilAsync(() => Task.FromResult(store.Current.EventSeals.Any()));
-        var settled = store.Current.Revision;
-
-        for (var minute = 0; minute < 120; minute++)
+    public async Task An_idle_server_seals_its_last_events_and_then_writes_nothing() =>
+        await _rig.RunAsync(async store =>
         {
-            _rig.Time.Advance(TimeSpan.FromMinutes(1));
-            await Task.Yield();
-        }
+            await _rig.HappenAsync(store, "1");
+            await _rig.AdvanceUntilAsync(() => Task.FromResult(store.Current.EventSeals.Any()));
+            var settled = store.Current.Revision;
 
-        Assert.Equal(settled, store.Current.Revision);
-    });
+            for (var minute = 0; minute < 120; minute++)
+            {
+                _rig.Time.Advance(TimeSpan.FromMinutes(1));
+                await Task.Yield();
+            }
+
+            Assert.Equal(settled, store.Current.Revision);
+        });
 
     [Fact]
     public void The_oldest_seals_expire_when_there_are_too_many_newer_events_but_not_because_a_seal_says_so()
     {
         var signer = _rig.Key();
         var now = State.SampleObjects.Time;
-        var seals = Enumerable.Range(0, 5).Select(n => signer.Sign(new EventSeal(n, n + 1, EventSealChain.MaxRetainedEvents / 2, now, now, [], [], []))).ToList();
+        var seals = Enumerable
+            .Range(0, 5)
+            .Select(n =>
+                signer.Sign(new EventSeal(n, n + 1, EventSealChain.MaxRetainedEvents / 2, now, now, [], [], []))
+            )
+            .ToList();
 
         Assert.Equal(3, EventSealChain.CountExpired(seals, now, signer));
-        Assert.Equal(5, EventSealChain.CountExpired(seals, now + EventSealChain.EventRetention + TimeSpan.FromSeconds(1), signer));
+        Assert.Equal(
+            5,
+            EventSealChain.CountExpired(seals, now + EventSealChain.EventRetention + TimeSpan.FromSeconds(1), signer)
+        );
 
         seals[4] = seals[4] with { Events = int.MaxValue, Newest = default };
         Assert.Equal(2, EventSealChain.CountExpired(seals, now, signer));

@@ -78,15 +78,18 @@ public sealed class ImageDigestLookupTests
     }
 
     // A worker that opens the stream and says nothing.
-    private ImageDigestLookup Silent(ChangeRig rig) => new(
-        rig.Store,
-        new DataKeyCipher(new byte[32]),
-        new WorkerStreamOpener(
-            async (_, request, ct) =>
-            {
-                await _requested.Writer.WriteAsync(request, ct);
-                return new Pipe().Reader.AsStream();
-            },
-            IdGenerator.CreateSeeded(5)),
-        _time);
+    private ImageDigestLookup Silent(ChangeRig rig) =>
+        new(
+            rig.Store,
+            new DataKeyCipher(new byte[32]),
+            new WorkerStreamOpener(
+                async (_, request, ct) =>
+                {
+                    await _requested.Writer.WriteAsync(request, ct);
+                    return new Pipe().Reader.AsStream();
+                },
+                IdGenerator.CreateSeeded(5)
+            ),
+            _time
+        );
 }

@@ -21,7 +21,11 @@ public sealed class ImageDigestPinnerTests
     {
         await using var rig = await ChangeRig.OpenAsync();
 
-        await rig.DeployAsync(Shop(Web("r.example:5000/team/web:1")), ImageTagResolutionMode.Always, Found("r.example:5000/team/web:1", One));
+        await rig.DeployAsync(
+            Shop(Web("r.example:5000/team/web:1")),
+            ImageTagResolutionMode.Always,
+            Found("r.example:5000/team/web:1", One)
+        );
 
         Assert.Equal($"r.example:5000/team/web@{One}", Revision(rig).ImageIdentity);
     }
@@ -33,7 +37,9 @@ public sealed class ImageDigestPinnerTests
         await rig.DeployAsync(Shop(Web()));
         await rig.PinAsync("web", $"web@{One}");
 
-        Assert.IsType<StackChangeOutcome.Unchanged>(await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One)));
+        Assert.IsType<StackChangeOutcome.Unchanged>(
+            await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One))
+        );
     }
 
     [Fact]
@@ -43,10 +49,14 @@ public sealed class ImageDigestPinnerTests
         await rig.DeployAsync(Shop(Web()));
         await rig.PinAsync("web", $"web@{One}");
 
-        Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", Two)));
+        Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", Two))
+        );
 
         Assert.Equal((2, $"web@{Two}"), (rig.Service("web").Revision, Revision(rig).ImageIdentity));
-        Assert.IsType<StackChangeOutcome.Unchanged>(await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", Two)));
+        Assert.IsType<StackChangeOutcome.Unchanged>(
+            await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", Two))
+        );
     }
 
     [Fact]
@@ -78,9 +88,19 @@ public sealed class ImageDigestPinnerTests
                     Images = new ResolvedImages(Found("web:1", Two), []),
                 };
                 ChangeRig.Deployer().Apply(context, found);
-                return ChangeRig.Deployer().Apply(context, found with { ResolveImage = ImageTagResolutionMode.Changed, Images = ResolvedImages.None });
+                return ChangeRig
+                    .Deployer()
+                    .Apply(
+                        context,
+                        found with
+                        {
+                            ResolveImage = ImageTagResolutionMode.Changed,
+                            Images = ResolvedImages.None,
+                        }
+                    );
             },
-            TestContext.Current.CancellationToken);
+            TestContext.Current.CancellationToken
+        );
 
         Assert.IsType<StackChangeOutcome.Unchanged>(unlooked);
     }
@@ -104,7 +124,9 @@ public sealed class ImageDigestPinnerTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One));
 
-        Assert.IsType<StackChangeOutcome.Unchanged>(await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("other:1", Two)));
+        Assert.IsType<StackChangeOutcome.Unchanged>(
+            await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("other:1", Two))
+        );
     }
 
     [Fact]
@@ -125,7 +147,9 @@ public sealed class ImageDigestPinnerTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One));
 
-        Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Never));
+        Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Never)
+        );
         Assert.Equal((1, true), (rig.Service("web").Revision, rig.Service("web").Spec.ImageByName));
 
         Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
@@ -157,8 +181,15 @@ public sealed class ImageDigestPinnerTests
         await UpdateAsync("web:1");
         Assert.Equal((1, $"web@{One}"), (rig.Service("web").Revision, Revision(rig).ImageIdentity));
 
-        async Task UpdateAsync(string image) => await rig.ApplyAsync(
-            c => UpdateServiceOperation.Apply(c, rig.Service("web").Id, new ServiceUpdateRequest(Image: image), ServiceEtagPrecondition.None));
+        async Task UpdateAsync(string image) =>
+            await rig.ApplyAsync(c =>
+                UpdateServiceOperation.Apply(
+                    c,
+                    rig.Service("web").Id,
+                    new ServiceUpdateRequest(Image: image),
+                    ServiceEtagPrecondition.None
+                )
+            );
     }
 
     [Fact]
@@ -167,10 +198,19 @@ public sealed class ImageDigestPinnerTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One));
 
-        await rig.ApplyAsync(c => UpdateServiceOperation.Apply(c, rig.Service("web").Id, new ServiceUpdateRequest(Force: true), ServiceEtagPrecondition.None));
+        await rig.ApplyAsync(c =>
+            UpdateServiceOperation.Apply(
+                c,
+                rig.Service("web").Id,
+                new ServiceUpdateRequest(Force: true),
+                ServiceEtagPrecondition.None
+            )
+        );
 
         Assert.Equal((2, $"web@{One}"), (rig.Service("web").Revision, Revision(rig).ImageIdentity));
-        Assert.IsType<StackChangeOutcome.Unchanged>(await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One)));
+        Assert.IsType<StackChangeOutcome.Unchanged>(
+            await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One))
+        );
     }
 
     [Theory]
@@ -179,19 +219,30 @@ public sealed class ImageDigestPinnerTests
     [InlineData("web:1", PullPolicy.Never, false)]
     [InlineData("web@sha256:1111", PullPolicy.Missing, false)]
     [InlineData("web:1@sha256:1111", PullPolicy.Missing, false)]
-    public async Task No_registry_is_asked_where_a_file_leaves_nothing_to_ask(string image, PullPolicy policy, bool isAsked)
+    public async Task No_registry_is_asked_where_a_file_leaves_nothing_to_ask(
+        string image,
+        PullPolicy policy,
+        bool isAsked
+    )
     {
         await using var rig = await ChangeRig.OpenAsync();
         var spec = Web(image) with { Container = new ContainerSpec(image) { PullPolicy = policy } };
 
         await rig.DeployAsync(Shop(spec), ImageTagResolutionMode.Always, Found(image, Two));
 
-        Assert.Equal((isAsked, isAsked), (ImageDigestPinner.CanQueryRegistry(spec, new Dictionary<string, string>()), Revision(rig).ImageIdentity is not null));
+        Assert.Equal(
+            (isAsked, isAsked),
+            (
+                ImageDigestPinner.CanQueryRegistry(spec, new Dictionary<string, string>()),
+                Revision(rig).ImageIdentity is not null
+            )
+        );
     }
 
     private static Dictionary<string, string> Found(string image, string digest) => new() { [image] = digest };
 
-    private static ServiceRevision Revision(ChangeRig rig) => rig.State.FindRevision(rig.Service("web").Id, rig.Service("web").Revision)!;
+    private static ServiceRevision Revision(ChangeRig rig) =>
+        rig.State.FindRevision(rig.Service("web").Id, rig.Service("web").Revision)!;
 
     private static StackSpec Shop(params ServiceSpec[] services) => new("shop", services, [], []);
 

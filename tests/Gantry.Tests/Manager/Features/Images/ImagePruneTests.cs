@@ -10,7 +10,10 @@ public sealed class ImagePruneTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]
-    public async Task A_prune_names_each_image_with_its_node_and_is_an_event_unless_it_is_a_dry_run(bool isDryRun, int events)
+    public async Task A_prune_names_each_image_with_its_node_and_is_an_event_unless_it_is_a_dry_run(
+        bool isDryRun,
+        int events
+    )
     {
         await using var rig = await ApiRig.StartAsync();
         WorkerStreamRequest? sent = null;
@@ -20,7 +23,10 @@ public sealed class ImagePruneTests
             return new MemoryStream(JsonWithoutDefaults.WriteBytes<IReadOnlyList<PrunedImage>>([new("web:1", 7)]));
         };
 
-        using var response = await rig.SendAsync(HttpMethod.Post, $"/v1/images/prune?dryRun={(isDryRun ? "true" : "false")}");
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            $"/v1/images/prune?dryRun={(isDryRun ? "true" : "false")}"
+        );
 
         var pruned = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ImagePruneResponse);
         Assert.Equal([new PrunedImage("web:1", 7) { Node = "n1" }], pruned.Items);

@@ -22,17 +22,33 @@ public sealed class ResolveImageTests
     {
         await using var rig = await StartAsync(new ResolvedImage(One));
         foreach (var host in (string[])["docker.io", "r.example"])
-            (await rig.SendAsync(HttpMethod.Put, $"/v1/registries/{host}", """{"username":"stored","password":"p"}""")).EnsureSuccessStatusCode().Dispose();
+            (await rig.SendAsync(HttpMethod.Put, $"/v1/registries/{host}", """{"username":"stored","password":"p"}"""))
+                .EnsureSuccessStatusCode()
+                .Dispose();
         _requested.Clear();
-        var duplicate = Compose.Replace("}}", "}, again: {image: 'web:1'}, fixed: {image: 'web@sha256:77'}}", StringComparison.Ordinal);
+        var duplicate = Compose.Replace(
+            "}}",
+            "}, again: {image: 'web:1'}, fixed: {image: 'web@sha256:77'}}",
+            StringComparison.Ordinal
+        );
         var request = ApiRig.Compose(duplicate) with { ResolveImage = ImageTagResolutionMode.Always };
 
-        using var response = await PutAsync(rig, request with { Bundle = request.Bundle with { RegistryLogins = [new RegistryLogin("r.example", "sent", "p")] } });
+        using var response = await PutAsync(
+            rig,
+            request with
+            {
+                Bundle = request.Bundle with { RegistryLogins = [new RegistryLogin("r.example", "sent", "p")] },
+            }
+        );
 
         await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         Assert.Equal(
-            [(WorkerStreamType.ResolveImage, "r.example/web:1", "sent"), (WorkerStreamType.ResolveImage, "web:1", "stored")],
-            _requested.Select(r => (r.Kind, r.Image, r.Login?.Username)).OrderBy(r => r.Image));
+            [
+                (WorkerStreamType.ResolveImage, "r.example/web:1", "sent"),
+                (WorkerStreamType.ResolveImage, "web:1", "stored"),
+            ],
+            _requested.Select(r => (r.Kind, r.Image, r.Login?.Username)).OrderBy(r => r.Image)
+        );
     }
 
     [Fact]
@@ -51,8 +67,15 @@ public sealed class ResolveImageTests
 
         Assert.Equal(Format(planned.Plan), Format(done.Plan));
         Assert.Equal(
-            [(PlannedChangeType.Replace, "image web:1 now resolves to sha256:111111111111… in its registry"), (PlannedChangeType.Replace, "image r.example/web:1 now resolves to sha256:111111111111… in its registry")],
-            done.Plan.Services.Select(s => (s.Kind, Assert.Single(s.Reasons))));
+            [
+                (PlannedChangeType.Replace, "image web:1 now resolves to sha256:111111111111… in its registry"),
+                (
+                    PlannedChangeType.Replace,
+                    "image r.example/web:1 now resolves to sha256:111111111111… in its registry"
+                ),
+            ],
+            done.Plan.Services.Select(s => (s.Kind, Assert.Single(s.Reasons)))
+        );
         Assert.True((await ApiRig.ReadAsync(again, ApiJsonContext.Default.StackChangeResponse)).Plan.IsEmpty);
         Assert.Equal([$"r.example/web@{One}", $"web@{One}"], await IdentitiesAsync(rig));
     }
@@ -67,7 +90,11 @@ public sealed class ResolveImageTests
         var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         Assert.NotNull(change.DeploymentId);
         Assert.Equal(2, change.Warnings.Count);
-        Assert.StartsWith("Could not resolve image r.example/web:1 to a digest in its registry", change.Warnings[0], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Could not resolve image r.example/web:1 to a digest in its registry",
+            change.Warnings[0],
+            StringComparison.Ordinal
+        );
         Assert.EndsWith("Connection refused.", change.Warnings[0], StringComparison.Ordinal);
     }
 
@@ -79,7 +106,11 @@ public sealed class ResolveImageTests
         using var response = await PutAsync(rig, Always with { Strict = true });
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
-        Assert.Contains("Connection refused.", await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains(
+            "Connection refused.",
+            await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
         Assert.Null(rig.Store.Current.FindStack("shop"));
     }
 
@@ -129,13 +160,32 @@ public sealed class ResolveImageTests
         using var again = await PutAsync(rig, request);
         Assert.True((await ApiRig.ReadAsync(again, ApiJsonContext.Default.StackChangeResponse)).Plan.IsEmpty);
 
-        rig.Worker = _ => new MemoryStream(JsonWithoutDefaults.WriteBytes(new ResolvedImage("sha256:2222222222222222222222")));
-        using var never = await PutAsync(rig, request with { ResolveImage = ImageTagResolutionMode.Never }, "?dryRun=true");
+        rig.Worker = _ => new MemoryStream(
+            JsonWithoutDefaults.WriteBytes(new ResolvedImage("sha256:2222222222222222222222"))
+        );
+        using var never = await PutAsync(
+            rig,
+            request with
+            {
+                ResolveImage = ImageTagResolutionMode.Never,
+            },
+            "?dryRun=true"
+        );
         using var moved = await PutAsync(rig, request);
 
-        Assert.DoesNotContain("sha256:2222", await never.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
-        var changed = Assert.Single((await ApiRig.ReadAsync(moved, ApiJsonContext.Default.StackChangeResponse)).Plan.Services, s => s.Kind != PlannedChangeType.None);
-        Assert.Equal(("web", "image web:1 now resolves to sha256:222222222222… in its registry"), (changed.Service, Assert.Single(changed.Reasons)));
+        Assert.DoesNotContain(
+            "sha256:2222",
+            await never.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
+        var changed = Assert.Single(
+            (await ApiRig.ReadAsync(moved, ApiJsonContext.Default.StackChangeResponse)).Plan.Services,
+            s => s.Kind != PlannedChangeType.None
+        );
+        Assert.Equal(
+            ("web", "image web:1 now resolves to sha256:222222222222… in its registry"),
+            (changed.Service, Assert.Single(changed.Reasons))
+        );
     }
 
     [Fact]
@@ -144,15 +194,33 @@ public sealed class ResolveImageTests
         await using var rig = await StartAsync(new ResolvedImage(One));
         await rig.DeployShopAsync();
         await rig.Store.UpdateAsync(
-            tx => tx.Put(tx.State.FindRevision(tx.State.FindService("shop", "web")!.Id, 1)! with { PinnedImage = $"web@{One}" }),
-            TestContext.Current.CancellationToken);
+            tx =>
+                tx.Put(
+                    tx.State.FindRevision(tx.State.FindService("shop", "web")!.Id, 1)! with
+                    {
+                        PinnedImage = $"web@{One}",
+                    }
+                ),
+            TestContext.Current.CancellationToken
+        );
         Assert.Equal([$"web@{One}"], await IdentitiesAsync(rig));
 
-        using var response = await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { ResolveImage = ImageTagResolutionMode.Never });
-        var change = Assert.Single((await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).Plan.Services);
+        using var response = await PutAsync(
+            rig,
+            ApiRig.Compose("services: {web: {image: web:1}}") with
+            {
+                ResolveImage = ImageTagResolutionMode.Never,
+            }
+        );
+        var change = Assert.Single(
+            (await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).Plan.Services
+        );
         await WhenDoneAsync(rig);
 
-        Assert.Equal((PlannedChangeType.Update, "image web:1: each node now runs its own local image with this name"), (change.Kind, Assert.Single(change.Reasons)));
+        Assert.Equal(
+            (PlannedChangeType.Update, "image web:1: each node now runs its own local image with this name"),
+            (change.Kind, Assert.Single(change.Reasons))
+        );
         Assert.Empty(change.Tasks);
         Assert.True((await rig.GetAsync("/v1/services/web", ApiJsonContext.Default.ServiceItem)).Spec.ImageByName);
         Assert.Equal([null], await IdentitiesAsync(rig));
@@ -162,15 +230,24 @@ public sealed class ResolveImageTests
     public async Task Another_time_to_ask_is_refused_by_name()
     {
         await using var rig = await ApiRig.StartAsync();
-        var body = JsonSerializer.Serialize(Always, ApiJsonContext.Default.DeployRequest).Replace("\"always\"", "\"sometimes\"", StringComparison.Ordinal);
+        var body = JsonSerializer
+            .Serialize(Always, ApiJsonContext.Default.DeployRequest)
+            .Replace("\"always\"", "\"sometimes\"", StringComparison.Ordinal);
 
         using var response = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body);
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
-        Assert.Equal("resolveImage must be 'changed', 'always' or 'never'.", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail);
+        Assert.Equal(
+            "resolveImage must be 'changed', 'always' or 'never'.",
+            (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail
+        );
     }
 
-    private static DeployRequest Always => ApiRig.Compose(Compose) with { ResolveImage = ImageTagResolutionMode.Always };
+    private static DeployRequest Always =>
+        ApiRig.Compose(Compose) with
+        {
+            ResolveImage = ImageTagResolutionMode.Always,
+        };
 
     private async Task<ApiRig> StartAsync(ResolvedImage answer)
     {
@@ -178,7 +255,9 @@ public sealed class ResolveImageTests
         rig.Worker = request =>
         {
             _requested.Add(request);
-            return new MemoryStream(request.Kind == WorkerStreamType.ResolveImage ? JsonWithoutDefaults.WriteBytes(answer) : []);
+            return new MemoryStream(
+                request.Kind == WorkerStreamType.ResolveImage ? JsonWithoutDefaults.WriteBytes(answer) : []
+            );
         };
         return rig;
     }
@@ -194,12 +273,18 @@ public sealed class ResolveImageTests
     }
 
     private static Task<HttpResponseMessage> PutAsync(ApiRig rig, DeployRequest request, string query = "") =>
-        rig.SendAsync(HttpMethod.Put, $"/v1/stacks/shop{query}", JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest));
+        rig.SendAsync(
+            HttpMethod.Put,
+            $"/v1/stacks/shop{query}",
+            JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
+        );
 
     private static async Task<IEnumerable<string?>> IdentitiesAsync(ApiRig rig) =>
         (await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items.Select(i => i.Identity);
 
-    private static string Format(StackChangePlan plan) => JsonSerializer.Serialize(plan, ApiJsonContext.Default.StackChangePlan);
+    private static string Format(StackChangePlan plan) =>
+        JsonSerializer.Serialize(plan, ApiJsonContext.Default.StackChangePlan);
 
-    private static Task WhenDoneAsync(ApiRig rig) => rig.WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
+    private static Task WhenDoneAsync(ApiRig rig) =>
+        rig.WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
 }

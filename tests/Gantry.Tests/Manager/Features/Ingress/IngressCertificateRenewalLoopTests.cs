@@ -28,7 +28,13 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _acme.Start();
-        _store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        _store = await StateStore.OpenAsync(
+            new MemoryBackend(),
+            IdGenerator.CreateSeeded(1),
+            TimeProvider.System,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
     }
 
     public async ValueTask DisposeAsync()
@@ -57,14 +63,22 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     [InlineData("200 OK", "[]")]
     [InlineData("200 OK", "<html>")]
     [InlineData("503 Service Unavailable", "{}")]
-    public async Task Whatever_the_server_responds_it_is_left_alone_for_a_while_and_the_reason_is_kept(string status, string body)
+    public async Task Whatever_the_server_responds_it_is_left_alone_for_a_while_and_the_reason_is_kept(
+        string status,
+        string body
+    )
     {
         Lead();
         await RouteAsync("web", "bad.test", IngressTlsKeywords.Auto);
         using (var requested = await _acme.AcceptTcpClientAsync(Ct))
         {
             _ = await requested.GetStream().ReadAsync(new byte[4096], Ct);
-            await requested.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: {body.Length}\r\n\r\n{body}"), Ct);
+            await requested
+                .GetStream()
+                .WriteAsync(
+                    Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nContent-Length: {body.Length}\r\n\r\n{body}"),
+                    Ct
+                );
         }
 
         var certificate = await WhenAsync(GeneratedIngressCertificateNames.GetAcmeName("bad.test"));
@@ -77,12 +91,27 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     {
         Lead();
         await RouteAsync("web", "many.test", IngressTlsKeywords.Auto);
-        var directory = $$"""{"newNonce":"http://{{_acme.LocalEndpoint}}/nonce","newAccount":"http://{{_acme.LocalEndpoint}}/account"}""";
-        foreach (var (head, body) in new[] { ("200 OK", directory), ("200 OK\r\nReplay-Nonce: a", ""), ("429 Too Many Requests\r\nRetry-After: 10800", """{"detail":"Too many orders."}""") })
+        var directory =
+            $$"""{"newNonce":"http://{{_acme.LocalEndpoint}}/nonce","newAccount":"http://{{_acme.LocalEndpoint}}/account"}""";
+        foreach (
+            var (head, body) in new[]
+            {
+                ("200 OK", directory),
+                ("200 OK\r\nReplay-Nonce: a", ""),
+                ("429 Too Many Requests\r\nRetry-After: 10800", """{"detail":"Too many orders."}"""),
+            }
+        )
         {
             using var requested = await _acme.AcceptTcpClientAsync(Ct);
             _ = await requested.GetStream().ReadAsync(new byte[4096], Ct);
-            await requested.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"), Ct);
+            await requested
+                .GetStream()
+                .WriteAsync(
+                    Encoding.ASCII.GetBytes(
+                        $"HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"
+                    ),
+                    Ct
+                );
             await requested.GetStream().CopyToAsync(Stream.Null, Ct);
         }
 
@@ -94,13 +123,31 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     private void Lead()
     {
         var settings = new AcmeSettings(new Uri($"http://{_acme.LocalEndpoint}/dir"));
-        _leading = new IngressCertificateRenewalLoop(_store, new DataKeyCipher(new byte[32]), settings, TimeProvider.System, NullLogger<IngressCertificateRenewalLoop>.Instance).RunAsync(_leadership.Token);
+        _leading = new IngressCertificateRenewalLoop(
+            _store,
+            new DataKeyCipher(new byte[32]),
+            settings,
+            TimeProvider.System,
+            NullLogger<IngressCertificateRenewalLoop>.Instance
+        ).RunAsync(_leadership.Token);
     }
 
     private async Task RouteAsync(string service, string host, string tls)
     {
         var created = new SampleObjects().Service(service);
-        await _store.UpdateAsync(tx => tx.Put(created with { FileSpec = created.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = [host], Tls = tls }] } }), Ct);
+        await _store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    created with
+                    {
+                        FileSpec = created.FileSpec with
+                        {
+                            Ingress = [new IngressRoute(80) { Hosts = [host], Tls = tls }],
+                        },
+                    }
+                ),
+            Ct
+        );
     }
 
     private async Task<StoredIngressCertificate> WhenAsync(string name)

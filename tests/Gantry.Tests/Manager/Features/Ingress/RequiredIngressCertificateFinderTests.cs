@@ -18,10 +18,19 @@ public sealed class RequiredIngressCertificateFinderTests
     public RequiredIngressCertificateFinderTests()
     {
         var created = new SampleObjects().Service("web");
-        _tx.Put(created with
-        {
-            FileSpec = created.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = ["auto.test"], Tls = IngressTlsKeywords.Auto }, new IngressRoute(80) { Hosts = ["own.test"], Tls = IngressTlsKeywords.Internal }] },
-        });
+        _tx.Put(
+            created with
+            {
+                FileSpec = created.FileSpec with
+                {
+                    Ingress =
+                    [
+                        new IngressRoute(80) { Hosts = ["auto.test"], Tls = IngressTlsKeywords.Auto },
+                        new IngressRoute(80) { Hosts = ["own.test"], Tls = IngressTlsKeywords.Internal },
+                    ],
+                },
+            }
+        );
     }
 
     [Fact]
@@ -32,7 +41,13 @@ public sealed class RequiredIngressCertificateFinderTests
     public void One_is_renewed_when_a_third_of_its_life_is_left()
     {
         var authority = IngressCertificateFactory.CreateAuthority(_cipher, Now);
-        var certificate = IngressCertificateFactory.Sign(new StoredIngressCertificate("internal:own.test", IngressCertificateSource.Internal, Now), "own.test", authority, _cipher, Now);
+        var certificate = IngressCertificateFactory.Sign(
+            new StoredIngressCertificate("internal:own.test", IngressCertificateSource.Internal, Now),
+            "own.test",
+            authority,
+            _cipher,
+            Now
+        );
         _tx.Put(certificate);
 
         var lifetime = certificate.ValidUntil - certificate.ValidFrom;
@@ -44,7 +59,13 @@ public sealed class RequiredIngressCertificateFinderTests
     [Fact]
     public void After_a_failure_the_server_is_left_alone_for_a_while()
     {
-        _tx.Put(new StoredIngressCertificate("auto:auto.test", IngressCertificateSource.Acme, Now) { Problem = "no", RetryAt = Now.AddMinutes(1) });
+        _tx.Put(
+            new StoredIngressCertificate("auto:auto.test", IngressCertificateSource.Acme, Now)
+            {
+                Problem = "no",
+                RetryAt = Now.AddMinutes(1),
+            }
+        );
 
         Assert.DoesNotContain("auto:auto.test", Due(Now));
         Assert.Contains("auto:auto.test", Due(Now.AddMinutes(1)));
@@ -54,12 +75,21 @@ public sealed class RequiredIngressCertificateFinderTests
     public void Those_of_routes_that_are_gone_go_too_but_one_of_an_acme_server_only_when_it_has_expired()
     {
         _tx.Put(new StoredIngressCertificate("internal:old.test", IngressCertificateSource.Internal, Now));
-        _tx.Put(new StoredIngressCertificate("auto:old.test", IngressCertificateSource.Acme, Now) { ValidUntil = Now.AddDays(1) });
+        _tx.Put(
+            new StoredIngressCertificate("auto:old.test", IngressCertificateSource.Acme, Now)
+            {
+                ValidUntil = Now.AddDays(1),
+            }
+        );
         _tx.Put(new StoredIngressCertificate("mine", IngressCertificateSource.File, Now));
 
         Assert.Equal(["internal:old.test"], RequiredIngressCertificateFinder.FindUnneeded(_tx.State, Now));
-        Assert.Equal(["auto:old.test", "internal:old.test"], RequiredIngressCertificateFinder.FindUnneeded(_tx.State, Now.AddDays(1)));
+        Assert.Equal(
+            ["auto:old.test", "internal:old.test"],
+            RequiredIngressCertificateFinder.FindUnneeded(_tx.State, Now.AddDays(1))
+        );
     }
 
-    private List<string> Due(DateTimeOffset now) => [.. RequiredIngressCertificateFinder.FindDue(_tx.State, now).Select(n => n.Name)];
+    private List<string> Due(DateTimeOffset now) =>
+        [.. RequiredIngressCertificateFinder.FindDue(_tx.State, now).Select(n => n.Name)];
 }

@@ -3,24 +3,41 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Jobs;
 
-/// <summary>The container of <c>gantry run</c> is kept for its output, but is no part of the stack once it has ended.</summary>
+/// <summary>
+/// The container of <c>gantry run</c> is kept for its output, but is no part of the stack once it has ended.
+/// </summary>
 public sealed class FinishedCommandTests
 {
     [Fact]
     public async Task A_finished_command_is_listed_as_a_job_but_not_with_services_tasks_or_users_of_a_volume()
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.DeployAsync("shop", "services: {web: {image: web:1, volumes: ['data:/d']}}\nvolumes: {data: }")).Dispose();
+        (
+            await rig.DeployAsync("shop", "services: {web: {image: web:1, volumes: ['data:/d']}}\nvolumes: {data: }")
+        ).Dispose();
         await rig.WhenThroughAsync();
 
-        using var started = await rig.SendAsync(HttpMethod.Post, "/v1/services/shop_web/run-once", """{"command":["true"]}""");
+        using var started = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/services/shop_web/run-once",
+            """{"command":["true"]}"""
+        );
         var run = await ApiRig.ReadAsync(started, ApiJsonContext.Default.JobRun);
         await rig.WhenAsync(state => state.FindRun(run.ServiceId, run.Number) is { HasFinished: true });
 
         var json = ApiJsonContext.Default;
-        Assert.Equal(["web"], (await rig.GetAsync("/v1/services", json.ListResponseServiceItem)).Items.Select(s => s.Name));
-        Assert.Equal(["web"], (await rig.GetAsync("/v1/tasks", json.ListResponseTaskItem)).Items.Select(t => t.Service));
-        Assert.Equal(["shop_web"], Assert.Single((await rig.GetAsync("/v1/volumes", json.ListResponseVolumeItem)).Items).UsedBy);
+        Assert.Equal(
+            ["web"],
+            (await rig.GetAsync("/v1/services", json.ListResponseServiceItem)).Items.Select(s => s.Name)
+        );
+        Assert.Equal(
+            ["web"],
+            (await rig.GetAsync("/v1/tasks", json.ListResponseTaskItem)).Items.Select(t => t.Service)
+        );
+        Assert.Equal(
+            ["shop_web"],
+            Assert.Single((await rig.GetAsync("/v1/volumes", json.ListResponseVolumeItem)).Items).UsedBy
+        );
         Assert.Equal(1, (await rig.GetAsync("/v1/stacks/shop", json.StackItem)).Services);
         Assert.Single((await rig.GetAsync($"/v1/tasks?service={run.ServiceId}", json.ListResponseTaskItem)).Items);
         Assert.Single((await rig.GetAsync("/v1/jobs", json.ListResponseJobItem)).Items);

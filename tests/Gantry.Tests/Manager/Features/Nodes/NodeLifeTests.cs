@@ -21,7 +21,10 @@ public sealed class NodeLifeTests
     [InlineData(NodeState.Down, NodeAvailability.Active)]
     [InlineData(NodeState.Ready, NodeAvailability.Drain)]
     [InlineData(NodeState.Unknown, NodeAvailability.Active)]
-    public async Task A_node_that_is_down_or_has_nothing_to_do_is_removed(NodeState state, NodeAvailability availability)
+    public async Task A_node_that_is_down_or_has_nothing_to_do_is_removed(
+        NodeState state,
+        NodeAvailability availability
+    )
     {
         await using var rig = await StartAsync(state, availability);
 
@@ -61,23 +64,42 @@ public sealed class NodeLifeTests
         (await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2?force=true")).EnsureSuccessStatusCode().Dispose();
 
         await rig.WhenAsync(state => state.Tasks.Any(t => t.IsInService && state.Find(t.NodeId!.Value)?.Name == "n1"));
-        Assert.Matches("node .*removed", Assert.Single(rig.Store.Current.Tasks, t => t.State == TaskState.Orphaned).Observed.Message);
+        Assert.Matches(
+            "node .*removed",
+            Assert.Single(rig.Store.Current.Tasks, t => t.State == TaskState.Orphaned).Observed.Message
+        );
         await rig.WhenAsync(state => state.Networks.All(n => !n.Subnets.ContainsKey(Other)));
-        Assert.Contains(await EventsAsync(rig), e => e.Message == "ann removed node n2. Its task is replaced on other nodes.");
+        Assert.Contains(await EventsAsync(rig), e =>
+            e.Message == "ann removed node n2. Its task is replaced on other nodes."
+        );
     }
 
     [Fact]
     public async Task The_only_home_of_a_volume_is_removed_by_force_alone()
     {
         await using var rig = await StartAsync(NodeState.Down, NodeAvailability.Active);
-        await rig.Store.UpdateAsync(tx => tx.Put(new Volume("shop", new VolumeSpec("shop_data"), []).AddHome(Other, VolumeHomeState.Confirmed, [])), Ct);
+        await rig.Store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    new Volume("shop", new VolumeSpec("shop_data"), []).AddHome(Other, VolumeHomeState.Confirmed, [])
+                ),
+            Ct
+        );
 
         using var response = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2");
         using var forced = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2?force=true");
 
-        Assert.StartsWith("Node n2 has the only copy of the data of volume shop_data:", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Node n2 has the only copy of the data of volume shop_data:",
+            (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail,
+            StringComparison.Ordinal
+        );
         Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK), (response.StatusCode, forced.StatusCode));
-        Assert.Contains("gantry volume reset shop_data", (await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Problem, StringComparison.Ordinal);
+        Assert.Contains(
+            "gantry volume reset shop_data",
+            (await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Problem,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -92,7 +114,10 @@ public sealed class NodeLifeTests
 
         Assert.Equal(NodeState.Down, (await ApiRig.ReadAsync(response, ApiJsonContext.Default.NodeItem)).State);
         var reported = (await EventsAsync(rig)).Where(e => e.Type == EventType.NodeDown).Select(e => e.Message);
-        Assert.Equal(state == NodeState.Down ? [] : ["ann declared node n2 lost: its tasks are replaced on other nodes."], reported);
+        Assert.Equal(
+            state == NodeState.Down ? [] : ["ann declared node n2 lost: its tasks are replaced on other nodes."],
+            reported
+        );
     }
 
     [Theory]
@@ -106,7 +131,11 @@ public sealed class NodeLifeTests
         using var response = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n2/declare-lost");
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
-        Assert.StartsWith(reason, (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
+        Assert.StartsWith(
+            reason,
+            (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem)).Detail,
+            StringComparison.Ordinal
+        );
         Assert.Equal(state, rig.Store.Current.Find(Other)!.State);
     }
 
@@ -114,17 +143,21 @@ public sealed class NodeLifeTests
     {
         var rig = await ApiRig.StartAsync();
         await rig.Store.UpdateAsync(
-            tx => tx.Put(tx.State.FindNode("n1")! with
-            {
-                Id = Other,
-                Name = "n2",
-                Index = 1,
-                State = state,
-                Availability = availability,
-                Problem = problem,
-                KeyHash = "ab",
-            }),
-            Ct);
+            tx =>
+                tx.Put(
+                    tx.State.FindNode("n1")! with
+                    {
+                        Id = Other,
+                        Name = "n2",
+                        Index = 1,
+                        State = state,
+                        Availability = availability,
+                        Problem = problem,
+                        KeyHash = "ab",
+                    }
+                ),
+            Ct
+        );
         return rig;
     }
 

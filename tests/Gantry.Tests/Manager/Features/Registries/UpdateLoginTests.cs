@@ -18,7 +18,13 @@ public sealed class UpdateLoginTests
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
 
-        (await rig.SendAsync(HttpMethod.Post, $"/v1/services/web/update{query}", body.Replace("LOGIN", Login, StringComparison.Ordinal))).Dispose();
+        (
+            await rig.SendAsync(
+                HttpMethod.Post,
+                $"/v1/services/web/update{query}",
+                body.Replace("LOGIN", Login, StringComparison.Ordinal)
+            )
+        ).Dispose();
 
         var retained = (await rig.GetAsync("/v1/registries", ApiJsonContext.Default.ListResponseRegistryItem)).Items;
         Assert.Equal(username, string.Join(',', retained.Where(r => r.Host == "r.example").Select(r => r.Username)));

@@ -34,13 +34,20 @@ public sealed class RotateDataKeyOperationTests : IDisposable
         await using var store = await CreateFilledStoreAsync(cipher);
         var old = ReopenCipher();
 
-        await new RotateDataKeyOperation(store, cipher, TimeProvider.System).RunAsync(new ClusterEtagPrecondition(null), new Actor("ann"), dryRun: false, Ct);
+        await new RotateDataKeyOperation(store, cipher, TimeProvider.System).RunAsync(
+            new ClusterEtagPrecondition(null),
+            new Actor("ann"),
+            dryRun: false,
+            Ct
+        );
 
         var renewed = ReopenCipher();
         Assert.False(renewed.HasOldKeys);
         Assert.Equal(Expected, Values(store.Current, renewed));
         Assert.All(GetCiphertexts(store.Current), value => Assert.False(old.CanOpen(value)));
-        Assert.All(store.Current.Secrets, s => Assert.Equal(renewed.ComputeFingerprint(Encoding.UTF8.GetBytes($"value {s.Version}")), s.Fingerprint));
+        Assert.All(store.Current.Secrets, s =>
+            Assert.Equal(renewed.ComputeFingerprint(Encoding.UTF8.GetBytes($"value {s.Version}")), s.Fingerprint)
+        );
     }
 
     [Fact]
@@ -71,9 +78,17 @@ public sealed class RotateDataKeyOperationTests : IDisposable
         var before = File.ReadAllBytes(DataKey(_folder));
 
         File.WriteAllBytes(master, new byte[32]);
-        Assert.Contains("does not match", Assert.Throws<CryptographicException>(() => ReopenCipher()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "does not match",
+            Assert.Throws<CryptographicException>(() => ReopenCipher()).Message,
+            StringComparison.Ordinal
+        );
         File.Delete(master);
-        Assert.Contains("is missing", Assert.Throws<CryptographicException>(() => ReopenCipher()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "is missing",
+            Assert.Throws<CryptographicException>(() => ReopenCipher()).Message,
+            StringComparison.Ordinal
+        );
 
         Assert.False(File.Exists(master));
         Assert.Equal(before, File.ReadAllBytes(DataKey(_folder)));
@@ -90,7 +105,12 @@ public sealed class RotateDataKeyOperationTests : IDisposable
         var check = new DecryptionCheck(cipher);
 
         DecryptionCheck.ThrowIfWrongKeys(store.Current, cipher, keys);
-        await new RotateDataKeyOperation(store, cipher, TimeProvider.System).RunAsync(new(null), new Actor("ann"), dryRun: false, Ct);
+        await new RotateDataKeyOperation(store, cipher, TimeProvider.System).RunAsync(
+            new(null),
+            new Actor("ann"),
+            dryRun: false,
+            Ct
+        );
 
         Assert.Contains("access key ci of ann", check.FindProblem(store.Current), StringComparison.Ordinal);
         await store.UpdateAsync(tx => tx.Remove(lost), Ct);
@@ -103,44 +123,82 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     {
         foreach (var type in ObjectTypeRegistry.FindAll<object>().Select(kind => kind.Type).Except([typeof(EventSeal)]))
         {
-            var members = type.GetProperties().Count(member =>
-                member.PropertyType.IsAssignableTo(typeof(IEnumerable<byte>)) && !member.Name.EndsWith("Hash", StringComparison.Ordinal));
+            var members = type.GetProperties()
+                .Count(member =>
+                    member.PropertyType.IsAssignableTo(typeof(IEnumerable<byte>))
+                    && !member.Name.EndsWith("Hash", StringComparison.Ordinal)
+                );
             Assert.Equal((type, type.IsAssignableTo(typeof(IEncryptedObject)) ? 1 : 0), (type, members));
         }
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private static IEnumerable<string> Expected => [.. Enumerable.Range(1, Secrets).Select(i => $"value {i}"), "login", "files", "access key"];
+    private static IEnumerable<string> Expected =>
+        [.. Enumerable.Range(1, Secrets).Select(i => $"value {i}"), "login", "files", "access key"];
 
     private static IEnumerable<byte[]> GetCiphertexts(Snapshot state) =>
-        [.. state.Secrets.Select(s => s.Sealed), .. state.Registries.Select(r => r.Secret), .. state.GetRevisions("shop").Select(r => r.Bundle), [.. state.Credentials.Single().Secret]];
+        [
+            .. state.Secrets.Select(s => s.Sealed),
+            .. state.Registries.Select(r => r.Secret),
+            .. state.GetRevisions("shop").Select(r => r.Bundle),
+            [.. state.Credentials.Single().Secret],
+        ];
 
-    private static IEnumerable<string> Values(Snapshot state, DataKeyCipher cipher) => GetCiphertexts(state).Select(s => Encoding.UTF8.GetString(cipher.Open(s)));
+    private static IEnumerable<string> Values(Snapshot state, DataKeyCipher cipher) =>
+        GetCiphertexts(state).Select(s => Encoding.UTF8.GetString(cipher.Open(s)));
 
-    private DataKeyCipher ReopenCipher() => EncryptionKeyStore.FromDataDirectory(_folder.FullName).FindCipher() ?? throw new InvalidOperationException("There is no key.");
+    private DataKeyCipher ReopenCipher() =>
+        EncryptionKeyStore.FromDataDirectory(_folder.FullName).FindCipher()
+        ?? throw new InvalidOperationException("There is no key.");
 
     // Its transactions are too small for all values.
     private static async Task<StateStore> CreateFilledStoreAsync(DataKeyCipher cipher)
     {
         var now = TimeProvider.System.GetUtcNow();
         var backend = new MemoryBackend(new CommitSizeLimits(Operations: 8, Bytes: null));
-        var store = await StateStore.OpenAsync(backend, IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        var store = await StateStore.OpenAsync(
+            backend,
+            IdGenerator.CreateSeeded(1),
+            TimeProvider.System,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
         for (var i = 1; i <= Secrets; i++)
         {
             var value = Encoding.UTF8.GetBytes($"value {i}");
-            await store.UpdateAsync(tx => tx.Put(new StoredSecretVersion(SecretKind.Secret, "key", i, cipher.Seal(value), cipher.ComputeFingerprint(value), now, "ann")), Ct);
+            await store.UpdateAsync(
+                tx =>
+                    tx.Put(
+                        new StoredSecretVersion(
+                            SecretKind.Secret,
+                            "key",
+                            i,
+                            cipher.Seal(value),
+                            cipher.ComputeFingerprint(value),
+                            now,
+                            "ann"
+                        )
+                    ),
+                Ct
+            );
         }
 
         await store.UpdateAsync(
             tx =>
             {
                 tx.Put(new StoredRegistryLogin("r.example", "ann", cipher.Seal("login"u8), now));
-                tx.Put(new Credential(default, CredentialKind.AccessKey, "ann", "ci", now, now) { Secret = cipher.Seal("access key"u8) });
+                tx.Put(
+                    new Credential(default, CredentialKind.AccessKey, "ann", "ci", now, now)
+                    {
+                        Secret = cipher.Seal("access key"u8),
+                    }
+                );
                 tx.Put(new Stack("shop", 1, 1, now, now, "ann"));
                 tx.Put(new StackRevision("shop", 1, cipher.Seal("files"u8), [], [], [], now, "ann"));
             },
-            Ct);
+            Ct
+        );
         return store;
     }
 }

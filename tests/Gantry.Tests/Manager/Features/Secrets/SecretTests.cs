@@ -15,7 +15,8 @@ public sealed class SecretTests
 {
     private const string Users = "services: {web: {image: web:1, secrets: [key]}}\nsecrets: {key: {external: true}}";
 
-    private const string TemplateUser = "services: {web: {image: web:1, configs: [key], deploy: {labels: {zone: a}}}}\nconfigs: {key: {external: true, template_driver: golang}}";
+    private const string TemplateUser =
+        "services: {web: {image: web:1, configs: [key], deploy: {labels: {zone: a}}}}\nconfigs: {key: {external: true, template_driver: golang}}";
 
     [Fact]
     public async Task A_value_is_a_new_version_only_if_it_is_new_and_old_versions_go()
@@ -27,7 +28,10 @@ public sealed class SecretTests
         for (var i = 1; i < 12; i++)
             await SetAsync(rig, "secrets", $"{i}");
 
-        Assert.Equal(Enumerable.Range(3, 10), rig.Store.Current.GetSecretVersions(SecretKind.Secret, "key").Select(v => v.Version));
+        Assert.Equal(
+            Enumerable.Range(3, 10),
+            rig.Store.Current.GetSecretVersions(SecretKind.Secret, "key").Select(v => v.Version)
+        );
     }
 
     [Fact]
@@ -41,7 +45,10 @@ public sealed class SecretTests
 
         var changed = await SetAsync(rig, "secrets", "two");
 
-        Assert.Equal([new SecretRestart("shop_web", rig.Store.Current.GetDeployments("shop").Last().Id)], changed.Restarts);
+        Assert.Equal(
+            [new SecretRestart("shop_web", rig.Store.Current.GetDeployments("shop").Last().Id)],
+            changed.Restarts
+        );
     }
 
     [Fact]
@@ -51,7 +58,10 @@ public sealed class SecretTests
         await SetAsync(rig, "secrets", "hidden");
         await SetAsync(rig, "configs", "shown");
 
-        Assert.Equal("shown", Encoding.UTF8.GetString(Convert.FromBase64String((await ReadAsync(rig, "configs")).Value ?? "")));
+        Assert.Equal(
+            "shown",
+            Encoding.UTF8.GetString(Convert.FromBase64String((await ReadAsync(rig, "configs")).Value ?? ""))
+        );
         Assert.Null((await ReadAsync(rig, "secrets")).Value);
     }
 
@@ -65,7 +75,10 @@ public sealed class SecretTests
         using var stale = await rig.SendAsync(HttpMethod.Put, "/v1/secrets/key", Body("three"), ("If-Match", "\"1\""));
         using var taken = await rig.SendAsync(HttpMethod.Put, "/v1/secrets/key", Body("three"), ("If-None-Match", "*"));
 
-        Assert.Equal((HttpStatusCode.PreconditionFailed, HttpStatusCode.PreconditionFailed), (stale.StatusCode, taken.StatusCode));
+        Assert.Equal(
+            (HttpStatusCode.PreconditionFailed, HttpStatusCode.PreconditionFailed),
+            (stale.StatusCode, taken.StatusCode)
+        );
         Assert.Equal(2, (await ReadAsync(rig, "secrets")).Version);
     }
 
@@ -79,15 +92,31 @@ public sealed class SecretTests
         await rig.WhenInServiceAsync("shop", 1);
 
         using (var response = await rig.SendAsync(HttpMethod.Post, "/v1/secrets/key/rollback", "{}"))
-            Assert.Equal((3, 1), await ApiRig.ReadAsync(response, ApiJsonContext.Default.SecretItem) is var item ? (item.Version, item.RestoredVersion) : default);
-        Assert.Equal(rig.Store.Current.FindSecret(SecretKind.Secret, "key", 1)!.Fingerprint, rig.Store.Current.FindSecret(SecretKind.Secret, "key")!.Fingerprint);
+            Assert.Equal(
+                (3, 1),
+                await ApiRig.ReadAsync(response, ApiJsonContext.Default.SecretItem) is var item
+                    ? (item.Version, item.RestoredVersion)
+                    : default
+            );
+        Assert.Equal(
+            rig.Store.Current.FindSecret(SecretKind.Secret, "key", 1)!.Fingerprint,
+            rig.Store.Current.FindSecret(SecretKind.Secret, "key")!.Fingerprint
+        );
 
         await rig.WhenThroughAsync();
-        var use = Assert.Single((await rig.GetAsync("/v1/secrets/key/uses", ApiJsonContext.Default.ListResponseSecretConsumerItem)).Items);
-        Assert.Equal(("shop_web", 3, "shop_web.1", "n1", "running"), (use.Service, use.Version, use.Task, use.Node, use.State));
+        var use = Assert.Single(
+            (await rig.GetAsync("/v1/secrets/key/uses", ApiJsonContext.Default.ListResponseSecretConsumerItem)).Items
+        );
+        Assert.Equal(
+            ("shop_web", 3, "shop_web.1", "n1", "running"),
+            (use.Service, use.Version, use.Task, use.Node, use.State)
+        );
         Assert.Equal(
             [(3, true, "shop_web"), (2, false, ""), (1, false, "")],
-            (await rig.GetAsync("/v1/secrets/key/versions", ApiJsonContext.Default.ListResponseSecretVersionItem)).Items.Select(v => (v.Version, v.IsCurrent, string.Join(' ', v.UsedBy))));
+            (
+                await rig.GetAsync("/v1/secrets/key/versions", ApiJsonContext.Default.ListResponseSecretVersionItem)
+            ).Items.Select(v => (v.Version, v.IsCurrent, string.Join(' ', v.UsedBy)))
+        );
     }
 
     [Fact]
@@ -96,9 +125,26 @@ public sealed class SecretTests
         await using var rig = await ApiRig.StartAsync();
         foreach (var users in (string[])["ann:x", "ann:x", "ann:y"])
         {
-            var compose = "services: {web: {image: web:1, x-gantry: {ingress: {port: 80, basic_auth: users}}}}\nsecrets: {users: {environment: USERS}}";
-            var bundle = new Bundle([new BundleFile("compose.yaml", compose)], [], new Dictionary<string, string> { ["USERS"] = users }, []) { ProjectDirectory = "/srv/shop" };
-            (await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", JsonSerializer.Serialize(new DeployRequest(bundle), ApiJsonContext.Default.DeployRequest))).EnsureSuccessStatusCode().Dispose();
+            var compose =
+                "services: {web: {image: web:1, x-gantry: {ingress: {port: 80, basic_auth: users}}}}\nsecrets: {users: {environment: USERS}}";
+            var bundle = new Bundle(
+                [new BundleFile("compose.yaml", compose)],
+                [],
+                new Dictionary<string, string> { ["USERS"] = users },
+                []
+            )
+            {
+                ProjectDirectory = "/srv/shop",
+            };
+            (
+                await rig.SendAsync(
+                    HttpMethod.Put,
+                    "/v1/stacks/shop",
+                    JsonSerializer.Serialize(new DeployRequest(bundle), ApiJsonContext.Default.DeployRequest)
+                )
+            )
+                .EnsureSuccessStatusCode()
+                .Dispose();
         }
 
         Assert.Equal(2, rig.Store.Current.FindSecret(SecretKind.Secret, "shop_users")?.Version);
@@ -109,8 +155,11 @@ public sealed class SecretTests
     public async Task A_deploy_of_the_kept_files_leaves_a_newer_value_alone()
     {
         await using var rig = await ApiRig.StartAsync();
-        const string Compose = "services: {web: {image: web:1, configs: [key]}}\nconfigs: {key: {name: key, content: %}}";
-        (await rig.DeployAsync("shop", Compose.Replace("%", "one", StringComparison.Ordinal))).EnsureSuccessStatusCode().Dispose();
+        const string Compose =
+            "services: {web: {image: web:1, configs: [key]}}\nconfigs: {key: {name: key, content: %}}";
+        (await rig.DeployAsync("shop", Compose.Replace("%", "one", StringComparison.Ordinal)))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         await rig.WhenThroughAsync();
         await SetAsync(rig, "configs", "two");
         await rig.WhenThroughAsync();
@@ -120,7 +169,9 @@ public sealed class SecretTests
         Assert.Equal(2, (await ReadAsync(rig, "configs")).Version);
 
         // The file itself is what its author wants.
-        (await rig.DeployAsync("shop", Compose.Replace("%", "one", StringComparison.Ordinal))).EnsureSuccessStatusCode().Dispose();
+        (await rig.DeployAsync("shop", Compose.Replace("%", "one", StringComparison.Ordinal)))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         Assert.Equal(3, (await ReadAsync(rig, "configs")).Version);
     }
 
@@ -176,9 +227,16 @@ public sealed class SecretTests
 
         Assert.Equal([1, 2], needed.Order());
         (await rig.DeployAsync("shop", WithMonitor("1ms"))).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenAsync(state => SecretConsumerFinder.GetNeededVersions(state, SecretKind.Secret, "key").SequenceEqual([2]));
+        await rig.WhenAsync(state =>
+            SecretConsumerFinder.GetNeededVersions(state, SecretKind.Secret, "key").SequenceEqual([2])
+        );
 
-        static string WithMonitor(string monitor) => Users.Replace("web:1,", $"web:1, deploy: {{update_config: {{monitor: {monitor}}}}},", StringComparison.Ordinal);
+        static string WithMonitor(string monitor) =>
+            Users.Replace(
+                "web:1,",
+                $"web:1, deploy: {{update_config: {{monitor: {monitor}}}}},",
+                StringComparison.Ordinal
+            );
     }
 
     [Fact]
@@ -188,24 +246,36 @@ public sealed class SecretTests
         await SetAsync(rig, "configs", "one\n{{if .Task.Slot}}");
 
         using (var rejected = await rig.DeployAsync("shop", TemplateUser))
-            Assert.StartsWith("Line 2 of the config key contains {{if .Task.Slot}}, ", (await ApiRig.ReadAsync(rejected, ApiJsonContext.Default.ApiProblem, mayFail: true)).Detail, StringComparison.Ordinal);
+            Assert.StartsWith(
+                "Line 2 of the config key contains {{if .Task.Slot}}, ",
+                (await ApiRig.ReadAsync(rejected, ApiJsonContext.Default.ApiProblem, mayFail: true)).Detail,
+                StringComparison.Ordinal
+            );
         await SetAsync(rig, "configs", "{{.Task.Slot}} {{.Service.Labels.zone}}");
         (await rig.DeployAsync("shop", TemplateUser)).EnsureSuccessStatusCode().Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
         using var missing = await rig.SendAsync(HttpMethod.Put, "/v1/configs/key", Body("{{secret \"none\"}}"));
         using var back = await rig.SendAsync(HttpMethod.Post, "/v1/configs/key/rollback", "{}");
-        Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.UnprocessableEntity), (missing.StatusCode, back.StatusCode));
+        Assert.Equal(
+            (HttpStatusCode.UnprocessableEntity, HttpStatusCode.UnprocessableEntity),
+            (missing.StatusCode, back.StatusCode)
+        );
     }
 
     private static async Task<(string Versions, bool IsRemoved)> PruneAsync(ApiRig rig, string name, bool all)
     {
-        using var response = await rig.SendAsync(HttpMethod.Post, $"/v1/secrets/{name}/prune", $$"""{"all":{{(all ? "true" : "false")}}}""");
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            $"/v1/secrets/{name}/prune",
+            $$"""{"all":{{(all ? "true" : "false")}}}"""
+        );
         var pruned = await ApiRig.ReadAsync(response, ApiJsonContext.Default.SecretPruneResult);
         return (string.Join(' ', pruned.Versions), pruned.IsRemoved);
     }
 
-    private static string Body(string value) => $$"""{"value":"{{Convert.ToBase64String(Encoding.UTF8.GetBytes(value))}}"}""";
+    private static string Body(string value) =>
+        $$"""{"value":"{{Convert.ToBase64String(Encoding.UTF8.GetBytes(value))}}"}""";
 
     private static async Task<SecretItem> SetAsync(ApiRig rig, string kind, string value, string name = "key")
     {

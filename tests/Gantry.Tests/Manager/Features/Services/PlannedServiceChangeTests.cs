@@ -59,11 +59,28 @@ public sealed class PlannedServiceChangeTests
     {
         await using var rig = await CreateDeployedRigAsync();
 
-        await UpdateAsync(rig, new ServiceUpdateRequest(Image: "web:2", EnvAdd: new Dictionary<string, string> { ["B"] = "2" }, EnvRemove: ["A"]));
+        await UpdateAsync(
+            rig,
+            new ServiceUpdateRequest(
+                Image: "web:2",
+                EnvAdd: new Dictionary<string, string> { ["B"] = "2" },
+                EnvRemove: ["A"]
+            )
+        );
         Assert.Equal(["B"], rig.Service("web").Spec.Container.Environment.Keys);
-        Assert.Equal(["image web:2 (file: web:1)", "environment +B", "environment -A"], ServiceOverrideFormatter.Format(rig.Service("web")));
+        Assert.Equal(
+            ["image web:2 (file: web:1)", "environment +B", "environment -A"],
+            ServiceOverrideFormatter.Format(rig.Service("web"))
+        );
 
-        await UpdateAsync(rig, new ServiceUpdateRequest(Image: "web:1", EnvAdd: new Dictionary<string, string> { ["A"] = "1" }, EnvRemove: ["B"]));
+        await UpdateAsync(
+            rig,
+            new ServiceUpdateRequest(
+                Image: "web:1",
+                EnvAdd: new Dictionary<string, string> { ["A"] = "1" },
+                EnvRemove: ["B"]
+            )
+        );
         Assert.True(rig.Service("web").Overrides.IsEmpty);
     }
 
@@ -75,7 +92,9 @@ public sealed class PlannedServiceChangeTests
 
         Assert.IsType<StackChangeOutcome.Unchanged>(await UpdateAsync(rig, new ServiceUpdateRequest(Image: "web:1")));
         Assert.Equal(revision, rig.Service("web").Revision);
-        Assert.IsType<StackChangeOutcome.DeploymentStarted>(await UpdateAsync(rig, new ServiceUpdateRequest(Force: true)));
+        Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await UpdateAsync(rig, new ServiceUpdateRequest(Force: true))
+        );
         Assert.Equal(revision + 1, rig.Service("web").Revision);
     }
 
@@ -85,7 +104,9 @@ public sealed class PlannedServiceChangeTests
         await using var rig = await CreateDeployedRigAsync();
         var before = rig.Service("web");
 
-        Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.ApplyAsync(c => RestartServiceOperation.Apply(c, before.Id, ServiceEtagPrecondition.None)));
+        Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await rig.ApplyAsync(c => RestartServiceOperation.Apply(c, before.Id, ServiceEtagPrecondition.None))
+        );
 
         Assert.Equal(before.Revision + 1, rig.Service("web").Revision);
         Assert.True(rig.Service("web").Overrides.IsEmpty);
@@ -97,10 +118,14 @@ public sealed class PlannedServiceChangeTests
         await using var rig = await CreateDeployedRigAsync();
         var id = rig.Service("web").Id;
 
-        Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.ApplyAsync(c => RemoveServiceOperation.Apply(c, id, ServiceEtagPrecondition.None)));
+        Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await rig.ApplyAsync(c => RemoveServiceOperation.Apply(c, id, ServiceEtagPrecondition.None))
+        );
 
         Assert.Null(rig.State.Find(id));
-        Assert.IsType<StackChangeOutcome.NotFound>(await rig.ApplyAsync(c => RemoveServiceOperation.Apply(c, id, ServiceEtagPrecondition.None)));
+        Assert.IsType<StackChangeOutcome.NotFound>(
+            await rig.ApplyAsync(c => RemoveServiceOperation.Apply(c, id, ServiceEtagPrecondition.None))
+        );
     }
 
     [Fact]
@@ -110,8 +135,12 @@ public sealed class PlannedServiceChangeTests
         var id = rig.Service("web").Id;
         var seen = new ServiceEtagPrecondition(rig.State.GetModifiedRevision(StoredObjectKey.FromId(id)));
 
-        Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, id, 2, seen)));
-        Assert.IsType<StackChangeOutcome.PreconditionFailed>(await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, id, 3, seen)));
+        Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, id, 2, seen))
+        );
+        Assert.IsType<StackChangeOutcome.PreconditionFailed>(
+            await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, id, 3, seen))
+        );
     }
 
     private static async Task<ChangeRig> CreateDeployedRigAsync(ServiceMode mode = ServiceMode.Replicated)
@@ -123,8 +152,12 @@ public sealed class PlannedServiceChangeTests
     }
 
     private static Task<StackChangeOutcome> ScaleAsync(ChangeRig rig, int replicas) =>
-        rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, rig.Service("web").Id, replicas, ServiceEtagPrecondition.None));
+        rig.ApplyAsync(c =>
+            ScaleServiceOperation.Apply(c, rig.Service("web").Id, replicas, ServiceEtagPrecondition.None)
+        );
 
     private static Task<StackChangeOutcome> UpdateAsync(ChangeRig rig, ServiceUpdateRequest request) =>
-        rig.ApplyAsync(c => UpdateServiceOperation.Apply(c, rig.Service("web").Id, request, ServiceEtagPrecondition.None));
+        rig.ApplyAsync(c =>
+            UpdateServiceOperation.Apply(c, rig.Service("web").Id, request, ServiceEtagPrecondition.None)
+        );
 }

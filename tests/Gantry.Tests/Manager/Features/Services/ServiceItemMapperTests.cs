@@ -22,7 +22,14 @@ public sealed class ServiceItemMapperTests
     public void A_job_is_complete_when_all_its_tasks_are(TaskState first, TaskState second, string word, int wanted)
     {
         var job = _samples.Service("job");
-        job = job with { FileSpec = job.FileSpec with { Replicas = 2, Restart = job.FileSpec.Restart with { Condition = RestartCondition.None } } };
+        job = job with
+        {
+            FileSpec = job.FileSpec with
+            {
+                Replicas = 2,
+                Restart = job.FileSpec.Restart with { Condition = RestartCondition.None },
+            },
+        };
         _tx.Put(job);
         _tx.Put(_samples.Task(job, 1, state: first));
         _tx.Put(_samples.Task(job, 2, state: second));
@@ -43,7 +50,12 @@ public sealed class ServiceItemMapperTests
 
         Assert.Equal(
             ("crash loop", "crash loop", "crash loop"),
-            (TaskItemMapper.ToItem(_tx.State, task).State, ServiceItemMapper.ToItem(_tx.State, web).State, StackItemMapper.ToItem(_tx.State, stack).State));
+            (
+                TaskItemMapper.ToItem(_tx.State, task).State,
+                ServiceItemMapper.ToItem(_tx.State, web).State,
+                StackItemMapper.ToItem(_tx.State, stack).State
+            )
+        );
     }
 
     [Fact]
@@ -70,9 +82,17 @@ public sealed class ServiceItemMapperTests
         Assert.All(Enumerable.Range(1, 10), i =>
         {
             var job = _samples.Service($"job{i}");
-            job = job with { FileSpec = job.FileSpec with { Cron = cron }, CronStart = new ObservedCronSchedule(cron.Schedule, null, noon) };
+            job = job with
+            {
+                FileSpec = job.FileSpec with { Cron = cron },
+                CronStart = new ObservedCronSchedule(cron.Schedule, null, noon),
+            };
 
-            Assert.InRange(JobItemMapper.ToItem(_tx.State, job, noon).NextRun!.Value, noon.AddHours(12), noon.AddHours(35));
+            Assert.InRange(
+                JobItemMapper.ToItem(_tx.State, job, noon).NextRun!.Value,
+                noon.AddHours(12),
+                noon.AddHours(35)
+            );
         });
     }
 

@@ -32,8 +32,17 @@ public sealed class DeployStackOperationTests
     {
         await using var rig = await ChangeRig.OpenAsync();
 
-        var request = new PreparedStackDeployment(Shop(Web()), [], [], Prune: true, StackEtagPrecondition.None, "the new checkout");
-        var created = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.ApplyAsync(context => ChangeRig.Deployer().Apply(context, request)));
+        var request = new PreparedStackDeployment(
+            Shop(Web()),
+            [],
+            [],
+            Prune: true,
+            StackEtagPrecondition.None,
+            "the new checkout"
+        );
+        var created = Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await rig.ApplyAsync(context => ChangeRig.Deployer().Apply(context, request))
+        );
 
         Assert.Equal("the new checkout", rig.State.Find(created.DeploymentId)?.Message);
         var events = await rig.Store.ReadEventsAsync(new(default, 100), TestContext.Current.CancellationToken);
@@ -58,7 +67,10 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         var first = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
         var begun = rig.State.Find(first.DeploymentId)!;
-        await rig.Store.UpdateAsync(tx => tx.Put(begun with { State = DeploymentState.Running }), TestContext.Current.CancellationToken);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(begun with { State = DeploymentState.Running }),
+            TestContext.Current.CancellationToken
+        );
 
         var again = Assert.IsType<StackChangeOutcome.Unchanged>(await rig.DeployAsync(Shop(Web())));
 
@@ -71,7 +83,11 @@ public sealed class DeployStackOperationTests
     {
         await using var rig = await ChangeRig.OpenAsync();
         var first = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
-        var failed = rig.State.Find(first.DeploymentId)! with { State = DeploymentState.Failed, Reason = "It crashed." };
+        var failed = rig.State.Find(first.DeploymentId)! with
+        {
+            State = DeploymentState.Failed,
+            Reason = "It crashed.",
+        };
         await rig.Store.UpdateAsync(tx => tx.Put(failed), TestContext.Current.CancellationToken);
 
         var again = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
@@ -86,7 +102,9 @@ public sealed class DeployStackOperationTests
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
-        await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, rig.Service("web").Id, 4, ServiceEtagPrecondition.None));
+        await rig.ApplyAsync(c =>
+            ScaleServiceOperation.Apply(c, rig.Service("web").Id, 4, ServiceEtagPrecondition.None)
+        );
 
         var created = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
 
@@ -101,12 +119,23 @@ public sealed class DeployStackOperationTests
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
-        await rig.ApplyAsync(c => UpdateServiceOperation.Apply(
-            c, rig.Service("web").Id, new ServiceUpdateRequest(Image: "web:2", EnvAdd: new Dictionary<string, string> { ["A"] = "1" }), ServiceEtagPrecondition.None));
+        await rig.ApplyAsync(c =>
+            UpdateServiceOperation.Apply(
+                c,
+                rig.Service("web").Id,
+                new ServiceUpdateRequest(Image: "web:2", EnvAdd: new Dictionary<string, string> { ["A"] = "1" }),
+                ServiceEtagPrecondition.None
+            )
+        );
 
-        var created = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web(image: "web:2"))));
+        var created = Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await rig.DeployAsync(Shop(Web(image: "web:2")))
+        );
 
-        Assert.Equal(["shop_web: variable A (set by scale or update) removed, because it is not in the compose file."], created.Warnings);
+        Assert.Equal(
+            ["shop_web: variable A (set by scale or update) removed, because it is not in the compose file."],
+            created.Warnings
+        );
     }
 
     [Fact]
@@ -131,7 +160,11 @@ public sealed class DeployStackOperationTests
 
         var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web(port: 8080))));
 
-        Assert.Contains("8080/tcp is already published by service 'first_web'", rejected.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "8080/tcp is already published by service 'first_web'",
+            rejected.Reason,
+            StringComparison.Ordinal
+        );
         Assert.Null(rig.State.FindStack("shop"));
     }
 
@@ -141,7 +174,9 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web(port: 8080)));
 
-        Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web(port: 8080, image: "web:2"))));
+        Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await rig.DeployAsync(Shop(Web(port: 8080, image: "web:2")))
+        );
     }
 
     [Theory]
@@ -152,16 +187,31 @@ public sealed class DeployStackOperationTests
     {
         await using var rig = await ChangeRig.OpenAsync();
 
-        var outcome = await rig.DeployAsync(Shop(Web(port: 4000, hostIp: published)), null, new ServerListeningPort(4000, "tcp", listens, "the control API"));
+        var outcome = await rig.DeployAsync(
+            Shop(Web(port: 4000, hostIp: published)),
+            null,
+            new ServerListeningPort(4000, "tcp", listens, "the control API")
+        );
 
-        Assert.Equal(isRefused, outcome is StackChangeOutcome.Rejected { Reason: var reason } && reason.Contains("Gantry itself", StringComparison.Ordinal));
+        Assert.Equal(
+            isRefused,
+            outcome is StackChangeOutcome.Rejected { Reason: var reason }
+                && reason.Contains("Gantry itself", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public async Task Of_a_range_a_service_gets_a_port_that_nobody_has_and_keeps_it()
     {
         await using var rig = await ChangeRig.OpenAsync();
-        var ranged = Web() with { Ports = [new PublishedPort(80) { ChosenFrom = new PublishedPortRange(8080, 8089) }, new PublishedPort(81) { ChosenFrom = new PublishedPortRange(8080, 8089) }] };
+        var ranged = Web() with
+        {
+            Ports =
+            [
+                new PublishedPort(80) { ChosenFrom = new PublishedPortRange(8080, 8089) },
+                new PublishedPort(81) { ChosenFrom = new PublishedPortRange(8080, 8089) },
+            ],
+        };
 
         await rig.DeployAsync(Shop(ranged, Web(port: 8080) with { Name = "fixed" }));
         Assert.Equal([8081, 8082], rig.Service("web").PublishedPorts.Select(p => p.Published).Order());
@@ -179,9 +229,17 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         var web = Web() with { Ports = [new PublishedPort(80) { ChosenFrom = new PublishedPortRange(first, last) }] };
 
-        var outcome = await rig.DeployAsync(Shop(web), null, new ServerListeningPort(4000, "tcp", null, "the control API"));
+        var outcome = await rig.DeployAsync(
+            Shop(web),
+            null,
+            new ServerListeningPort(4000, "tcp", null, "the control API")
+        );
 
-        Assert.Equal(isRefused, outcome is StackChangeOutcome.Rejected { Reason: var reason } && reason.Contains($"{first}-{last}/tcp: port 4000 is used by Gantry itself", StringComparison.Ordinal));
+        Assert.Equal(
+            isRefused,
+            outcome is StackChangeOutcome.Rejected { Reason: var reason }
+                && reason.Contains($"{first}-{last}/tcp: port 4000 is used by Gantry itself", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -189,7 +247,9 @@ public sealed class DeployStackOperationTests
     {
         await using var rig = await ChangeRig.OpenAsync();
 
-        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web(port: 8080, hostIp: "::1"))));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(
+            await rig.DeployAsync(Shop(Web(port: 8080, hostIp: "::1")))
+        );
 
         Assert.Contains("cannot publish ::1:8080->", rejected.Reason, StringComparison.Ordinal);
         Assert.Contains("mode: host", rejected.Reason, StringComparison.Ordinal);
@@ -201,7 +261,9 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         var placement = Placement.Anywhere with { Preferences = [new NodePreference("node.colour == red", 5)] };
 
-        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web() with { Placement = placement })));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(
+            await rig.DeployAsync(Shop(Web() with { Placement = placement }))
+        );
 
         Assert.Matches(@"'web': x-gantry\.prefer: .*unknown .*'node\.colour'", rejected.Reason);
     }
@@ -212,7 +274,9 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()) with { Name = "first", Volumes = [new VolumeSpec("data")] });
 
-        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web()) with { Volumes = [new VolumeSpec("data")] }));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(
+            await rig.DeployAsync(Shop(Web()) with { Volumes = [new VolumeSpec("data")] })
+        );
 
         Assert.Contains("belongs to stack 'first'", rejected.Reason, StringComparison.Ordinal);
     }
@@ -225,9 +289,15 @@ public sealed class DeployStackOperationTests
 
         var seen = StackETag.Compute(rig.Store.Current.FindStack("shop")!);
 
-        Assert.IsType<StackChangeOutcome.PreconditionFailed>(await rig.DeployAsync(Shop(Web(image: "web:2")), new StackEtagPrecondition("7-00000000")));
-        Assert.IsType<StackChangeOutcome.PreconditionFailed>(await rig.DeployAsync(Shop(Web(image: "web:2")), new StackEtagPrecondition(MustBeNew: true)));
-        Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web(image: "web:2")), new StackEtagPrecondition(seen)));
+        Assert.IsType<StackChangeOutcome.PreconditionFailed>(
+            await rig.DeployAsync(Shop(Web(image: "web:2")), new StackEtagPrecondition("7-00000000"))
+        );
+        Assert.IsType<StackChangeOutcome.PreconditionFailed>(
+            await rig.DeployAsync(Shop(Web(image: "web:2")), new StackEtagPrecondition(MustBeNew: true))
+        );
+        Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await rig.DeployAsync(Shop(Web(image: "web:2")), new StackEtagPrecondition(seen))
+        );
     }
 
     [Fact]
@@ -236,8 +306,15 @@ public sealed class DeployStackOperationTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
         await rig.Store.UpdateAsync(
-            tx => RemoveStackOperation.Apply(new ChangeContext(tx, new Actor("ann"), default, Model.Ids.IdGenerator.CreateSeeded(3)), "shop", volumes: false, StackEtagPrecondition.None),
-            TestContext.Current.CancellationToken);
+            tx =>
+                RemoveStackOperation.Apply(
+                    new ChangeContext(tx, new Actor("ann"), default, Model.Ids.IdGenerator.CreateSeeded(3)),
+                    "shop",
+                    volumes: false,
+                    StackEtagPrecondition.None
+                ),
+            TestContext.Current.CancellationToken
+        );
 
         Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
 
@@ -263,14 +340,16 @@ public sealed class DeployStackOperationTests
     {
         await using var rig = await ChangeRig.OpenAsync();
 
-        Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web()) with { Name = new string('a', 63) }));
-        Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web()) with { Name = new string('a', 64) }));
+        Assert.IsType<StackChangeOutcome.DeploymentStarted>(
+            await rig.DeployAsync(Shop(Web()) with { Name = new string('a', 63) })
+        );
+        Assert.IsType<StackChangeOutcome.Rejected>(
+            await rig.DeployAsync(Shop(Web()) with { Name = new string('a', 64) })
+        );
     }
 
     private static StackSpec Shop(params ServiceSpec[] services) => new("shop", services, [], []);
 
-    private static ServiceSpec Web(string image = "web:1", int port = 0, string? hostIp = null) => new("web", new ContainerSpec(image))
-    {
-        Ports = port == 0 ? [] : [new PublishedPort(80, port, HostIp: hostIp)],
-    };
+    private static ServiceSpec Web(string image = "web:1", int port = 0, string? hostIp = null) =>
+        new("web", new ContainerSpec(image)) { Ports = port == 0 ? [] : [new PublishedPort(80, port, HostIp: hostIp)] };
 }

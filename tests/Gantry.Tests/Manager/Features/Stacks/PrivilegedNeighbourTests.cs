@@ -4,7 +4,9 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Stacks;
 
-/// <summary>S24 and S25: a deployer does not reach a node through a container that an operator has given access to it.</summary>
+/// <summary>
+/// S24 and S25: a deployer does not reach a node through a container that an operator has given access to it.
+/// </summary>
 public sealed class PrivilegedNeighbourTests
 {
     private const string Granted = """
@@ -17,11 +19,17 @@ public sealed class PrivilegedNeighbourTests
         """;
 
     [Theory]
-    [InlineData("services: {agent: {image: a, profiles: [off]}, mine: {image: a, pid: 'service:agent', depends_on: {agent: {condition: service_started, required: false}}}}", false)]
+    [InlineData(
+        "services: {agent: {image: a, profiles: [off]}, mine: {image: a, pid: 'service:agent', depends_on: {agent: {condition: service_started, required: false}}}}",
+        false
+    )]
     [InlineData("services: {agent: {image: b}, mine: {image: a, pid: 'service:agent'}}", false)]
     [InlineData("services: {app: {image: mine}}", false)]
     [InlineData("services: {mine: {image: a, volumes: ['scripts:/s']}}\nvolumes: {scripts: {}}", false)]
-    [InlineData("services: {mine: {image: a, volumes: ['data:/d']}, plain: {image: a}, beside: {image: a, pid: 'service:plain'}}\nvolumes: {data: {}}", true)]
+    [InlineData(
+        "services: {mine: {image: a, volumes: ['data:/d']}, plain: {image: a}, beside: {image: a, pid: 'service:plain'}}\nvolumes: {data: {}}",
+        true
+    )]
     public async Task A_file_may_leave_it_out_but_not_reach_into_it(string compose, bool isAllowed)
     {
         await using var rig = await CreatePrivilegedRigAsync();
@@ -51,7 +59,10 @@ public sealed class PrivilegedNeighbourTests
     {
         await using var rig = await ApiRig.StartAsync();
         rig.Rights = AccessLevel.Write;
-        foreach (var compose in (string[])["services: {first: {image: a, volumes: ['v:/v']}}\nvolumes: {v: {}}", "services: {second: {image: a}}"])
+        foreach (
+            var compose in (string[])
+                ["services: {first: {image: a, volumes: ['v:/v']}}\nvolumes: {v: {}}", "services: {second: {image: a}}"]
+        )
         {
             (await rig.DeployAsync("shop", compose)).EnsureSuccessStatusCode().Dispose();
             await rig.WhenThroughAsync();
@@ -67,7 +78,10 @@ public sealed class PrivilegedNeighbourTests
     {
         await using var rig = await CreatePrivilegedRigAsync();
         rig.Rights = isDeployer ? AccessLevel.Write : AccessLevel.Operate;
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new("shop_data")] }), TestContext.Current.CancellationToken);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new("shop_data")] }),
+            TestContext.Current.CancellationToken
+        );
         bool? mustBePlain = null;
         rig.Worker = request =>
         {

@@ -15,7 +15,11 @@ public sealed class StackEngineCompatibilityCheckTests
     [InlineData("1.42", "1.43", false)]
     [InlineData("1.42", "", false)]
     [InlineData(null, null, false)]
-    public async Task What_no_engine_in_the_cluster_is_new_enough_for_is_refused_by_name(string? first, string? second, bool isRefused)
+    public async Task What_no_engine_in_the_cluster_is_new_enough_for_is_refused_by_name(
+        string? first,
+        string? second,
+        bool isRefused
+    )
     {
         await using var rig = await ChangeRig.OpenAsync();
         foreach (var (name, api) in new[] { ("a", first), ("b", second) })
@@ -24,7 +28,10 @@ public sealed class StackEngineCompatibilityCheckTests
                 await rig.AddNodeAsync(name, ReportedNodeProperties.Unknown with { EngineApiVersion = api });
         }
 
-        var web = Web() with { Container = Web().Container with { Annotations = new Dictionary<string, string> { ["a"] = "b" } } };
+        var web = Web() with
+        {
+            Container = Web().Container with { Annotations = new Dictionary<string, string> { ["a"] = "b" } },
+        };
 
         var outcome = await rig.DeployAsync(Shop(web));
 
@@ -34,7 +41,11 @@ public sealed class StackEngineCompatibilityCheckTests
         }
         else
         {
-            Assert.Contains("API 1.43 (Docker Engine 24.0), but no node supports it (a has 1.42, b has 1.41)", Assert.IsType<StackChangeOutcome.Rejected>(outcome).Reason, StringComparison.Ordinal);
+            Assert.Contains(
+                "API 1.43 (Docker Engine 24.0), but no node supports it (a has 1.42, b has 1.41)",
+                Assert.IsType<StackChangeOutcome.Rejected>(outcome).Reason,
+                StringComparison.Ordinal
+            );
         }
     }
 
@@ -42,15 +53,35 @@ public sealed class StackEngineCompatibilityCheckTests
     [InlineData("1.44", "1.41", "b has 1.41")]
     [InlineData("1.43", "1.41", "a has 1.43, b has 1.41")]
     [InlineData("1.44", "", null)]
-    public async Task How_often_a_starting_container_is_checked_is_left_out_on_an_older_engine_with_a_warning(string first, string second, string? older)
+    public async Task How_often_a_starting_container_is_checked_is_left_out_on_an_older_engine_with_a_warning(
+        string first,
+        string second,
+        string? older
+    )
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.AddNodeAsync("a", ReportedNodeProperties.Unknown with { EngineApiVersion = first });
         await rig.AddNodeAsync("b", ReportedNodeProperties.Unknown with { EngineApiVersion = second });
-        var web = Web() with { Container = Web().Container with { HealthCheck = new HealthCheck(["CMD", "true"], StartInterval: TimeSpan.FromSeconds(1)) } };
+        var web = Web() with
+        {
+            Container = Web().Container with
+            {
+                HealthCheck = new HealthCheck(["CMD", "true"], StartInterval: TimeSpan.FromSeconds(1)),
+            },
+        };
         string[] warnings = [];
 
-        var strict = await rig.ApplyAsync(context => ChangeRig.Deployer().Apply(context, new PreparedStackDeployment(Shop(web), [], [], Prune: true, StackEtagPrecondition.None) { IsStrict = true }));
+        var strict = await rig.ApplyAsync(context =>
+            ChangeRig
+                .Deployer()
+                .Apply(
+                    context,
+                    new PreparedStackDeployment(Shop(web), [], [], Prune: true, StackEtagPrecondition.None)
+                    {
+                        IsStrict = true,
+                    }
+                )
+        );
         if (older is null)
         {
             Assert.IsType<StackChangeOutcome.DeploymentStarted>(strict);
@@ -81,16 +112,25 @@ public sealed class StackEngineCompatibilityCheckTests
                 new Mount(MountType.Bind, "/a", "/a") { Recursive = "disabled" },
                 new Mount(MountType.Bind, "/b", "/b", ReadOnly: true) { Recursive = "writable", CreateHostPath = true },
             ],
-            Networks = [new NetworkAttachment("n", []) { MacAddress = "02:42:ac:11:65:43" }, new NetworkAttachment("m", []) { MacAddress = "02:42:ac:11:65:44", GatewayPriority = 1 }],
+            Networks =
+            [
+                new NetworkAttachment("n", []) { MacAddress = "02:42:ac:11:65:43" },
+                new NetworkAttachment("m", []) { MacAddress = "02:42:ac:11:65:44", GatewayPriority = 1 },
+            ],
         };
 
-        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop(Web() with { Container = container })));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(
+            await rig.DeployAsync(Shop(Web() with { Container = container }))
+        );
 
         string[] named =
         [
-            "annotations needs Docker API 1.43", "volumes.bind.recursive with create_host_path needs Docker API 1.42",
-            "volumes.bind.recursive needs Docker API 1.44", "volumes.volume.subpath needs Docker API 1.45",
-            "networks.gw_priority needs Docker API 1.48", "mac_address on a network other than the first needs Docker API 1.44",
+            "annotations needs Docker API 1.43",
+            "volumes.bind.recursive with create_host_path needs Docker API 1.42",
+            "volumes.bind.recursive needs Docker API 1.44",
+            "volumes.volume.subpath needs Docker API 1.45",
+            "networks.gw_priority needs Docker API 1.48",
+            "mac_address on a network other than the first needs Docker API 1.44",
         ];
         Assert.All(named, n => Assert.Contains(n, rejected.Reason, StringComparison.Ordinal));
     }

@@ -22,13 +22,24 @@ public sealed class StackFilesTests
     {
         await using var rig = await ApiRig.StartAsync();
         var first = ApiRig.Compose(Compose);
-        using var deployed = await PutAsync(rig, first with { Bundle = first.Bundle with { Variables = new Dictionary<string, string> { ["GREETING"] = "bonjour" } } });
+        using var deployed = await PutAsync(
+            rig,
+            first with
+            {
+                Bundle = first.Bundle with { Variables = new Dictionary<string, string> { ["GREETING"] = "bonjour" } },
+            }
+        );
         await rig.WhenInServiceAsync("shop", 1);
 
-        var file = Assert.Single((await rig.GetAsync("/v1/stacks/shop/files", ApiJsonContext.Default.StackFiles)).Files);
+        var file = Assert.Single(
+            (await rig.GetAsync("/v1/stacks/shop/files", ApiJsonContext.Default.StackFiles)).Files
+        );
         Assert.Equal(Compose, file.Content);
         var changed = file with { Content = Compose.Replace("web:1", "web:2", StringComparison.Ordinal) };
-        using var again = await PutAsync(rig, new DeployRequest(new Bundle([changed], [], new Dictionary<string, string>(), [])) { KeepsFiles = true });
+        using var again = await PutAsync(
+            rig,
+            new DeployRequest(new Bundle([changed], [], new Dictionary<string, string>(), [])) { KeepsFiles = true }
+        );
 
         var plan = (await ApiRig.ReadAsync(again, ApiJsonContext.Default.StackChangeResponse)).Plan;
         Assert.Equal(["image: web:1 → web:2"], Assert.Single(plan.Services).Reasons);
@@ -46,17 +57,42 @@ public sealed class StackFilesTests
         await using var rig = await ApiRig.StartAsync();
         BundleFile[] files = [new("./site.conf", "listen 80"), new("./key.txt", "s3cret"), new(".env", "TAG=1")];
         using var deployed = await PutAsync(
-            rig, new DeployRequest(new Bundle([new BundleFile("compose.yaml", compose)], files, new Dictionary<string, string>(), []) { EnvFile = ".env" }));
+            rig,
+            new DeployRequest(
+                new Bundle([new BundleFile("compose.yaml", compose)], files, new Dictionary<string, string>(), [])
+                {
+                    EnvFile = ".env",
+                }
+            )
+        );
         await rig.WhenInServiceAsync("shop", 1);
         Assert.Equal("web:1", rig.Store.Current.GetServices("shop").Single().Spec.Container.Image);
 
         var shown = await rig.GetAsync("/v1/stacks/shop/files", ApiJsonContext.Default.StackFiles);
         Assert.Equal(["./site.conf", ".env"], shown.Named.Select(f => f.Path));
-        using var again = await PutAsync(rig, new DeployRequest(new Bundle(shown.Files, [new BundleFile("./site.conf", "listen 81"), new BundleFile(".env", "TAG=2")], new Dictionary<string, string>(), [])) { KeepsFiles = true });
+        using var again = await PutAsync(
+            rig,
+            new DeployRequest(
+                new Bundle(
+                    shown.Files,
+                    [new BundleFile("./site.conf", "listen 81"), new BundleFile(".env", "TAG=2")],
+                    new Dictionary<string, string>(),
+                    []
+                )
+            )
+            {
+                KeepsFiles = true,
+            }
+        );
 
         var plan = (await ApiRig.ReadAsync(again, ApiJsonContext.Default.StackChangeResponse)).Plan;
         Assert.Equal(["configs: ~shop_site:/site", "image: web:1 → web:2"], Assert.Single(plan.Services).Reasons);
-        Assert.Equal([2, 1], new[] { SecretKind.Config, SecretKind.Secret }.Select(k => rig.Store.Current.Secrets.Where(x => x.Kind == k).Max(x => x.Version)));
+        Assert.Equal(
+            [2, 1],
+            new[] { SecretKind.Config, SecretKind.Secret }.Select(k =>
+                rig.Store.Current.Secrets.Where(x => x.Kind == k).Max(x => x.Version)
+            )
+        );
     }
 
     [Fact]
@@ -81,7 +117,19 @@ public sealed class StackFilesTests
         var request = ApiRig.Compose($"services: {{{service}}}");
 
         // The editor, and then a command on a machine without the image.
-        foreach (var next in new[] { request with { KeepsFiles = true }, request with { ResolveImage = ImageTagResolutionMode.Always } })
+        foreach (
+            var next in new[]
+            {
+                request with
+                {
+                    KeepsFiles = true,
+                },
+                request with
+                {
+                    ResolveImage = ImageTagResolutionMode.Always,
+                },
+            }
+        )
         {
             (await PutAsync(rig, next)).EnsureSuccessStatusCode().Dispose();
             Assert.Equal(expected, GetDeployedSpec(rig).BuiltImage);
@@ -96,23 +144,46 @@ public sealed class StackFilesTests
         rig.Worker = _ => new MemoryStream(JsonWithoutDefaults.WriteBytes(new ResolvedImage(digest, Problem: null)));
 
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/redeploy")).EnsureSuccessStatusCode().Dispose();
-        (await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { KeepsFiles = true })).EnsureSuccessStatusCode().Dispose();
+        (await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { KeepsFiles = true }))
+            .EnsureSuccessStatusCode()
+            .Dispose();
 
         Assert.Equal((null, digest), (GetDeployedSpec(rig).BuiltImage, GetDeployedSpec(rig).ImageDigest));
     }
 
-    private static ContainerSpec GetDeployedSpec(ApiRig rig) => rig.Store.Current.FindStackRevision("shop", rig.Store.Current.FindStack("shop")!.Revision)!.Services.Single().Container;
+    private static ContainerSpec GetDeployedSpec(ApiRig rig) =>
+        rig
+            .Store.Current.FindStackRevision("shop", rig.Store.Current.FindStack("shop")!.Revision)!
+            .Services.Single()
+            .Container;
 
     private static async Task<ApiRig> WithSentImageAsync()
     {
         var rig = await ApiRig.StartAsync();
         rig.Rights = AccessLevel.Write;
-        await rig.Store.UpdateAsync(tx => tx.Put(new ImageInventory(tx.State.FindNode("n1")!.Id, [new NodeImage(Sent, 1)])), TestContext.Current.CancellationToken);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(new ImageInventory(tx.State.FindNode("n1")!.Id, [new NodeImage(Sent, 1)])),
+            TestContext.Current.CancellationToken
+        );
         var first = ApiRig.Compose("services: {web: {image: web:1}}");
-        (await PutAsync(rig, first with { Bundle = first.Bundle with { LocalImages = new Dictionary<string, string> { ["web"] = Sent } } })).EnsureSuccessStatusCode().Dispose();
+        (
+            await PutAsync(
+                rig,
+                first with
+                {
+                    Bundle = first.Bundle with { LocalImages = new Dictionary<string, string> { ["web"] = Sent } },
+                }
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
         return rig;
     }
 
     private static Task<HttpResponseMessage> PutAsync(ApiRig rig, DeployRequest request) =>
-        rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest));
+        rig.SendAsync(
+            HttpMethod.Put,
+            "/v1/stacks/shop",
+            JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
+        );
 }

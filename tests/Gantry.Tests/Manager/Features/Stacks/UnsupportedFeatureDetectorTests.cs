@@ -8,14 +8,36 @@ namespace Gantry.Tests.Manager.Features.Stacks;
 /// <summary>Tests that unsupported compose features are rejected by name or reported.</summary>
 public sealed class UnsupportedFeatureDetectorTests
 {
-    public static TheoryData<ServiceSpec, string> Refused => new()
-    {
-        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Network = "container:db" } }), "'network_mode: container:db'" },
-        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Pid = "container:x" } }), "'pid: container:x'" },
-        { Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Ipc = "container:db" } }), "'ipc: container:db'" },
-        { Web(new ContainerSpec("shop-web") { PullPolicy = PullPolicy.Build }) with { Build = new BuildSpec(".") }, "'pull_policy: build'" },
-        { Web(new ContainerSpec("shop-web")) with { Build = new BuildSpec(".") { IsOnlySource = true } }, "'build'" },
-    };
+    public static TheoryData<ServiceSpec, string> Refused =>
+        new()
+        {
+            {
+                Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Network = "container:db" } }),
+                "'network_mode: container:db'"
+            },
+            {
+                Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Pid = "container:x" } }),
+                "'pid: container:x'"
+            },
+            {
+                Web(new ContainerSpec("web:1") { Namespaces = new LinuxNamespaces { Ipc = "container:db" } }),
+                "'ipc: container:db'"
+            },
+            {
+                Web(new ContainerSpec("shop-web") { PullPolicy = PullPolicy.Build }) with
+                {
+                    Build = new BuildSpec("."),
+                },
+                "'pull_policy: build'"
+            },
+            {
+                Web(new ContainerSpec("shop-web")) with
+                {
+                    Build = new BuildSpec(".") { IsOnlySource = true },
+                },
+                "'build'"
+            },
+        };
 
     [Theory]
     [MemberData(nameof(Refused))]
@@ -23,7 +45,9 @@ public sealed class UnsupportedFeatureDetectorTests
     {
         await using var rig = await ChangeRig.OpenAsync();
 
-        var outcome = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(new StackSpec("shop", [service], [], [])));
+        var outcome = Assert.IsType<StackChangeOutcome.Rejected>(
+            await rig.DeployAsync(new StackSpec("shop", [service], [], []))
+        );
 
         Assert.Matches($"'web' .*{key}", outcome.Reason);
         Wording.Check(outcome.Reason);

@@ -43,17 +43,27 @@ public sealed class TaskFilterTests
         foreach (var history in Enum.GetValues<EndedTaskInclusionMode>())
         {
             var filter = new TaskFilter("shop", null, null, history);
-            Assert.Equal(ListTasks(history), _tx.State.Tasks.Where(t => filter.IsVisible(_tx.State, t)).OrderBy(t => t.Slot).ThenBy(t => t.CreatedAt).Select(t => t.Id));
+            Assert.Equal(
+                ListTasks(history),
+                _tx.State.Tasks.Where(t => filter.IsVisible(_tx.State, t))
+                    .OrderBy(t => t.Slot)
+                    .ThenBy(t => t.CreatedAt)
+                    .Select(t => t.Id)
+            );
         }
 
-        Assert.Contains(_failed.Id, new TaskFilter("shop", null, null, EndedTaskInclusionMode.OfSlots).GetAffectedIds(_tx.State, _running));
+        Assert.Contains(
+            _failed.Id,
+            new TaskFilter("shop", null, null, EndedTaskInclusionMode.OfSlots).GetAffectedIds(_tx.State, _running)
+        );
     }
 
     [Fact]
     public void A_task_that_has_ended_is_not_meant_to_run() =>
         Assert.Equal(
             (DesiredTaskState.Shutdown, DesiredTaskState.Running),
-            (TaskItemMapper.ToItem(_tx.State, _failed).Desired, TaskItemMapper.ToItem(_tx.State, _running).Desired));
+            (TaskItemMapper.ToItem(_tx.State, _failed).Desired, TaskItemMapper.ToItem(_tx.State, _running).Desired)
+        );
 
     [Fact]
     public async Task The_api_lists_the_previous_tasks_after_a_restart()
@@ -64,10 +74,15 @@ public sealed class TaskFilterTests
         await rig.WhenThroughAsync();
 
         var current = await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem);
-        var withPrevious = await rig.GetAsync("/v1/tasks?service=web&previous=true", ApiJsonContext.Default.ListResponseTaskItem);
+        var withPrevious = await rig.GetAsync(
+            "/v1/tasks?service=web&previous=true",
+            ApiJsonContext.Default.ListResponseTaskItem
+        );
 
         Assert.Equal(2 * current.Items.Count, withPrevious.Items.Count);
-        Assert.All(withPrevious.Items.ExceptBy(current.Items.Select(t => t.Id), t => t.Id), t => Assert.Equal("shutdown", t.State));
+        Assert.All(withPrevious.Items.ExceptBy(current.Items.Select(t => t.Id), t => t.Id), t =>
+            Assert.Equal("shutdown", t.State)
+        );
     }
 
     private IEnumerable<TaskId> ListTasks(EndedTaskInclusionMode history) =>

@@ -24,7 +24,13 @@ public sealed class TaskLogMergerTests
     [Fact]
     public async Task A_long_interruption_is_reported_once_and_the_output_continues_after_it()
     {
-        await using var store = await StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), _time, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(
+            new MemoryBackend(),
+            IdGenerator.CreateSeeded(1),
+            _time,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
         var samples = new SampleObjects();
         var node = samples.Node("n1");
         var task = samples.Task(samples.Service("web"), slot: 1, node.Id, TaskState.Running);
@@ -34,7 +40,8 @@ public sealed class TaskLogMergerTests
                 tx.Put(node);
                 tx.Put(task);
             },
-            Ct);
+            Ct
+        );
         var answers = new Queue<string>(["a", "a", .. Enumerable.Repeat("", 20), "b"]);
         var streams = new WorkerStreamOpener((_, _, _) => Task.FromResult(Answer(answers)), samples.Ids);
         var logs = new TaskLogMerger(store, new TaskLogReader(store, streams), _time, state => [.. state.Tasks]);
@@ -54,7 +61,9 @@ public sealed class TaskLogMergerTests
             return DuplexStream.CreatePair().One;
         var line = new LogLine("web", "stdout", text == "a" ? SampleObjects.Time : _time.GetUtcNow(), text);
         return text.Length > 0
-            ? new MemoryStream(Encoding.UTF8.GetBytes(JsonSerializer.Serialize(line, ApiJsonContext.Default.LogLine) + "\n"))
+            ? new MemoryStream(
+                Encoding.UTF8.GetBytes(JsonSerializer.Serialize(line, ApiJsonContext.Default.LogLine) + "\n")
+            )
             : throw new WorkerConnectionException("The worker is away.");
     }
 
@@ -63,7 +72,10 @@ public sealed class TaskLogMergerTests
         var since = TimeProvider.System.GetTimestamp();
         for (var reading = lines.MoveNextAsync().AsTask(); !reading.IsCompleted; await Task.Yield())
         {
-            Assert.True(TimeProvider.System.GetElapsedTime(since) < TimeSpan.FromSeconds(30), "There is no further line.");
+            Assert.True(
+                TimeProvider.System.GetElapsedTime(since) < TimeSpan.FromSeconds(30),
+                "There is no further line."
+            );
             _time.Advance(TimeSpan.FromMilliseconds(100));
         }
 

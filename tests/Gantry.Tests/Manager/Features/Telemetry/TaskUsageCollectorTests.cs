@@ -25,9 +25,24 @@ public sealed class TaskUsageCollectorTests
     public async Task Nodes_that_cannot_be_asked_are_named_and_hold_up_no_other()
     {
         await using var rig = await ChangeRig.OpenAsync();
-        Node[] nodes = [_samples.Node("n1"), _samples.Node("n2") with { State = NodeState.Suspected }, _samples.Node("n3") with { State = NodeState.Down }, _samples.Node("n4")];
+        Node[] nodes =
+        [
+            _samples.Node("n1"),
+            _samples.Node("n2") with
+            {
+                State = NodeState.Suspected,
+            },
+            _samples.Node("n3") with
+            {
+                State = NodeState.Down,
+            },
+            _samples.Node("n4"),
+        ];
         var service = _samples.Service("web");
-        List<ServiceTask> tasks = [.. nodes.Select((node, i) => _samples.Task(service, i + 1, node.Id, TaskState.Running))];
+        List<ServiceTask> tasks =
+        [
+            .. nodes.Select((node, i) => _samples.Task(service, i + 1, node.Id, TaskState.Running)),
+        ];
         await rig.Store.UpdateAsync(
             tx =>
             {
@@ -37,7 +52,8 @@ public sealed class TaskUsageCollectorTests
                 foreach (var task in tasks)
                     tx.Put(task);
             },
-            Ct);
+            Ct
+        );
         var requested = new List<string>();
         var streams = new WorkerStreamOpener(
             async (id, _, ct) =>
@@ -46,9 +62,12 @@ public sealed class TaskUsageCollectorTests
                 requested.Add(node.Name);
                 if (node.Name == "n2")
                     await Task.Delay(Timeout.InfiniteTimeSpan, _time, ct);
-                return node.Name == "n1" ? GetUsage(tasks[0]) : throw new WorkerConnectionException("Node n4 has no worker connected.");
+                return node.Name == "n1"
+                    ? GetUsage(tasks[0])
+                    : throw new WorkerConnectionException("Node n4 has no worker connected.");
             },
-            IdGenerator.CreateSeeded(5));
+            IdGenerator.CreateSeeded(5)
+        );
 
         var reading = new TaskUsageCollector(rig.Store, streams, _time).ReadAsync(tasks, Ct);
         Assert.Equal(["n1", "n2", "n4"], requested);
@@ -70,11 +89,21 @@ public sealed class TaskUsageCollectorTests
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(_samples.Node("n1") with { State = NodeState.Down }), Ct);
-        var streams = new WorkerStreamOpener((_, _, _) => throw new WorkerConnectionException("away"), IdGenerator.CreateSeeded(5));
+        var streams = new WorkerStreamOpener(
+            (_, _, _) => throw new WorkerConnectionException("away"),
+            IdGenerator.CreateSeeded(5)
+        );
 
         Assert.Null((await new TaskUsageCollector(rig.Store, streams, _time).ReadAsync([], Ct)).Missing);
     }
 
     private static MemoryStream GetUsage(ServiceTask task) =>
-        new(Encoding.UTF8.GetBytes(JsonSerializer.Serialize(new TaskResourceUsage(task.Id.ToString(), "", 0.5, 1 << 20, 0, 2), ApiJsonContext.Default.TaskResourceUsage)));
+        new(
+            Encoding.UTF8.GetBytes(
+                JsonSerializer.Serialize(
+                    new TaskResourceUsage(task.Id.ToString(), "", 0.5, 1 << 20, 0, 2),
+                    ApiJsonContext.Default.TaskResourceUsage
+                )
+            )
+        );
 }

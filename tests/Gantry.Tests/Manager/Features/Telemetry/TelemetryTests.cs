@@ -33,8 +33,16 @@ public sealed partial class TelemetryTests : IAsyncLifetime
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         _app = builder.Build();
-        var runtimeStatus = new ServerRuntimeStatus("1.2.3", "memory", TimeProvider.System.GetUtcNow(), () => null, _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>(_checks));
-        _app.MapTelemetry(_rig.Store, _rig.Usages, runtimeStatus, TimeProvider.System, ct => OpenApiDocumentBuilder.WriteAsync(_rig.App.Services, ct));
+        var runtimeStatus = new ServerRuntimeStatus(
+            "1.2.3",
+            "memory",
+            TimeProvider.System.GetUtcNow(),
+            () => null,
+            _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>(_checks)
+        );
+        _app.MapTelemetry(_rig.Store, _rig.Usages, runtimeStatus, TimeProvider.System, ct =>
+            OpenApiDocumentBuilder.WriteAsync(_rig.App.Services, ct)
+        );
         await _app.StartAsync(Ct);
         _http = new HttpClient { BaseAddress = new Uri(_app.Urls.Single()) };
     }
@@ -72,7 +80,10 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     [Fact]
     public async Task Metrics_count_what_runs()
     {
-        using var deployed = await _rig.DeployAsync("shop", "services: { web: { image: busybox, deploy: { replicas: 3 } } }");
+        using var deployed = await _rig.DeployAsync(
+            "shop",
+            "services: { web: { image: busybox, deploy: { replicas: 3 } } }"
+        );
         await _rig.WhenInServiceAsync("shop", 3);
 
         var lines = (await _http.GetStringAsync("/metrics", Ct)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -93,16 +104,26 @@ public sealed partial class TelemetryTests : IAsyncLifetime
         var state = _rig.Store.Current;
         var (node, task) = (state.Nodes.Single(), state.Tasks.Single());
 
-        _rig.Usages.Put(new NodeReport(node.Id, node.Facts, new NodeResourceUsage(0.25, 3_000) { DiskUsedBytes = 7_000, LoadOneMinute = 1.5 }, EngineProblem: null)
-        {
-            Tasks = [new TaskCgroupUsage(task.Id, 0.125, 2_000)],
-        });
+        _rig.Usages.Put(
+            new NodeReport(
+                node.Id,
+                node.Facts,
+                new NodeResourceUsage(0.25, 3_000) { DiskUsedBytes = 7_000, LoadOneMinute = 1.5 },
+                EngineProblem: null
+            )
+            {
+                Tasks = [new TaskCgroupUsage(task.Id, 0.125, 2_000)],
+            }
+        );
 
         var lines = (await _http.GetStringAsync("/metrics", Ct)).Split('\n');
         Assert.Contains($"gantry_node_cpu_busy_ratio{{node=\"{node.Name}\"}} 0.25", lines);
         Assert.Contains($"gantry_node_load1{{node=\"{node.Name}\"}} 1.5", lines);
         Assert.Contains($"gantry_node_disk_used_bytes{{node=\"{node.Name}\"}} 7000", lines);
-        Assert.Contains($"gantry_task_cpu_cores{{stack=\"shop\",service=\"web\",task=\"{task.Name}\",id=\"{task.Id}\",node=\"{node.Name}\"}} 0.125", lines);
+        Assert.Contains(
+            $"gantry_task_cpu_cores{{stack=\"shop\",service=\"web\",task=\"{task.Name}\",id=\"{task.Id}\",node=\"{node.Name}\"}} 0.125",
+            lines
+        );
         var shown = await _rig.GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem);
         Assert.Equal((3_000, 7_000), (shown.Items[0].Usage.MemoryUsedBytes, shown.Items[0].Usage.DiskUsedBytes));
         Assert.Equal(NodeResourceUsage.None, _rig.Store.Current.Find(node.Id)?.Usage);
@@ -113,11 +134,18 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     {
         using var document = JsonDocument.Parse(await _http.GetStringAsync("/openapi/v1.json", Ct));
 
-        var described = document.RootElement.GetProperty("paths").EnumerateObject()
-            .SelectMany(path => path.Value.EnumerateObject().Select(method => $"{method.Name.ToUpperInvariant()} {path.Name}"));
+        var described = document
+            .RootElement.GetProperty("paths")
+            .EnumerateObject()
+            .SelectMany(path =>
+                path.Value.EnumerateObject().Select(method => $"{method.Name.ToUpperInvariant()} {path.Name}")
+            );
         var served =
-            from endpoint in _rig.App.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-            where endpoint.RoutePattern.RawText?.StartsWith("/v1/", StringComparison.Ordinal) is true
+            from endpoint in _rig
+                .App.Services.GetRequiredService<EndpointDataSource>()
+                .Endpoints.OfType<RouteEndpoint>()
+            where
+                endpoint.RoutePattern.RawText?.StartsWith("/v1/", StringComparison.Ordinal) is true
                 && endpoint.Metadata.GetMetadata<RouteMetadata>() is { IsLink: false } // between workers and managers of a release and the next
             from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? []
             where method != "CONNECT" // HTTP/2's way to begin a web socket; the document tells of the GET
@@ -140,7 +168,10 @@ public sealed partial class TelemetryTests : IAsyncLifetime
         {
             using var part = await _http.GetAsync($"/swagger/{file}", Ct);
             Assert.Equal(HttpStatusCode.OK, part.StatusCode);
-            Assert.Equal(file.EndsWith(".css", StringComparison.Ordinal) ? "text/css" : "text/javascript", part.Content.Headers.ContentType?.MediaType);
+            Assert.Equal(
+                file.EndsWith(".css", StringComparison.Ordinal) ? "text/css" : "text/javascript",
+                part.Content.Headers.ContentType?.MediaType
+            );
             Assert.True((await part.Content.ReadAsByteArrayAsync(Ct)).Length > 100);
         }
 

@@ -14,17 +14,34 @@ public sealed class UsageRouteTests
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
         var (node, task) = (rig.Store.Current.Nodes.Single(), rig.Store.Current.Tasks.Single());
-        rig.Usages.Put(new NodeReport(node.Id, node.Facts, new NodeResourceUsage(0.5, 2 << 20), null) { Tasks = [new TaskCgroupUsage(task.Id, 0.25, 1 << 20)] });
+        rig.Usages.Put(
+            new NodeReport(node.Id, node.Facts, new NodeResourceUsage(0.5, 2 << 20), null)
+            {
+                Tasks = [new TaskCgroupUsage(task.Id, 0.25, 1 << 20)],
+            }
+        );
         rig.Usages.History.Record(rig.Store.Current, rig.Usages, TimeProvider.System.GetUtcNow());
 
         var cluster = await rig.GetAsync("/v1/usage", ApiJsonContext.Default.ResourceUsageHistory);
         var day = await rig.GetAsync("/v1/nodes/n1/usage?last=24h", ApiJsonContext.Default.ResourceUsageHistory);
-        var web = await rig.GetAsync("/v1/services/shop_web/usage?last=90m", ApiJsonContext.Default.ResourceUsageHistory);
+        var web = await rig.GetAsync(
+            "/v1/services/shop_web/usage?last=90m",
+            ApiJsonContext.Default.ResourceUsageHistory
+        );
 
-        var service = Assert.Single((await rig.GetAsync("/v1/usage/services", ApiJsonContext.Default.ListResponseServiceResourceUsage)).Items);
-        Assert.Equal(("shop_web", 1, 0.25), (service.Service, service.Tasks, Math.Round(service.Latest?.CpuCores ?? 0, 2)));
+        var service = Assert.Single(
+            (await rig.GetAsync("/v1/usage/services", ApiJsonContext.Default.ListResponseServiceResourceUsage)).Items
+        );
+        Assert.Equal(
+            ("shop_web", 1, 0.25),
+            (service.Service, service.Tasks, Math.Round(service.Latest?.CpuCores ?? 0, 2))
+        );
         Assert.Equal([.. Enumerable.Repeat<double?>(null, 11), service.Latest?.CpuCores], service.CpuLastHour);
-        Assert.Equal(2, (await rig.GetAsync("/v1/nodes/n1", ApiJsonContext.Default.NodeItem)).CpuLastHour[^1] ?? 0, tolerance: 0.002);
+        Assert.Equal(
+            2,
+            (await rig.GetAsync("/v1/nodes/n1", ApiJsonContext.Default.NodeItem)).CpuLastHour[^1] ?? 0,
+            tolerance: 0.002
+        );
 
         Assert.Equal((10, 2), (cluster.StepSeconds, Math.Round(Assert.Single(cluster.Points).CpuCores, 2)));
         Assert.Equal((300, 2), (day.StepSeconds, Math.Round(Assert.Single(day.Points).CpuCores, 2)));

@@ -27,10 +27,15 @@ public sealed class CredentialOperationsTests
         // Another process has written to the store: every change fails from now on.
         await using var rival = await OpenAsync(shared);
         await rival.UpdateAsync(tx => tx.Put(CreateGroup("rival")), Ct);
-        await Assert.ThrowsAsync<StoreUnavailableException>(async () => await store.UpdateAsync(tx => tx.Put(CreateGroup("mine")), Ct));
+        await Assert.ThrowsAsync<StoreUnavailableException>(async () =>
+            await store.UpdateAsync(tx => tx.Put(CreateGroup("mine")), Ct)
+        );
         await credentials.RecordUseAsync(encoded.Id, Ct);
 
-        Assert.Equal(("ann", AccessLevel.Read), (credentials.Authenticate(encoded)?.Name, credentials.Authenticate(encoded)?.Access));
+        Assert.Equal(
+            ("ann", AccessLevel.Read),
+            (credentials.Authenticate(encoded)?.Name, credentials.Authenticate(encoded)?.Access)
+        );
 
         static UserGroup CreateGroup(string name) => new(name, [new RoleGrant(Role.Viewer)], DateTimeOffset.UnixEpoch);
     }
@@ -43,7 +48,15 @@ public sealed class CredentialOperationsTests
         var (credentials, encoded) = await WithTokenAsync(store);
         var random = new Random(7);
         var guesses = Enumerable.Range(0, 20_000).Select(_ => random.Next(encoded.Secret.Length)).ToArray();
-        var invalid = Enumerable.Range(0, encoded.Secret.Length).Select(right => encoded with { Secret = encoded.Secret[..right] + new string('x', encoded.Secret.Length - right) }).ToArray();
+        var invalid = Enumerable
+            .Range(0, encoded.Secret.Length)
+            .Select(right =>
+                encoded with
+                {
+                    Secret = encoded.Secret[..right] + new string('x', encoded.Secret.Length - right),
+                }
+            )
+            .ToArray();
 
         var times = new long[guesses.Length];
         for (var i = 0; i < guesses.Length; i++)
@@ -97,14 +110,44 @@ public sealed class CredentialOperationsTests
         return together / Math.Sqrt(a.Sum(x => (x - meanA) * (x - meanA)) * b.Sum(y => (y - meanB) * (y - meanB)));
     }
 
-    private static async Task<(CredentialOperations Credentials, EncodedCredential Text)> WithTokenAsync(StateStore store, TimeProvider? time = null)
+    private static async Task<(CredentialOperations Credentials, EncodedCredential Text)> WithTokenAsync(
+        StateStore store,
+        TimeProvider? time = null
+    )
     {
-        var credentials = new CredentialOperations(store, new DataKeyCipher(new byte[32]), IdGenerator.CreateSeeded(2), time ?? TimeProvider.System);
-        await new UserOperations(store, time ?? TimeProvider.System).StoreAsync("ann", new PutUserRequest([new RoleGrant(Role.Viewer)]), default, new Actor("local"), dryRun: false, Ct);
-        var created = await credentials.CreateAsync("ann", new CreateCredentialRequest(CredentialKind.Token, "laptop"), new Actor("local"), dryRun: false, Ct);
-        return (credentials, Assert.IsType<ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded>(created).Item.Item2);
+        var credentials = new CredentialOperations(
+            store,
+            new DataKeyCipher(new byte[32]),
+            IdGenerator.CreateSeeded(2),
+            time ?? TimeProvider.System
+        );
+        await new UserOperations(store, time ?? TimeProvider.System).StoreAsync(
+            "ann",
+            new PutUserRequest([new RoleGrant(Role.Viewer)]),
+            default,
+            new Actor("local"),
+            dryRun: false,
+            Ct
+        );
+        var created = await credentials.CreateAsync(
+            "ann",
+            new CreateCredentialRequest(CredentialKind.Token, "laptop"),
+            new Actor("local"),
+            dryRun: false,
+            Ct
+        );
+        return (
+            credentials,
+            Assert.IsType<ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded>(created).Item.Item2
+        );
     }
 
     private static Task<StateStore> OpenAsync(MemoryBackend shared) =>
-        StateStore.OpenAsync(shared, IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        StateStore.OpenAsync(
+            shared,
+            IdGenerator.CreateSeeded(1),
+            TimeProvider.System,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
 }

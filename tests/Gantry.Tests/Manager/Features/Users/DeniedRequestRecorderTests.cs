@@ -19,7 +19,12 @@ public sealed class DeniedRequestRecorderTests
     [Fact]
     public async Task A_flood_of_attempts_leaves_few_events_that_count_them()
     {
-        await using var store = await StateStore.OpenAsync(new MemoryBackend(), _time, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(
+            new MemoryBackend(),
+            _time,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
         var deniedRequests = new DeniedRequestRecorder(store, _time);
 
         for (var hour = 0; hour < 48; hour++)
@@ -33,15 +38,27 @@ public sealed class DeniedRequestRecorderTests
         await AdvanceAsync(TimeSpan.FromDays(1));
         var events = await EventsAsync(store);
         Assert.InRange(events.Count, 2, 20);
-        Assert.All(events, e => Assert.Equal((EventType.RequestRefused, "eve", "192.0.2.7"), (e.Type, e.Actor, e.Address)));
+        Assert.All(events, e =>
+            Assert.Equal((EventType.RequestRefused, "eve", "192.0.2.7"), (e.Type, e.Actor, e.Address))
+        );
         Assert.Contains("DELETE /v1/stacks/0-0", events[0].Message, StringComparison.Ordinal);
-        Assert.Equal((48 * 100) - 1, events.Skip(1).Sum(e => int.Parse(e.Message.Split("refused ")[1].Split(' ')[0], CultureInfo.InvariantCulture)));
+        Assert.Equal(
+            (48 * 100) - 1,
+            events
+                .Skip(1)
+                .Sum(e => int.Parse(e.Message.Split("refused ")[1].Split(' ')[0], CultureInfo.InvariantCulture))
+        );
     }
 
     [Fact]
     public async Task Others_and_other_routes_are_recorded_at_once()
     {
-        await using var store = await StateStore.OpenAsync(new MemoryBackend(), _time, NullLogger<StateStore>.Instance, Ct);
+        await using var store = await StateStore.OpenAsync(
+            new MemoryBackend(),
+            _time,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
         var deniedRequests = new DeniedRequestRecorder(store, _time);
 
         await TryAsync(deniedRequests, Eve, "/v1/stacks/shop");
@@ -52,7 +69,8 @@ public sealed class DeniedRequestRecorderTests
         Assert.Equal(["eve", "mallory", "eve"], (await EventsAsync(store)).Select(e => e.Actor));
     }
 
-    private static Task TryAsync(DeniedRequestRecorder deniedRequests, Actor actor, string path) => deniedRequests.RecordAsync(actor, "DELETE /v1/stacks/{name}", "DELETE", path);
+    private static Task TryAsync(DeniedRequestRecorder deniedRequests, Actor actor, string path) =>
+        deniedRequests.RecordAsync(actor, "DELETE /v1/stacks/{name}", "DELETE", path);
 
     /// <summary>Lets time pass. When a pause has ended, the next one begins after its event is written.</summary>
     private async Task AdvanceAsync(TimeSpan by)

@@ -22,33 +22,95 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
-        (await rig.DeployAsync("shop-backup", "services: {vault: {image: vault:1, volumes: ['d:/d'], x-gantry: {ingress: {host: vault.test, port: 80}}}}\nvolumes: {d: }")).Dispose();
+        (
+            await rig.DeployAsync(
+                "shop-backup",
+                "services: {vault: {image: vault:1, volumes: ['d:/d'], x-gantry: {ingress: {host: vault.test, port: 80}}}}\nvolumes: {d: }"
+            )
+        ).Dispose();
         await rig.WhenInServiceAsync("shop-backup", 1);
         await rig.WhenThroughAsync();
         var dora = await TokenAsync(rig, "dora", "deployer:shop");
         var theirs = rig.Store.Current.GetServices("shop-backup").Single();
 
-        foreach (var list in new[] { "stacks", "services", "tasks", "deployments", "volumes", "networks", "images", "ingress-routes", "events", "usage/services", "tasks?all=true", "events?limit=1000" })
+        foreach (
+            var list in new[]
+            {
+                "stacks",
+                "services",
+                "tasks",
+                "deployments",
+                "volumes",
+                "networks",
+                "images",
+                "ingress-routes",
+                "events",
+                "usage/services",
+                "tasks?all=true",
+                "events?limit=1000",
+            }
+        )
         {
             var text = await GetTextAsync(rig, $"/v1/{list}", dora, HttpStatusCode.OK);
             Assert.DoesNotContain("backup", text, StringComparison.Ordinal);
             Assert.DoesNotContain("vault", text, StringComparison.Ordinal);
         }
 
-        foreach (var path in new[] { "stacks/shop-backup", "services/vault", "services/shop-backup_vault", $"services/{theirs.Id}", $"services/{theirs.Id}/logs", "services/vault/usage", "tasks/vault.1", "volumes/shop-backup_d", "stacks/shop-backup/revisions" })
+        foreach (
+            var path in new[]
+            {
+                "stacks/shop-backup",
+                "services/vault",
+                "services/shop-backup_vault",
+                $"services/{theirs.Id}",
+                $"services/{theirs.Id}/logs",
+                "services/vault/usage",
+                "tasks/vault.1",
+                "volumes/shop-backup_d",
+                "stacks/shop-backup/revisions",
+            }
+        )
             await GetTextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.NotFound);
         await GetTextAsync(rig, "/v1/nodes", dora, HttpStatusCode.Forbidden);
         await GetTextAsync(rig, "/v1/nodes/n1/usage", dora, HttpStatusCode.Forbidden);
         await GetTextAsync(rig, "/v1/usage", dora, HttpStatusCode.Forbidden);
         await GetTextAsync(rig, "/v1/services/web/usage", dora, HttpStatusCode.OK);
 
-        using var own = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":2}""", ("Authorization", dora));
+        using var own = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/services/web/scale",
+            """{"replicas":2}""",
+            ("Authorization", dora)
+        );
         Assert.Equal(HttpStatusCode.Accepted, own.StatusCode);
-        using var other = await rig.SendAsync(HttpMethod.Post, $"/v1/services/{theirs.Id}/scale", """{"replicas":2}""", ("Authorization", dora));
+        using var other = await rig.SendAsync(
+            HttpMethod.Post,
+            $"/v1/services/{theirs.Id}/scale",
+            """{"replicas":2}""",
+            ("Authorization", dora)
+        );
         Assert.Equal(HttpStatusCode.NotFound, other.StatusCode);
-        using var privileged = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", JsonSerializer.Serialize(ApiRig.Compose("services: {web: {image: web:1, privileged: true}}"), ApiJsonContext.Default.DeployRequest), ("Authorization", dora));
+        using var privileged = await rig.SendAsync(
+            HttpMethod.Put,
+            "/v1/stacks/shop",
+            JsonSerializer.Serialize(
+                ApiRig.Compose("services: {web: {image: web:1, privileged: true}}"),
+                ApiJsonContext.Default.DeployRequest
+            ),
+            ("Authorization", dora)
+        );
         Assert.Equal(HttpStatusCode.Forbidden, privileged.StatusCode);
-        using var foreign = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", JsonSerializer.Serialize(ApiRig.Compose("services: {web: {image: web:1, volumes: ['d:/d']}}\nvolumes: {d: {external: true, name: shop-backup_d}}"), ApiJsonContext.Default.DeployRequest), ("Authorization", dora));
+        using var foreign = await rig.SendAsync(
+            HttpMethod.Put,
+            "/v1/stacks/shop",
+            JsonSerializer.Serialize(
+                ApiRig.Compose(
+                    "services: {web: {image: web:1, volumes: ['d:/d']}}\nvolumes: {d: {external: true, name: shop-backup_d}}"
+                ),
+                ApiJsonContext.Default.DeployRequest
+            ),
+            ("Authorization", dora)
+        );
         Assert.Equal(HttpStatusCode.Forbidden, foreign.StatusCode);
     }
 
@@ -56,21 +118,35 @@ public sealed class UserTests
     public async Task Roles_say_who_has_them_and_which_routes_they_permit()
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/oncall", """{"roles":["operator"]}""")).EnsureSuccessStatusCode().Dispose();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"roles":["deployer:shop"],"groups":["oncall"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/oncall", """{"roles":["operator"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"roles":["deployer:shop"],"groups":["oncall"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
 
-        var roles = (await rig.GetAsync("/v1/roles", ApiJsonContext.Default.ListResponseUserRoleItem)).Items.ToDictionary(r => r.Name);
+        var roles = (
+            await rig.GetAsync("/v1/roles", ApiJsonContext.Default.ListResponseUserRoleItem)
+        ).Items.ToDictionary(r => r.Name);
 
         Assert.Equal([Role.Viewer, Role.Deployer, Role.Operator, Role.Admin], roles.Keys);
         Assert.Equal(new UserRoleHolder("dora", "shop", null), Assert.Single(roles[Role.Deployer].Holders));
         Assert.Equal(new UserRoleHolder("dora", null, "oncall"), Assert.Single(roles[Role.Operator].Holders));
         Assert.Empty(roles[Role.Viewer].Holders);
         Assert.Equal(
-            ApiRoute.ListAll(rig).Where(r => r.Rule.Access is AccessLevel.Read or AccessLevel.Write).Select(r => $"{r}").Order(StringComparer.Ordinal),
-            roles[Role.Deployer].Actions.Select(a => a.Route).Order(StringComparer.Ordinal));
+            ApiRoute
+                .ListAll(rig)
+                .Where(r => r.Rule.Access is AccessLevel.Read or AccessLevel.Write)
+                .Select(r => $"{r}")
+                .Order(StringComparer.Ordinal),
+            roles[Role.Deployer].Actions.Select(a => a.Route).Order(StringComparer.Ordinal)
+        );
         Assert.Equal(Role.Deployer, roles[Role.Admin].Actions.Single(a => a.Route == "PUT /v1/stacks/{name}").Since);
         Assert.DoesNotContain(roles[Role.Viewer].Actions, a => a.Route == "PUT /v1/stacks/{name}");
-        Assert.Equal(Role.Operator, (await rig.GetAsync("/v1/roles/operator", ApiJsonContext.Default.UserRoleItem)).Name);
+        Assert.Equal(
+            Role.Operator,
+            (await rig.GetAsync("/v1/roles/operator", ApiJsonContext.Default.UserRoleItem)).Name
+        );
         using var unknown = await rig.SendAsync(HttpMethod.Get, "/v1/roles/king");
         Assert.Equal(HttpStatusCode.NotFound, unknown.StatusCode);
     }
@@ -85,29 +161,62 @@ public sealed class UserTests
         await rig.WhenThroughAsync();
         var dora = await TokenAsync(rig, "dora", "deployer:shop");
 
-        foreach (var path in new[] { "services/web", "services/web/runs", "tasks/web.1", "tasks?service=web", "tasks?stack=shop&service=web", "usage/tasks?service=web", "services/web/usage", "deployments/shop" })
-            Assert.DoesNotContain("blog", await GetTextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.OK), StringComparison.Ordinal);
-        using var own = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":2}""", ("Authorization", dora));
+        foreach (
+            var path in new[]
+            {
+                "services/web",
+                "services/web/runs",
+                "tasks/web.1",
+                "tasks?service=web",
+                "tasks?stack=shop&service=web",
+                "usage/tasks?service=web",
+                "services/web/usage",
+                "deployments/shop",
+            }
+        )
+            Assert.DoesNotContain(
+                "blog",
+                await GetTextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.OK),
+                StringComparison.Ordinal
+            );
+        using var own = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/services/web/scale",
+            """{"replicas":2}""",
+            ("Authorization", dora)
+        );
         Assert.Equal(HttpStatusCode.Accepted, own.StatusCode);
 
         // What there is and what there is not are told apart by nothing but the name.
         var theirs = rig.Store.Current.GetServices("blog").First().Id.ToString();
         var nobodys = new string('a', theirs.Length);
-        foreach (var (path, known, unknown) in new[]
+        foreach (
+            var (path, known, unknown) in new[]
+            {
+                ("stacks/{0}", "blog", "nosuch"),
+                ("services/{0}", "vault", "nosuch"),
+                ("services/{0}", theirs, nobodys),
+                ("tasks/{0}.1", "vault", "nosuch"),
+                ("tasks?service={0}", "vault", "nosuch"),
+                ("tasks?stack=shop&service={0}", "vault", "nosuch"),
+                ("usage/tasks?stack=shop&service={0}", "vault", "nosuch"),
+                ("deployments/{0}", "blog", "nosuch"),
+                ("networks/{0}", "blog_default", "nosuch"),
+            }
+        )
         {
-            ("stacks/{0}", "blog", "nosuch"),
-            ("services/{0}", "vault", "nosuch"),
-            ("services/{0}", theirs, nobodys),
-            ("tasks/{0}.1", "vault", "nosuch"),
-            ("tasks?service={0}", "vault", "nosuch"),
-            ("tasks?stack=shop&service={0}", "vault", "nosuch"),
-            ("usage/tasks?stack=shop&service={0}", "vault", "nosuch"),
-            ("deployments/{0}", "blog", "nosuch"),
-            ("networks/{0}", "blog_default", "nosuch"),
-        })
-        {
-            var found = await GetTextAsync(rig, $"/v1/{string.Format(CultureInfo.InvariantCulture, path, known)}", dora, HttpStatusCode.NotFound);
-            var missing = await GetTextAsync(rig, $"/v1/{string.Format(CultureInfo.InvariantCulture, path, unknown)}", dora, HttpStatusCode.NotFound);
+            var found = await GetTextAsync(
+                rig,
+                $"/v1/{string.Format(CultureInfo.InvariantCulture, path, known)}",
+                dora,
+                HttpStatusCode.NotFound
+            );
+            var missing = await GetTextAsync(
+                rig,
+                $"/v1/{string.Format(CultureInfo.InvariantCulture, path, unknown)}",
+                dora,
+                HttpStatusCode.NotFound
+            );
             Assert.Equal(missing, found.Replace(known, unknown, StringComparison.Ordinal));
         }
     }
@@ -118,31 +227,90 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         rig.Worker = _ => new MemoryStream();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"x"}""")).EnsureSuccessStatusCode().Dispose();
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { ForeignVolumes = ["pgdata", "shop_theirs"], MadeVolumes = [new("shop_old"), new("shop_db_data") { Stack = "shop" }, new("shop_backup_data") { Stack = "shop_backup" }] }), Ct);
+        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"x"}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        await rig.Store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    tx.State.FindNode("n1")! with
+                    {
+                        ForeignVolumes = ["pgdata", "shop_theirs"],
+                        MadeVolumes =
+                        [
+                            new("shop_old"),
+                            new("shop_db_data") { Stack = "shop" },
+                            new("shop_backup_data") { Stack = "shop_backup" },
+                        ],
+                    }
+                ),
+            Ct
+        );
         var dora = await TokenAsync(rig, "dora", "deployer:shop");
 
-        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/theirs", """{"value":"eA=="}""")).EnsureSuccessStatusCode().Dispose();
-        (await rig.DeployAsync("blog", "services: {web: {image: web:1, configs: [c]}}\nconfigs: {c: {content: theirs}}")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/theirs", """{"value":"eA=="}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        (
+            await rig.DeployAsync(
+                "blog",
+                "services: {web: {image: web:1, configs: [c]}}\nconfigs: {c: {content: theirs}}"
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
         await rig.WhenInServiceAsync("blog", 1);
 
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['d:/d']", "volumes: {d: {name: pgdata}}"));
-        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("networks: [n]", "networks: {n: {external: true, name: other_default}}"));
-        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("secrets: [theirs]", "secrets: {theirs: {external: true}}"));
-        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("x-gantry: {ingress: {host: a.test, port: 80, basic_auth: theirs}}", ""));
-        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("networks: [n]", "networks: {n: {name: blog_default}}"));
-        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("configs: [c]", "configs: {c: {name: blog_c, content: mine}}"));
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            await DeployAsync("networks: [n]", "networks: {n: {external: true, name: other_default}}")
+        );
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            await DeployAsync("secrets: [theirs]", "secrets: {theirs: {external: true}}")
+        );
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            await DeployAsync("x-gantry: {ingress: {host: a.test, port: 80, basic_auth: theirs}}", "")
+        );
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            await DeployAsync("networks: [n]", "networks: {n: {name: blog_default}}")
+        );
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            await DeployAsync("configs: [c]", "configs: {c: {name: blog_c, content: mine}}")
+        );
         Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['theirs:/d']", "volumes: {theirs: {}}"));
-        Assert.Equal(HttpStatusCode.Forbidden, await DeployAsync("volumes: ['backup_data:/d']", "volumes: {backup_data: {}}"));
-        Assert.Equal(HttpStatusCode.Accepted, await DeployAsync("volumes: ['old:/o', 'db_data:/d']", "volumes: {old: {}, db_data: {}}"));
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            await DeployAsync("volumes: ['backup_data:/d']", "volumes: {backup_data: {}}")
+        );
+        Assert.Equal(
+            HttpStatusCode.Accepted,
+            await DeployAsync("volumes: ['old:/o', 'db_data:/d']", "volumes: {old: {}, db_data: {}}")
+        );
 
-        Assert.Equal(("ann", "dora"), (rig.Store.Current.FindRegistry("r.example")?.Username, rig.Store.Current.FindRegistry("new.example")?.Username));
+        Assert.Equal(
+            ("ann", "dora"),
+            (
+                rig.Store.Current.FindRegistry("r.example")?.Username,
+                rig.Store.Current.FindRegistry("new.example")?.Username
+            )
+        );
 
         async Task<HttpStatusCode> DeployAsync(string used, string declared)
         {
             var request = ApiRig.Compose($"services: {{web: {{image: web:1, {used}}}}}\n{declared}");
             List<RegistryLogin> logins = [new("r.example", "dora", "y"), new("new.example", "dora", "y")];
-            var body = JsonSerializer.Serialize(request with { Bundle = request.Bundle with { RegistryLogins = logins } }, ApiJsonContext.Default.DeployRequest);
+            var body = JsonSerializer.Serialize(
+                request with
+                {
+                    Bundle = request.Bundle with { RegistryLogins = logins },
+                },
+                ApiJsonContext.Default.DeployRequest
+            );
             using var response = await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body, ("Authorization", dora));
             return response.StatusCode;
         }
@@ -167,14 +335,24 @@ public sealed class UserTests
     public async Task The_tokens_of_another_user_can_be_neither_seen_nor_revoked_nor_created()
     {
         await using var rig = await ApiRig.StartAsync();
-        var (ana, olga) = (await TokenAsync(rig, "ana", "admin"), ("Authorization", await TokenAsync(rig, "olga", "operator")));
+        var (ana, olga) = (
+            await TokenAsync(rig, "ana", "admin"),
+            ("Authorization", await TokenAsync(rig, "olga", "operator"))
+        );
         var theirs = rig.Store.Current.Credentials.Single(c => c.User == "ana").Id;
 
         var listed = await GetTextAsync(rig, "/v1/credentials", olga.Item2, HttpStatusCode.OK);
         using var revoked = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{theirs}", null, olga);
-        using var created = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"token","name":"mine","user":"ana"}""", olga);
+        using var created = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/credentials",
+            """{"kind":"token","name":"mine","user":"ana"}""",
+            olga
+        );
 
-        var own = Assert.Single(JsonSerializer.Deserialize(listed, ApiJsonContext.Default.ListResponseUserCredentialItem)!.Items);
+        var own = Assert.Single(
+            JsonSerializer.Deserialize(listed, ApiJsonContext.Default.ListResponseUserCredentialItem)!.Items
+        );
         Assert.Equal(("olga", true), (own.User, own.LastUsedAt is not null));
         Assert.Equal((HttpStatusCode.NotFound, HttpStatusCode.Forbidden), (revoked.StatusCode, created.StatusCode));
         Assert.Equal(Role.Admin, (await MeAsync(rig, ana)).Role);
@@ -188,7 +366,16 @@ public sealed class UserTests
         using var before = await rig.SendAsync(HttpMethod.Get, "/v1/nodes", null, ("Authorization", olga));
         Assert.Equal(HttpStatusCode.OK, before.StatusCode);
 
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.Credentials.Single(c => c.User == "olga") with { ExpiresAt = TimeProvider.System.GetUtcNow() }), Ct);
+        await rig.Store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    tx.State.Credentials.Single(c => c.User == "olga") with
+                    {
+                        ExpiresAt = TimeProvider.System.GetUtcNow(),
+                    }
+                ),
+            Ct
+        );
 
         using var after = await rig.SendAsync(HttpMethod.Get, "/v1/nodes", null, ("Authorization", olga));
         Assert.Equal(HttpStatusCode.Unauthorized, after.StatusCode);
@@ -198,11 +385,15 @@ public sealed class UserTests
     public async Task A_user_may_do_what_their_group_may()
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/ops", """{"roles":["operator"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/ops", """{"roles":["operator"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
         var olga = await TokenAsync(rig, "olga", "viewer");
         Assert.Equal(Role.Viewer, (await MeAsync(rig, olga)).Role);
 
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/olga", """{"roles":["viewer"],"groups":["ops"]}""")).EnsureSuccessStatusCode().Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/olga", """{"roles":["viewer"],"groups":["ops"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
 
         Assert.Equal(Role.Operator, (await MeAsync(rig, olga)).Role);
     }
@@ -221,7 +412,12 @@ public sealed class UserTests
         using var revoked = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{others}", null, limited);
         Assert.Equal(HttpStatusCode.Forbidden, revoked.StatusCode);
 
-        using var full = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", Wish, ("Authorization", await CreateTokenAsync(rig, "olga")));
+        using var full = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/credentials",
+            Wish,
+            ("Authorization", await CreateTokenAsync(rig, "olga"))
+        );
         Assert.Equal(HttpStatusCode.OK, full.StatusCode);
         var own = rig.Store.Current.Credentials.Single(c => c.Roles.Count > 0).Id;
         using var ended = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{own}", null, limited);
@@ -234,29 +430,81 @@ public sealed class UserTests
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
         await TokenAsync(rig, "ci", "deployer");
-        using var created = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"accessKey","name":"ci","user":"ci"}""");
-        Assert.True(EncodedCredential.TryParse((await ApiRig.ReadAsync(created, ApiJsonContext.Default.NewCredential)).Text, out var key));
+        using var created = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/credentials",
+            """{"kind":"accessKey","name":"ci","user":"ci"}"""
+        );
+        Assert.True(
+            EncodedCredential.TryParse(
+                (await ApiRig.ReadAsync(created, ApiJsonContext.Default.NewCredential)).Text,
+                out var key
+            )
+        );
         const string Path = "/v1/services/web/scale?dryRun=true";
         const string Body = """{"replicas":2}""";
 
-        var signature = $"{RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow())}";
+        var signature =
+            $"{RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow())}";
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(Path, Body, signature));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, signature));
 
-        string Fresh(DateTimeOffset timestamp) => $"{RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), timestamp)}";
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, """{"replicas":9}""", Fresh(TimeProvider.System.GetUtcNow())));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync("/v1/services/web/restart", Body, Fresh(TimeProvider.System.GetUtcNow())));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, Fresh(TimeProvider.System.GetUtcNow().AddMinutes(-6))));
+        string Fresh(DateTimeOffset timestamp) =>
+            $"{RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), timestamp)}";
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync(Path, """{"replicas":9}""", Fresh(TimeProvider.System.GetUtcNow()))
+        );
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync("/v1/services/web/restart", Body, Fresh(TimeProvider.System.GetUtcNow()))
+        );
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync(Path, Body, Fresh(TimeProvider.System.GetUtcNow().AddMinutes(-6)))
+        );
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"Bearer {key}"));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync("/v1/services/web/scale?dryRun=false", Body, Fresh(TimeProvider.System.GetUtcNow())));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{RequestSignature.Sign(key, "PUT", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow())}"));
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync("/v1/services/web/scale?dryRun=false", Body, Fresh(TimeProvider.System.GetUtcNow()))
+        );
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync(
+                Path,
+                Body,
+                $"{RequestSignature.Sign(key, "PUT", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow())}"
+            )
+        );
 
         // Whoever has seen a request cannot make another one of it.
-        var seen = RequestSignature.Sign(key, "POST", Path, Encoding.UTF8.GetBytes(Body), TimeProvider.System.GetUtcNow());
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{seen with { Nonce = new string('0', 24) }}"));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, $"{seen with { Time = seen.Time + 1 }}"));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, """{"replicas":9}""", $"{seen with { Body = RequestSignature.ComputeHash("""{"replicas":9}"""u8) }}"));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(Path, Body, Fresh(TimeProvider.System.GetUtcNow().AddMinutes(6))));
+        var seen = RequestSignature.Sign(
+            key,
+            "POST",
+            Path,
+            Encoding.UTF8.GetBytes(Body),
+            TimeProvider.System.GetUtcNow()
+        );
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync(Path, Body, $"{seen with { Nonce = new string('0', 24) }}")
+        );
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync(Path, Body, $"{seen with { Time = seen.Time + 1 }}")
+        );
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync(
+                Path,
+                """{"replicas":9}""",
+                $"{seen with { Body = RequestSignature.ComputeHash("""{"replicas":9}"""u8) }}"
+            )
+        );
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync(Path, Body, Fresh(TimeProvider.System.GetUtcNow().AddMinutes(6)))
+        );
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(Path, Body, $"{seen}"));
 
         async Task<HttpStatusCode> StatusAsync(string path, string body, string authorization)
@@ -317,14 +565,35 @@ public sealed class UserTests
         Assert.Equal(HttpStatusCode.Conflict, again.StatusCode);
 
         var before = ("Cookie", cookie.Split(';')[0]);
-        using var second = await rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(new LoginRequest("ana", Password, Browser: true), ApiJsonContext.Default.LoginRequest), before, ("Origin", "http://localhost"));
+        using var second = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/login",
+            JsonSerializer.Serialize(
+                new LoginRequest("ana", Password, Browser: true),
+                ApiJsonContext.Default.LoginRequest
+            ),
+            before,
+            ("Origin", "http://localhost")
+        );
         using var replaced = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, before);
         Assert.Equal(HttpStatusCode.Unauthorized, replaced.StatusCode);
 
         var session = ("Cookie", second.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
-        using var foreign = await rig.SendAsync(HttpMethod.Post, "/v1/logout", null, session, ("Origin", "https://evil.test"));
+        using var foreign = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/logout",
+            null,
+            session,
+            ("Origin", "https://evil.test")
+        );
         Assert.Equal(HttpStatusCode.Forbidden, foreign.StatusCode);
-        using var own = await rig.SendAsync(HttpMethod.Post, "/v1/logout", null, session, ("Origin", "http://localhost"));
+        using var own = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/logout",
+            null,
+            session,
+            ("Origin", "http://localhost")
+        );
         Assert.Equal(HttpStatusCode.NoContent, own.StatusCode);
         using var over = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, session);
         Assert.Equal(HttpStatusCode.Unauthorized, over.StatusCode);
@@ -334,7 +603,14 @@ public sealed class UserTests
     public async Task A_password_is_changed_by_whoever_knows_the_old_one_and_ends_the_sessions()
     {
         await using var rig = await ApiRig.StartAsync();
-        using var stored = await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", JsonSerializer.Serialize(new PutUserRequest([new RoleGrant(Role.Viewer)], Password: Password), ApiJsonContext.Default.PutUserRequest));
+        using var stored = await rig.SendAsync(
+            HttpMethod.Put,
+            "/v1/users/vera",
+            JsonSerializer.Serialize(
+                new PutUserRequest([new RoleGrant(Role.Viewer)], Password: Password),
+                ApiJsonContext.Default.PutUserRequest
+            )
+        );
         Assert.Equal(HttpStatusCode.OK, stored.StatusCode);
         using var login = await LogInAsync(rig, new LoginRequest("vera", Password, Browser: true));
         var session = ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
@@ -346,11 +622,23 @@ public sealed class UserTests
         using var over = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, session);
         using var old = await LogInAsync(rig, new LoginRequest("vera", Password));
         using var current = await LogInAsync(rig, new LoginRequest("vera", "new horse battery"));
-        Assert.Equal((HttpStatusCode.Unauthorized, HttpStatusCode.Unauthorized, HttpStatusCode.OK), (over.StatusCode, old.StatusCode, current.StatusCode));
+        Assert.Equal(
+            (HttpStatusCode.Unauthorized, HttpStatusCode.Unauthorized, HttpStatusCode.OK),
+            (over.StatusCode, old.StatusCode, current.StatusCode)
+        );
 
         async Task<HttpStatusCode> ChangeAsync(string from, string to)
         {
-            using var response = await rig.SendAsync(HttpMethod.Post, "/v1/me/password", JsonSerializer.Serialize(new ChangePasswordRequest(from, to), ApiJsonContext.Default.ChangePasswordRequest), session, ("Origin", "http://localhost"));
+            using var response = await rig.SendAsync(
+                HttpMethod.Post,
+                "/v1/me/password",
+                JsonSerializer.Serialize(
+                    new ChangePasswordRequest(from, to),
+                    ApiJsonContext.Default.ChangePasswordRequest
+                ),
+                session,
+                ("Origin", "http://localhost")
+            );
             return response.StatusCode;
         }
     }
@@ -361,20 +649,38 @@ public sealed class UserTests
     [InlineData("/v1/groups/team", """{"roles":["operator"]}""", HttpStatusCode.Unauthorized)]
     [InlineData("/v1/users/vera", """{"roles":["viewer"],"allowAdd":["cap_add=NET_ADMIN"]}""", HttpStatusCode.OK)]
     [InlineData("/v1/groups/team", """{"roles":["deployer:shop"]}""", HttpStatusCode.OK)]
-    public async Task A_session_ends_with_a_change_of_its_users_roles_and_with_no_other(string path, string change, HttpStatusCode expected)
+    public async Task A_session_ends_with_a_change_of_its_users_roles_and_with_no_other(
+        string path,
+        string change,
+        HttpStatusCode expected
+    )
     {
         await using var rig = await ApiRig.StartAsync();
         using var group = await rig.SendAsync(HttpMethod.Put, "/v1/groups/team", """{"roles":["deployer:shop"]}""");
-        using var user = await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", $$"""{"roles":["viewer"],"groups":["team"],"password":"{{Password}}"}""");
+        using var user = await rig.SendAsync(
+            HttpMethod.Put,
+            "/v1/users/vera",
+            $$"""{"roles":["viewer"],"groups":["team"],"password":"{{Password}}"}"""
+        );
         using var login = await LogInAsync(rig, new LoginRequest("vera", Password, Browser: true));
 
         using var changed = await rig.SendAsync(HttpMethod.Put, path, change);
 
-        using var currentUser = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0]));
+        using var currentUser = await rig.SendAsync(
+            HttpMethod.Get,
+            "/v1/me",
+            null,
+            ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0])
+        );
         Assert.Equal((HttpStatusCode.OK, expected), (changed.StatusCode, currentUser.StatusCode));
     }
 
-    private static async Task<string> GetTextAsync(ApiRig rig, string path, string authorization, HttpStatusCode expected)
+    private static async Task<string> GetTextAsync(
+        ApiRig rig,
+        string path,
+        string authorization,
+        HttpStatusCode expected
+    )
     {
         using var response = await rig.SendAsync(HttpMethod.Get, path, null, ("Authorization", authorization));
         var text = await response.Content.ReadAsStringAsync(Ct);
@@ -383,10 +689,17 @@ public sealed class UserTests
     }
 
     private static async Task<CallerItem> MeAsync(ApiRig rig, string authorization) =>
-        JsonSerializer.Deserialize(await GetTextAsync(rig, "/v1/me", authorization, HttpStatusCode.OK), ApiJsonContext.Default.CallerItem)!;
+        JsonSerializer.Deserialize(
+            await GetTextAsync(rig, "/v1/me", authorization, HttpStatusCode.OK),
+            ApiJsonContext.Default.CallerItem
+        )!;
 
     private static Task<HttpResponseMessage> LogInAsync(ApiRig rig, LoginRequest request) =>
-        rig.SendAsync(HttpMethod.Post, "/v1/login", JsonSerializer.Serialize(request, ApiJsonContext.Default.LoginRequest));
+        rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/login",
+            JsonSerializer.Serialize(request, ApiJsonContext.Default.LoginRequest)
+        );
 
     /// <returns>The header with which requests come from a new user with this role.</returns>
     internal static async Task<string> TokenAsync(ApiRig rig, string user, string role)
@@ -399,7 +712,11 @@ public sealed class UserTests
     private static async Task<string> CreateTokenAsync(ApiRig rig, string user, params RoleGrant[] roles)
     {
         var request = new CreateCredentialRequest(CredentialKind.Token, "test", user, roles);
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest));
+        using var response = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/credentials",
+            JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest)
+        );
         return $"Bearer {(await ApiRig.ReadAsync(response, ApiJsonContext.Default.NewCredential)).Text}";
     }
 }

@@ -36,7 +36,10 @@ public sealed class WebhookTests
 
         // Another delivery without a newer image changes nothing.
         using var next = await DeliverAsync(rig, key, "{}");
-        Assert.Equal(["shop already runs the newest images."], (await ApiRig.ReadAsync(next, ApiJsonContext.Default.StackChangeResponse)).Warnings);
+        Assert.Equal(
+            ["shop already runs the newest images."],
+            (await ApiRig.ReadAsync(next, ApiJsonContext.Default.StackChangeResponse)).Warnings
+        );
     }
 
     [Fact]
@@ -48,13 +51,28 @@ public sealed class WebhookTests
 
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(key, Delivery, signature: null));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(key, Delivery + " ", signed));
-        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(key with { Id = new CredentialId(RandomId.Parse("aaaaaaaaaaaaaaaa")) }, Delivery, signed));
-        Assert.StartsWith("HTTP/1.1 413 ", await rig.SendRawAsync($"POST /v1/stacks/shop/redeploy?key={key.Id} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\nConnection: close\r\n\r\n"), StringComparison.Ordinal);
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            await StatusAsync(key with { Id = new CredentialId(RandomId.Parse("aaaaaaaaaaaaaaaa")) }, Delivery, signed)
+        );
+        Assert.StartsWith(
+            "HTTP/1.1 413 ",
+            await rig.SendRawAsync(
+                $"POST /v1/stacks/shop/redeploy?key={key.Id} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\nConnection: close\r\n\r\n"
+            ),
+            StringComparison.Ordinal
+        );
         var viewer = await KeyAsync(rig, "viewer:shop");
         Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(viewer, Delivery, ComputeSignature(viewer, Delivery)));
 
         // Signed like this, a request can do nothing else.
-        using var other = await rig.SendAsync(HttpMethod.Post, $"/v1/stacks/shop/stop?key={key.Id}", Delivery, ("X-Caller", "nobody"), ("X-Hub-Signature-256", signed));
+        using var other = await rig.SendAsync(
+            HttpMethod.Post,
+            $"/v1/stacks/shop/stop?key={key.Id}",
+            Delivery,
+            ("X-Caller", "nobody"),
+            ("X-Hub-Signature-256", signed)
+        );
         Assert.Equal(HttpStatusCode.Unauthorized, other.StatusCode);
 
         async Task<HttpStatusCode> StatusAsync(EncodedCredential by, string body, string? signature)
@@ -67,16 +85,39 @@ public sealed class WebhookTests
     private static string ComputeSignature(EncodedCredential key, string body) =>
         $"sha256={Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.ASCII.GetBytes($"{key}"), Encoding.UTF8.GetBytes(body)))}";
 
-    private static Task<HttpResponseMessage> DeliverAsync(ApiRig rig, EncodedCredential key, string body, string? signature = null) =>
-        rig.SendAsync(HttpMethod.Post, $"/v1/stacks/shop/redeploy?key={key.Id}", body, ("X-Caller", "nobody"), ("X-Hub-Signature-256", signature ?? ComputeSignature(key, body)));
+    private static Task<HttpResponseMessage> DeliverAsync(
+        ApiRig rig,
+        EncodedCredential key,
+        string body,
+        string? signature = null
+    ) =>
+        rig.SendAsync(
+            HttpMethod.Post,
+            $"/v1/stacks/shop/redeploy?key={key.Id}",
+            body,
+            ("X-Caller", "nobody"),
+            ("X-Hub-Signature-256", signature ?? ComputeSignature(key, body))
+        );
 
-    private static async Task<DeploymentId?> GetDeployment(HttpResponseMessage response) => (await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).DeploymentId;
+    private static async Task<DeploymentId?> GetDeployment(HttpResponseMessage response) =>
+        (await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).DeploymentId;
 
     private static async Task<EncodedCredential> KeyAsync(ApiRig rig, string role)
     {
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ci", $$"""{"roles":["{{role}}"]}""")).EnsureSuccessStatusCode().Dispose();
-        using var created = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", """{"kind":"accessKey","name":"webhook","user":"ci"}""");
-        Assert.True(EncodedCredential.TryParse((await ApiRig.ReadAsync(created, ApiJsonContext.Default.NewCredential)).Text, out var key));
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ci", $$"""{"roles":["{{role}}"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        using var created = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/credentials",
+            """{"kind":"accessKey","name":"webhook","user":"ci"}"""
+        );
+        Assert.True(
+            EncodedCredential.TryParse(
+                (await ApiRig.ReadAsync(created, ApiJsonContext.Default.NewCredential)).Text,
+                out var key
+            )
+        );
         return key;
     }
 
@@ -84,8 +125,26 @@ public sealed class WebhookTests
     private async Task<ApiRig> StartAsync()
     {
         var rig = await ApiRig.StartAsync();
-        rig.Worker = request => new MemoryStream(request.Kind == WorkerStreamType.ResolveImage ? JsonWithoutDefaults.WriteBytes(new ResolvedImage(_newest, Problem: null)) : []);
-        (await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", JsonSerializer.Serialize(ApiRig.Compose("services: {web: {image: 'r.example/web:1'}}") with { ResolveImage = ImageTagResolutionMode.Always }, ApiJsonContext.Default.DeployRequest))).EnsureSuccessStatusCode().Dispose();
+        rig.Worker = request => new MemoryStream(
+            request.Kind == WorkerStreamType.ResolveImage
+                ? JsonWithoutDefaults.WriteBytes(new ResolvedImage(_newest, Problem: null))
+                : []
+        );
+        (
+            await rig.SendAsync(
+                HttpMethod.Put,
+                "/v1/stacks/shop",
+                JsonSerializer.Serialize(
+                    ApiRig.Compose("services: {web: {image: 'r.example/web:1'}}") with
+                    {
+                        ResolveImage = ImageTagResolutionMode.Always,
+                    },
+                    ApiJsonContext.Default.DeployRequest
+                )
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
         await rig.WhenInServiceAsync("shop", 1);
         return rig;
     }

@@ -15,9 +15,14 @@ public sealed class KeptVolumeTests
     public async Task A_volume_whose_stack_is_gone_is_listed_as_kept_until_a_stack_names_it_again()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("shop_data")] }), Ct);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("shop_data")] }),
+            Ct
+        );
 
-        var retained = Assert.Single((await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items);
+        var retained = Assert.Single(
+            (await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items
+        );
         Assert.Equal(("shop_data", null, true), (retained.Name, retained.Stack, retained.Kept));
         Assert.Equal(["n1"], retained.Nodes);
         Assert.True((await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Kept);
@@ -25,9 +30,12 @@ public sealed class KeptVolumeTests
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        var used = Assert.Single((await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items);
+        var used = Assert.Single(
+            (await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items
+        );
         Assert.Equal(("shop", false), (used.Stack, used.Kept));
     }
+
     [Fact]
     public async Task A_volume_that_another_stack_shares_stays_that_of_its_own()
     {
@@ -35,9 +43,17 @@ public sealed class KeptVolumeTests
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        (await rig.DeployAsync("other", "services: {web: {image: web:1, volumes: [data:/data]}}\nvolumes: {data: {external: true, name: shop_data}}")).Dispose();
+        (
+            await rig.DeployAsync(
+                "other",
+                "services: {web: {image: web:1, volumes: [data:/data]}}\nvolumes: {data: {external: true, name: shop_data}}"
+            )
+        ).Dispose();
         await rig.WhenInServiceAsync("other", 1);
 
-        Assert.Equal(("shop", false), (rig.Store.Current.FindVolume("shop_data")!.Stack, rig.Store.Current.FindVolume("shop_data")!.Spec.External));
+        Assert.Equal(
+            ("shop", false),
+            (rig.Store.Current.FindVolume("shop_data")!.Stack, rig.Store.Current.FindVolume("shop_data")!.Spec.External)
+        );
     }
 }

@@ -26,24 +26,48 @@ public sealed class VolumeRouteTests
         using var removal = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/shop_data");
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, removal.StatusCode);
-        Assert.Contains("shop_web", (await ApiRig.ReadAsync(removal, ApiJsonContext.Default.ApiProblem)).Detail, StringComparison.Ordinal);
-        Assert.Contains("'gantry service scale shop_web=0'", VolumeLocator.FindRestoreObstacle(rig.Store.Current, "shop_data", rig.Store.Current.FindNode("n1")!, isForced: false), StringComparison.Ordinal);
+        Assert.Contains(
+            "shop_web",
+            (await ApiRig.ReadAsync(removal, ApiJsonContext.Default.ApiProblem)).Detail,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "'gantry service scale shop_web=0'",
+            VolumeLocator.FindRestoreObstacle(
+                rig.Store.Current,
+                "shop_data",
+                rig.Store.Current.FindNode("n1")!,
+                isForced: false
+            ),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task A_removed_volume_is_forgotten_when_its_node_has_removed_it()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("old_data")] }), Ct);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("old_data")] }),
+            Ct
+        );
         var problem = "Containers still use the volume: db (exited).";
-        rig.Worker = request => new MemoryStream([.. JsonWithoutDefaults.WriteBytes(new VolumeOperationResult(request.Kind == WorkerStreamType.RemoveVolume ? problem : "no")), (byte)'\n']);
+        rig.Worker = request => new MemoryStream([
+            .. JsonWithoutDefaults.WriteBytes(
+                new VolumeOperationResult(request.Kind == WorkerStreamType.RemoveVolume ? problem : "no")
+            ),
+            (byte)'\n',
+        ]);
 
         using var rejected = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
         problem = null;
         using var removed = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
         using var again = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
 
-        Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK, HttpStatusCode.NotFound), (rejected.StatusCode, removed.StatusCode, again.StatusCode));
+        Assert.Equal(
+            (HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK, HttpStatusCode.NotFound),
+            (rejected.StatusCode, removed.StatusCode, again.StatusCode)
+        );
         Assert.Equal(["n1"], (await ApiRig.ReadAsync(removed, ApiJsonContext.Default.VolumeItem)).Nodes);
     }
 
@@ -56,24 +80,44 @@ public sealed class VolumeRouteTests
             {
                 var first = tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("old_data")] };
                 tx.Put(first);
-                tx.Put(first with { Id = NodeId.Parse("bbbbbbbbbbbbbbbb"), Name = "n2", Index = 1, State = NodeState.Down });
+                tx.Put(
+                    first with
+                    {
+                        Id = NodeId.Parse("bbbbbbbbbbbbbbbb"),
+                        Name = "n2",
+                        Index = 1,
+                        State = NodeState.Down,
+                    }
+                );
             },
-            Ct);
+            Ct
+        );
 
         using var ambiguous = await rig.SendAsync(HttpMethod.Get, "/v1/volumes/old_data/archive");
         using var away = await rig.SendAsync(HttpMethod.Get, "/v1/volumes/old_data/archive?node=n2");
         using var unknown = await rig.SendAsync(HttpMethod.Get, "/v1/volumes/none/archive");
 
-        Assert.Equal((HttpStatusCode.Conflict, HttpStatusCode.ServiceUnavailable, HttpStatusCode.NotFound), (ambiguous.StatusCode, away.StatusCode, unknown.StatusCode));
+        Assert.Equal(
+            (HttpStatusCode.Conflict, HttpStatusCode.ServiceUnavailable, HttpStatusCode.NotFound),
+            (ambiguous.StatusCode, away.StatusCode, unknown.StatusCode)
+        );
     }
 
     [Fact]
     public async Task A_service_goes_to_the_node_that_has_its_volume_from_before()
     {
         await using var rig = await ApiRig.StartAsync();
-        await rig.Store.UpdateAsync(tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("shop_data")] }), Ct);
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("shop_data")] }),
+            Ct
+        );
 
-        (await rig.DeployAsync("shop", Web.Replace("image: web:1", "image: web:1, deploy: {replicas: 0}", StringComparison.Ordinal))).Dispose();
+        (
+            await rig.DeployAsync(
+                "shop",
+                Web.Replace("image: web:1", "image: web:1, deploy: {replicas: 0}", StringComparison.Ordinal)
+            )
+        ).Dispose();
         await rig.WhenAsync(state => state.FindVolume("shop_data") is not null);
 
         Assert.Equal([rig.Store.Current.FindNode("n1")!.Id], rig.Store.Current.FindVolume("shop_data")!.Nodes);

@@ -35,7 +35,9 @@ public sealed class NodeAddressBlockAllocatorTests
 
         await DeployAsync(rig, "172.29.0.0/28", replicas: 14);
 
-        var problems = rig.State.Nodes.Select(n => Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), n.Id).Networks).Problem);
+        var problems = rig.State.Nodes.Select(n =>
+            Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), n.Id).Networks).Problem
+        );
         Assert.Matches(@"'shop_default'.* 172\.29\.0\.0/28 is full", string.Join('\n', problems));
     }
 
@@ -47,7 +49,10 @@ public sealed class NodeAddressBlockAllocatorTests
         Assert.Equal("172.29.0.0/28; 172.29.0.16/28", LeadingTo(rig));
 
         await ReportAddressAsync(rig, "n2", "172.29.0.5");
-        Assert.Equal("172.29.0.0/30 172.29.0.4/32 172.29.0.6/31 172.29.0.8/29; 172.29.0.16/28 172.29.0.5/32", LeadingTo(rig));
+        Assert.Equal(
+            "172.29.0.0/30 172.29.0.4/32 172.29.0.6/31 172.29.0.8/29; 172.29.0.16/28 172.29.0.5/32",
+            LeadingTo(rig)
+        );
 
         // As each replica of a global service with a fixed address has it: every node reaches its own.
         await ReportAddressAsync(rig, "n1", "172.29.0.5");
@@ -62,9 +67,21 @@ public sealed class NodeAddressBlockAllocatorTests
 
         // The first block has room for 30.
         await DeployAsync(rig, network, replicas: 62);
-        Assert.Equal("fd00:6::/123 fd00:6::20/123; fd00:6::40/123", string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', SharedSubnetAddressMap.Build(rig.State).GetIpv6Ranges(n.Id)))));
+        Assert.Equal(
+            "fd00:6::/123 fd00:6::20/123; fd00:6::40/123",
+            string.Join(
+                "; ",
+                rig.State.Nodes.Select(n =>
+                    string.Join(' ', SharedSubnetAddressMap.Build(rig.State).GetIpv6Ranges(n.Id))
+                )
+            )
+        );
 
-        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(new StackSpec("blog", [], [network with { Name = "blog_default", Ipv6Subnet = "fd00:6::/112" }], [])));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(
+            await rig.DeployAsync(
+                new StackSpec("blog", [], [network with { Name = "blog_default", Ipv6Subnet = "fd00:6::/112" }], [])
+            )
+        );
         Assert.Contains("fd00:6::/64 of network 'shop_default'", rejected.Reason, StringComparison.Ordinal);
     }
 
@@ -77,11 +94,15 @@ public sealed class NodeAddressBlockAllocatorTests
         return rig;
     }
 
-    private static Task DeployAsync(ChangeRig rig, string subnet, int replicas) => DeployAsync(rig, new NetworkSpec(Network) { Subnet = subnet }, replicas);
+    private static Task DeployAsync(ChangeRig rig, string subnet, int replicas) =>
+        DeployAsync(rig, new NetworkSpec(Network) { Subnet = subnet }, replicas);
 
     private static async Task DeployAsync(ChangeRig rig, NetworkSpec network, int replicas)
     {
-        var web = new ServiceSpec("web", new ContainerSpec("web:1") { Networks = [new NetworkAttachment(Network, [])] }) { Replicas = replicas };
+        var web = new ServiceSpec("web", new ContainerSpec("web:1") { Networks = [new NetworkAttachment(Network, [])] })
+        {
+            Replicas = replicas,
+        };
         await rig.DeployAsync(new StackSpec("shop", [web], [network], []));
     }
 
@@ -89,10 +110,18 @@ public sealed class NodeAddressBlockAllocatorTests
     {
         var task = Assert.Single(rig.State.GetTasksOnNode(rig.State.FindNode(node)!.Id));
         await rig.Store.UpdateAsync(
-            tx => tx.Put(task with { Observed = task.Observed with { Addresses = [new TaskAddress(Network, address)] } }), TestContext.Current.CancellationToken);
+            tx =>
+                tx.Put(task with { Observed = task.Observed with { Addresses = [new TaskAddress(Network, address)] } }),
+            TestContext.Current.CancellationToken
+        );
     }
 
-    private static string BlocksIn(ChangeRig rig) => string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', rig.State.FindNetwork(Network)!.Blocks[n.Id])));
+    private static string BlocksIn(ChangeRig rig) =>
+        string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', rig.State.FindNetwork(Network)!.Blocks[n.Id])));
 
-    private static string LeadingTo(ChangeRig rig) => string.Join("; ", rig.State.Nodes.Select(n => string.Join(' ', SharedSubnetAddressMap.Build(rig.State).GetRanges(n.Id))));
+    private static string LeadingTo(ChangeRig rig) =>
+        string.Join(
+            "; ",
+            rig.State.Nodes.Select(n => string.Join(' ', SharedSubnetAddressMap.Build(rig.State).GetRanges(n.Id)))
+        );
 }

@@ -31,7 +31,11 @@ public sealed class PortAndSubnetAllocatorTests
 
         var network = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), node).Networks);
         Assert.Null(network.Subnet);
-        Assert.StartsWith("No free address range for network 'shop_default': address pool 10.128.0.0/18 has room for 1 nodes", network.Problem, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "No free address range for network 'shop_default': address pool 10.128.0.0/18 has room for 1 nodes",
+            network.Problem,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -46,14 +50,20 @@ public sealed class PortAndSubnetAllocatorTests
         await ChangeAsync(rig, id, n => n with { ForeignRanges = ["10.128.0.0/24"] });
         Assert.Equal(given, Subnet());
 
-        await ChangeAsync(rig, id, n => n with { RefusedRanges = [new SubnetConflict("shop_default", "10.128.0.0/25")] });
+        await ChangeAsync(rig, id, n =>
+            n with
+            {
+                RefusedRanges = [new SubnetConflict("shop_default", "10.128.0.0/25")],
+            }
+        );
         Assert.Equal("10.128.1.0/25", Subnet());
 
         // Who refused the first has said nothing of the second.
         await ChangeAsync(rig, id, n => n with { ForeignRanges = [] });
         Assert.Equal("10.128.1.0/25", Subnet());
 
-        string? Subnet() => Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), id).Networks).Subnet;
+        string? Subnet() =>
+            Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), id).Networks).Subnet;
     }
 
     [Fact]
@@ -63,7 +73,13 @@ public sealed class PortAndSubnetAllocatorTests
         var id = await AddNodeAsync(rig, index: 0);
         await rig.DeployAsync(Shop([new NetworkSpec("shop_default")], Web(network: "shop_default")));
 
-        await ChangeAsync(rig, id, n => n with { ForeignRanges = ["10.128.0.0/9"], RefusedRanges = [new SubnetConflict("shop_default", "10.128.0.0/25")] });
+        await ChangeAsync(rig, id, n =>
+            n with
+            {
+                ForeignRanges = ["10.128.0.0/9"],
+                RefusedRanges = [new SubnetConflict("shop_default", "10.128.0.0/25")],
+            }
+        );
         var stuck = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), id).Networks);
         await ChangeAsync(rig, id, n => n with { ForeignRanges = [], RefusedRanges = [] });
         var free = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), id).Networks);
@@ -94,7 +110,10 @@ public sealed class PortAndSubnetAllocatorTests
         await rig.DeployAsync(Shop([new NetworkSpec("shop_default")], Web(network: "shop_default")));
         var before = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), node).Networks);
 
-        var guest = Shop([new NetworkSpec("shop_default", External: true)], Web(network: "shop_default")) with { Name = "guest" };
+        var guest = Shop([new NetworkSpec("shop_default", External: true)], Web(network: "shop_default")) with
+        {
+            Name = "guest",
+        };
         await rig.DeployAsync(guest);
 
         var shared = Assert.Single(NodeAssignments.Build(ClusterWideAssignments.Build(rig.State), node).Networks);
@@ -108,7 +127,9 @@ public sealed class PortAndSubnetAllocatorTests
         await using var rig = await ChangeRig.OpenAsync();
         await TakeAsync(rig, 30_000, 2_768);
 
-        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(await rig.DeployAsync(Shop([], Web(publishes: true))));
+        var rejected = Assert.IsType<StackChangeOutcome.Rejected>(
+            await rig.DeployAsync(Shop([], Web(publishes: true)))
+        );
 
         Assert.Matches(NoPortValues, rejected.Reason);
         Wording.Check(rejected.Reason);
@@ -123,7 +144,13 @@ public sealed class PortAndSubnetAllocatorTests
         // Accepted while a port was free, and somebody else has it by the time that the service is made.
         await rig.ApplyAsync(context =>
         {
-            var request = new PreparedStackDeployment(Shop([], Web(publishes: true)), [], [], Prune: true, StackEtagPrecondition.None);
+            var request = new PreparedStackDeployment(
+                Shop([], Web(publishes: true)),
+                [],
+                [],
+                Prune: true,
+                StackEtagPrecondition.None
+            );
             var accepted = ChangeRig.Deployer().Apply(context, request);
             Take(context.Tx, 30_000, 2_768);
             return accepted;
@@ -136,7 +163,9 @@ public sealed class PortAndSubnetAllocatorTests
         Wording.Check(summary);
 
         await TakeAsync(rig, 30_001, 2_767);
-        await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, rig.Service("web").Id, 1, ServiceEtagPrecondition.None));
+        await rig.ApplyAsync(c =>
+            ScaleServiceOperation.Apply(c, rig.Service("web").Id, 1, ServiceEtagPrecondition.None)
+        );
 
         Assert.Equal(30_000, rig.Service("web").WithAllocatedPort(new PublishedPort(80)).Published);
         Assert.Equal(DesiredTaskState.Running, Assert.Single(rig.State.GetTasks(rig.Service("web").Id)).Desired);
@@ -144,23 +173,52 @@ public sealed class PortAndSubnetAllocatorTests
 
     private static async Task ChangeAsync(ChangeRig rig, NodeId id, Func<Node, Node> change)
     {
-        await rig.Store.UpdateAsync(tx => tx.Put(change(tx.State.Find(id) ?? throw new InvalidOperationException("No node."))), Ct);
-        await rig.ApplyAsync(c => ScaleServiceOperation.Apply(c, rig.Service("web").Id, rig.Service("web").Spec.Replicas + 1, ServiceEtagPrecondition.None));
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(change(tx.State.Find(id) ?? throw new InvalidOperationException("No node."))),
+            Ct
+        );
+        await rig.ApplyAsync(c =>
+            ScaleServiceOperation.Apply(
+                c,
+                rig.Service("web").Id,
+                rig.Service("web").Spec.Replicas + 1,
+                ServiceEtagPrecondition.None
+            )
+        );
     }
 
-    private static async Task TakeAsync(ChangeRig rig, int first, int count) => await rig.Store.UpdateAsync(tx => Take(tx, first, count), Ct);
+    private static async Task TakeAsync(ChangeRig rig, int first, int count) =>
+        await rig.Store.UpdateAsync(tx => Take(tx, first, count), Ct);
 
     private static bool Take(Transaction tx, int first, int count)
     {
-        var spec = new ServiceSpec("ports", new ContainerSpec("web:1")) { Replicas = 0, Ports = [.. Enumerable.Range(first, count).Select(p => new PublishedPort(80, p))] };
-        tx.Put(new Service(IdGenerator.CreateSeeded(5).CreateServiceId(), "all", spec, ServiceOverrides.None, 1, ConvergedCluster.Now, ConvergedCluster.Now));
+        var spec = new ServiceSpec("ports", new ContainerSpec("web:1"))
+        {
+            Replicas = 0,
+            Ports = [.. Enumerable.Range(first, count).Select(p => new PublishedPort(80, p))],
+        };
+        tx.Put(
+            new Service(
+                IdGenerator.CreateSeeded(5).CreateServiceId(),
+                "all",
+                spec,
+                ServiceOverrides.None,
+                1,
+                ConvergedCluster.Now,
+                ConvergedCluster.Now
+            )
+        );
         return true;
     }
 
-    private static StackSpec Shop(IReadOnlyList<NetworkSpec> networks, params ServiceSpec[] services) => new("shop", services, networks, []);
+    private static StackSpec Shop(IReadOnlyList<NetworkSpec> networks, params ServiceSpec[] services) =>
+        new("shop", services, networks, []);
 
     private static ServiceSpec Web(string? network = null, bool publishes = false) =>
-        new("web", new ContainerSpec("web:1") { Networks = network is null ? [] : [new NetworkAttachment(network, [])] })
+        new(
+            "web",
+            new ContainerSpec("web:1") { Networks = network is null ? [] : [new NetworkAttachment(network, [])] }
+        )
         {
             Ports = publishes ? [new PublishedPort(80)] : [],
         };
@@ -172,11 +230,20 @@ public sealed class PortAndSubnetAllocatorTests
             tx =>
             {
                 var node = new Node(
-                    IdGenerator.CreateSeeded(3).CreateNodeId(), "n1", NodeState.Ready, NodeAvailability.Active, "10.0.0.1", properties, index, ConvergedCluster.Now);
+                    IdGenerator.CreateSeeded(3).CreateNodeId(),
+                    "n1",
+                    NodeState.Ready,
+                    NodeAvailability.Active,
+                    "10.0.0.1",
+                    properties,
+                    index,
+                    ConvergedCluster.Now
+                );
                 tx.Put(node);
                 tx.Put(tx.State.Settings with { AddressPool = pool });
                 return node.Id;
             },
-            Ct);
+            Ct
+        );
     }
 }

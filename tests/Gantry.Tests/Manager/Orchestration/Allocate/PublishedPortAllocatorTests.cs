@@ -24,7 +24,16 @@ public sealed class PublishedPortAllocatorTests
         ];
 
         Assert.Equal(first, Chosen(PublishedPortAllocator.Choose("shop_web", new PublishedPort(80), taken)));
-        Assert.Equal(first + 2, Chosen(PublishedPortAllocator.Choose("shop_web", new PublishedPort(80), [.. taken, new("other", new PublishedPort(80, first))])));
+        Assert.Equal(
+            first + 2,
+            Chosen(
+                PublishedPortAllocator.Choose(
+                    "shop_web",
+                    new PublishedPort(80),
+                    [.. taken, new("other", new PublishedPort(80, first))]
+                )
+            )
+        );
     }
 
     [Fact]
@@ -32,10 +41,23 @@ public sealed class PublishedPortAllocatorTests
     {
         var taken = new List<PortClaim>();
         for (var i = PublishedPortAllocator.FirstDynamicPort; i <= PublishedPortAllocator.LastDynamicPort; i++)
-            taken.Add(new("shop_web", new PublishedPort(80, Chosen(PublishedPortAllocator.Choose("shop_web", new PublishedPort(80), taken)))));
+            taken.Add(
+                new(
+                    "shop_web",
+                    new PublishedPort(
+                        80,
+                        Chosen(PublishedPortAllocator.Choose("shop_web", new PublishedPort(80), taken))
+                    )
+                )
+            );
 
-        Assert.Equal(PublishedPortAllocator.LastDynamicPort - PublishedPortAllocator.FirstDynamicPort + 1, taken.Select(claim => claim.Port.Published).Distinct().Count());
-        var exhausted = Assert.IsType<PortAllocation.Exhausted>(PublishedPortAllocator.Choose("shop_web", new PublishedPort(80), taken));
+        Assert.Equal(
+            PublishedPortAllocator.LastDynamicPort - PublishedPortAllocator.FirstDynamicPort + 1,
+            taken.Select(claim => claim.Port.Published).Distinct().Count()
+        );
+        var exhausted = Assert.IsType<PortAllocation.Exhausted>(
+            PublishedPortAllocator.Choose("shop_web", new PublishedPort(80), taken)
+        );
         Assert.Matches("80/tcp .*'shop_web'.* 30000-32767", exhausted.Reason);
         Wording.Check(exhausted.Reason);
     }
@@ -44,13 +66,19 @@ public sealed class PublishedPortAllocatorTests
     public void Of_a_range_the_lowest_free_port_is_taken_until_none_is_left()
     {
         var port = new PublishedPort(80) { ChosenFrom = new PublishedPortRange(8000, 8002) };
-        List<PortClaim> taken = [new("other", new PublishedPort(80, 8001)), new("other", new PublishedPort(80, 8000, "udp"))];
+        List<PortClaim> taken =
+        [
+            new("other", new PublishedPort(80, 8001)),
+            new("other", new PublishedPort(80, 8000, "udp")),
+        ];
 
         Assert.Equal(8000, Chosen(PublishedPortAllocator.Choose("shop_web", port, taken)));
         taken.Add(new("shop_web", port with { Published = 8000 }));
         Assert.Equal(8002, Chosen(PublishedPortAllocator.Choose("shop_api", port, taken)));
         taken.Add(new("shop_api", port with { Published = 8002 }));
-        var exhausted = Assert.IsType<PortAllocation.Exhausted>(PublishedPortAllocator.Choose("shop_more", port, taken));
+        var exhausted = Assert.IsType<PortAllocation.Exhausted>(
+            PublishedPortAllocator.Choose("shop_more", port, taken)
+        );
         Assert.Matches("80/tcp .*'shop_more'.* 8000-8002", exhausted.Reason);
         Wording.Check(exhausted.Reason);
     }

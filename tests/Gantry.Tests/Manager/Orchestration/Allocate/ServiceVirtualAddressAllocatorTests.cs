@@ -55,12 +55,19 @@ public sealed class ServiceVirtualAddressAllocatorTests
         Assert.Null(GetAddress(web));
     }
 
-    private string? GetAddress(Service service) => _tx.State.Find(service.Id)?.VirtualAddresses.GetValueOrDefault("shop_default");
+    private string? GetAddress(Service service) =>
+        _tx.State.Find(service.Id)?.VirtualAddresses.GetValueOrDefault("shop_default");
 
     private Service Add(string name)
     {
         var created = _samples.Service(name);
-        var service = created with { FileSpec = created.FileSpec with { Container = created.FileSpec.Container with { Networks = [new NetworkAttachment("shop_default", [])] } } };
+        var service = created with
+        {
+            FileSpec = created.FileSpec with
+            {
+                Container = created.FileSpec.Container with { Networks = [new NetworkAttachment("shop_default", [])] },
+            },
+        };
         _tx.Put(service);
         return service;
     }

@@ -9,14 +9,20 @@ public sealed class SubnetPoolTests
     [InlineData(1, "10.128.64.0/25")]
     [InlineData(510, "10.255.128.0/25")]
     public void A_node_begins_at_its_own_part_of_the_pool(int nodeIndex, string subnet) =>
-        Assert.Equal(new SubnetAllocation.AllocatedSubnet(subnet), new SubnetPool().Allocate(nodeIndex, "shop_default", []));
+        Assert.Equal(
+            new SubnetAllocation.AllocatedSubnet(subnet),
+            new SubnetPool().Allocate(nodeIndex, "shop_default", [])
+        );
 
     [Fact]
     public void Gives_the_lowest_that_is_free()
     {
         string[] taken = ["10.128.0.0/25", "10.128.1.0/25", "10.128.64.0/25"];
 
-        Assert.Equal(new SubnetAllocation.AllocatedSubnet("10.128.0.128/25"), new SubnetPool().Allocate(0, "shop_default", taken));
+        Assert.Equal(
+            new SubnetAllocation.AllocatedSubnet("10.128.0.128/25"),
+            new SubnetPool().Allocate(0, "shop_default", taken)
+        );
     }
 
     [Fact]
@@ -30,7 +36,11 @@ public sealed class SubnetPoolTests
         Assert.Equal(127, taken.Distinct().Count());
         Assert.Equal("10.128.255.0/25", taken[^1]);
         var exhausted = Assert.IsType<SubnetAllocation.Exhausted>(pool.Allocate(3, "shop_default", taken));
-        Assert.Contains("'shop_default': 10.128.192.0/18 has 127 ranges of /25, 127 in use and 0 overlapping", exhausted.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "'shop_default': 10.128.192.0/18 has 127 ranges of /25, 127 in use and 0 overlapping",
+            exhausted.Reason,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -61,12 +71,16 @@ public sealed class SubnetPoolTests
     public void A_range_that_a_file_took_inside_the_pool_is_passed_over() =>
         Assert.Equal(
             new SubnetAllocation.AllocatedSubnet("10.128.4.0/25"),
-            new SubnetPool().Allocate(0, "shop_default", ["10.128.0.0/22"]));
+            new SubnetPool().Allocate(0, "shop_default", ["10.128.0.0/22"])
+        );
 
     [Fact]
     public void Usage_counts_used_and_blocked_and_free()
     {
-        var usage = new SubnetPool(foreign: ["10.128.2.0/24"]).GetUsage(0, ["10.128.0.0/25", "10.128.5.0/24", "10.200.0.0/24"]);
+        var usage = new SubnetPool(foreign: ["10.128.2.0/24"]).GetUsage(
+            0,
+            ["10.128.0.0/25", "10.128.5.0/24", "10.200.0.0/24"]
+        );
 
         Assert.Equal(new NodeAddressRangeUtilization("10.128.0.0/18", Used: 3, Blocked: 2, Total: 127), usage);
         Assert.Equal(122, usage.Free);
@@ -89,7 +103,11 @@ public sealed class SubnetPoolTests
     [InlineData("fd00::/48", 56, 64)]
     [InlineData("nonsense", 18, 25)]
     public void A_pool_that_cannot_be_cut_is_refused_at_once(string pool, int nodePrefix, int networkPrefix) =>
-        Assert.Contains(pool, Assert.Throws<FormatException>(() => new SubnetPool(pool, nodePrefix, networkPrefix)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            pool,
+            Assert.Throws<FormatException>(() => new SubnetPool(pool, nodePrefix, networkPrefix)).Message,
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData("172.30.0.0/24", null)]

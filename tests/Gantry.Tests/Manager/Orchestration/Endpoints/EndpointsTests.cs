@@ -33,29 +33,38 @@ public sealed class EndpointsTests
         {
             FileSpec = created.FileSpec with
             {
-                Container = created.FileSpec.Container with { Networks = [new NetworkAttachment(Front, ["www", "shop"]), new NetworkAttachment(Back, [])] },
+                Container = created.FileSpec.Container with
+                {
+                    Networks = [new NetworkAttachment(Front, ["www", "shop"]), new NetworkAttachment(Back, [])],
+                },
                 Ports = [new PublishedPort(80, 8080)],
             },
         };
         _tx.Put(_service);
     }
 
-    public static TheoryData<TaskState, TaskHealth, DesiredTaskState, bool> Conditions => new()
-    {
-        { TaskState.Running, TaskHealth.None, DesiredTaskState.Running, true },
-        { TaskState.Running, TaskHealth.Healthy, DesiredTaskState.Running, true },
-        { TaskState.Running, TaskHealth.Starting, DesiredTaskState.Running, false },
-        { TaskState.Running, TaskHealth.Unhealthy, DesiredTaskState.Running, false },
-        { TaskState.Running, TaskHealth.Healthy, DesiredTaskState.Shutdown, false },
-        { TaskState.Ready, TaskHealth.None, DesiredTaskState.Ready, false },
-        { TaskState.Starting, TaskHealth.None, DesiredTaskState.Running, false },
-        { TaskState.Complete, TaskHealth.None, DesiredTaskState.Running, false },
-        { TaskState.Failed, TaskHealth.Healthy, DesiredTaskState.Running, false },
-    };
+    public static TheoryData<TaskState, TaskHealth, DesiredTaskState, bool> Conditions =>
+        new()
+        {
+            { TaskState.Running, TaskHealth.None, DesiredTaskState.Running, true },
+            { TaskState.Running, TaskHealth.Healthy, DesiredTaskState.Running, true },
+            { TaskState.Running, TaskHealth.Starting, DesiredTaskState.Running, false },
+            { TaskState.Running, TaskHealth.Unhealthy, DesiredTaskState.Running, false },
+            { TaskState.Running, TaskHealth.Healthy, DesiredTaskState.Shutdown, false },
+            { TaskState.Ready, TaskHealth.None, DesiredTaskState.Ready, false },
+            { TaskState.Starting, TaskHealth.None, DesiredTaskState.Running, false },
+            { TaskState.Complete, TaskHealth.None, DesiredTaskState.Running, false },
+            { TaskState.Failed, TaskHealth.Healthy, DesiredTaskState.Running, false },
+        };
 
     [Theory]
     [MemberData(nameof(Conditions))]
-    internal void Only_a_replica_in_service_gets_traffic_and_answers_to_the_name(TaskState state, TaskHealth health, DesiredTaskState desired, bool isReached)
+    internal void Only_a_replica_in_service_gets_traffic_and_answers_to_the_name(
+        TaskState state,
+        TaskHealth health,
+        DesiredTaskState desired,
+        bool isReached
+    )
     {
         Replica(1, "10.128.0.2");
         Replica(2, "10.128.0.3", state, health, desired);
@@ -68,10 +77,27 @@ public sealed class EndpointsTests
     [Theory]
     [InlineData(false, "10.128.0.2")]
     [InlineData(true, "10.128.0.3")]
-    public void In_a_blue_green_release_a_hostname_switches_together_with_the_name_of_the_service(bool isSwitched, string expected)
+    public void In_a_blue_green_release_a_hostname_switches_together_with_the_name_of_the_service(
+        bool isSwitched,
+        string expected
+    )
     {
-        var spec = _service.FileSpec with { Container = _service.Container with { Hostname = "db" }, Release = new RolloutPolicy { Strategy = ReleaseStrategy.BlueGreen } };
-        _tx.Put(_service with { FileSpec = spec, Revision = 2, Rollout = new Rollout(1, 2, SampleObjects.Time) { StepReachedAt = isSwitched ? SampleObjects.Time : null } });
+        var spec = _service.FileSpec with
+        {
+            Container = _service.Container with { Hostname = "db" },
+            Release = new RolloutPolicy { Strategy = ReleaseStrategy.BlueGreen },
+        };
+        _tx.Put(
+            _service with
+            {
+                FileSpec = spec,
+                Revision = 2,
+                Rollout = new Rollout(1, 2, SampleObjects.Time)
+                {
+                    StepReachedAt = isSwitched ? SampleObjects.Time : null,
+                },
+            }
+        );
         foreach (var revision in (int[])[1, 2])
         {
             _tx.Put(SampleObjects.Revision(_service.Id, revision) with { Container = spec.Container });
@@ -100,7 +126,15 @@ public sealed class EndpointsTests
     [Fact]
     public void A_range_of_ports_is_shown_as_a_range()
     {
-        var spec = _service.FileSpec with { Ports = [new PublishedPort(80, 80), .. Enumerable.Range(0, 3).Select(i => new PublishedPort(81 + i, 81 + i, "udp")), new PublishedPort(84, 90, "udp")] };
+        var spec = _service.FileSpec with
+        {
+            Ports =
+            [
+                new PublishedPort(80, 80),
+                .. Enumerable.Range(0, 3).Select(i => new PublishedPort(81 + i, 81 + i, "udp")),
+                new PublishedPort(84, 90, "udp"),
+            ],
+        };
 
         Assert.Equal(["80->80/tcp", "81-83->81-83/udp", "90->84/udp"], PublishedPortFormatter.Format(_service, spec));
     }
@@ -109,16 +143,25 @@ public sealed class EndpointsTests
     public void A_name_has_the_ports_on_which_its_containers_listen()
     {
         var spec = _service.FileSpec;
-        _tx.Put(_service with
-        {
-            FileSpec = spec with
+        _tx.Put(
+            _service with
             {
-                Ports = [new PublishedPort(80, 8080), new PublishedPort(80, 8081) { Name = "http" }],
-                Container = spec.Container with { HostPorts = [new PublishedPort(53, 53, "udp", PublishMode.Host)], Expose = ["80", "9100", "7000-7002/udp"] },
-            },
-        });
+                FileSpec = spec with
+                {
+                    Ports = [new PublishedPort(80, 8080), new PublishedPort(80, 8081) { Name = "http" }],
+                    Container = spec.Container with
+                    {
+                        HostPorts = [new PublishedPort(53, 53, "udp", PublishMode.Host)],
+                        Expose = ["80", "9100", "7000-7002/udp"],
+                    },
+                },
+            }
+        );
 
-        Assert.Equal([new ContainerPort(53, "udp"), new ContainerPort(80, "tcp", "http"), new ContainerPort(9100, "tcp")], Answers(Front).Ports);
+        Assert.Equal(
+            [new ContainerPort(53, "udp"), new ContainerPort(80, "tcp", "http"), new ContainerPort(9100, "tcp")],
+            Answers(Front).Ports
+        );
     }
 
     [Theory]
@@ -128,7 +171,14 @@ public sealed class EndpointsTests
     {
         Replica(1, "10.128.0.2");
         _tx.Put(SampleObjects.Revision(_service.Id, _service.Revision) with { FileSpec = _service.FileSpec });
-        _tx.Put(_service with { Revision = _service.Revision + 1, HaltedRevision = _service.Revision + 1, FileSpec = _service.FileSpec with { Ports = [] } });
+        _tx.Put(
+            _service with
+            {
+                Revision = _service.Revision + 1,
+                HaltedRevision = _service.Revision + 1,
+                FileSpec = _service.FileSpec with { Ports = [] },
+            }
+        );
         var other = _samples.Service("other");
         _tx.Put(isNeeded ? other with { FileSpec = other.FileSpec with { Ports = _service.FileSpec.Ports } } : other);
 
@@ -156,17 +206,27 @@ public sealed class EndpointsTests
     {
         _tx.Put(_service with { FileSpec = _service.FileSpec with { ContainerName = "my-web" } });
         var linking = _samples.Service("linking");
-        _tx.Put(linking with
-        {
-            FileSpec = linking.FileSpec with
+        _tx.Put(
+            linking with
             {
-                Container = linking.FileSpec.Container with { Networks = [new NetworkAttachment(Back, [])] },
-                Links = [new ServiceLink("web", "web"), new ServiceLink("web", "site"), new ServiceLink("linking", "me")],
-            },
-        });
+                FileSpec = linking.FileSpec with
+                {
+                    Container = linking.FileSpec.Container with { Networks = [new NetworkAttachment(Back, [])] },
+                    Links =
+                    [
+                        new ServiceLink("web", "web"),
+                        new ServiceLink("web", "site"),
+                        new ServiceLink("linking", "me"),
+                    ],
+                },
+            }
+        );
 
         Assert.Equal(["www", "shop", "my-web"], Answers(Front).Aliases);
-        Assert.Equal(["my-web", "site"], NetworkServiceAddresses.Build(_tx.State).GetEndpoints(Back).Single(s => s.Service == "web").Aliases);
+        Assert.Equal(
+            ["my-web", "site"],
+            NetworkServiceAddresses.Build(_tx.State).GetEndpoints(Back).Single(s => s.Service == "web").Aliases
+        );
     }
 
     [Fact]
@@ -186,8 +246,14 @@ public sealed class EndpointsTests
         Replica(1, "10.128.0.2");
         _tx.Put(Replica(2, "10.128.64.2") with { NodeId = other.Id });
 
-        Assert.Equal([new("10.128.0.2", 80), new("10.128.64.2", 80, IsRemote: true)], Assert.Single(GetRoutes(_node)).Backends);
-        Assert.Equal([new("10.128.0.2", 80, IsRemote: true), new("10.128.64.2", 80)], Assert.Single(GetRoutes(other)).Backends);
+        Assert.Equal(
+            [new("10.128.0.2", 80), new("10.128.64.2", 80, IsRemote: true)],
+            Assert.Single(GetRoutes(_node)).Backends
+        );
+        Assert.Equal(
+            [new("10.128.0.2", 80, IsRemote: true), new("10.128.64.2", 80)],
+            Assert.Single(GetRoutes(other)).Backends
+        );
     }
 
     [Fact]
@@ -219,7 +285,15 @@ public sealed class EndpointsTests
     public void Each_network_has_its_own_aliases_and_addresses()
     {
         var task = Replica(1, "10.128.0.2");
-        _tx.Put(task with { Observed = task.Observed with { Addresses = [new TaskAddress(Front, "10.128.0.2"), new TaskAddress(Back, "10.128.0.130")] } });
+        _tx.Put(
+            task with
+            {
+                Observed = task.Observed with
+                {
+                    Addresses = [new TaskAddress(Front, "10.128.0.2"), new TaskAddress(Back, "10.128.0.130")],
+                },
+            }
+        );
 
         var (front, back) = (Answers(Front), Answers(Back));
 
@@ -249,7 +323,15 @@ public sealed class EndpointsTests
     public void What_says_the_same_as_before_is_the_same_object_and_what_does_not_is_another()
     {
         var other = _samples.Service("other");
-        _tx.Put(other with { FileSpec = other.FileSpec with { Container = other.FileSpec.Container with { Networks = [new NetworkAttachment(Back, [])] } } });
+        _tx.Put(
+            other with
+            {
+                FileSpec = other.FileSpec with
+                {
+                    Container = other.FileSpec.Container with { Networks = [new NetworkAttachment(Back, [])] },
+                },
+            }
+        );
         var task = Replica(1, "10.128.0.2");
         var before = NetworkServiceAddresses.Build(_tx.State);
 
@@ -268,7 +350,9 @@ public sealed class EndpointsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_node_without_its_engine_keeps_its_addresses_unless_its_worker_has_never_seen_what_runs_there(bool isUnseen)
+    public void A_node_without_its_engine_keeps_its_addresses_unless_its_worker_has_never_seen_what_runs_there(
+        bool isUnseen
+    )
     {
         Replica(1, "10.128.0.2");
 
@@ -353,7 +437,10 @@ public sealed class EndpointsTests
 
         _tx.Put(_node with { State = NodeState.Suspected });
 
-        Assert.Equal(expected, string.Join(", ", (Answers(Front).Hostnames ?? []).Select(h => $"{h.Slot} {h.Address}")));
+        Assert.Equal(
+            expected,
+            string.Join(", ", (Answers(Front).Hostnames ?? []).Select(h => $"{h.Slot} {h.Address}"))
+        );
     }
 
     private Node AddReplicaOnOtherNode(int slot, TaskHealth health = TaskHealth.None)
@@ -366,15 +453,27 @@ public sealed class EndpointsTests
 
     private List<string> Backends() => [.. Assert.Single(GetRoutes(_node)).Backends.Select(b => b.Address)];
 
-    private IReadOnlyList<AssignedPortRoute> GetRoutes(Node node) => PublishedPortRoutes.Build(_tx.State, ServiceEndpoints.Build(_tx.State, DnsPublishedNodes.Build(_tx.State, before: null))).GetForNode(node.Id);
+    private IReadOnlyList<AssignedPortRoute> GetRoutes(Node node) =>
+        PublishedPortRoutes
+            .Build(_tx.State, ServiceEndpoints.Build(_tx.State, DnsPublishedNodes.Build(_tx.State, before: null)))
+            .GetForNode(node.Id);
 
-    private ServiceNetworkEndpoints Answers(string network) => Assert.Single(NetworkServiceAddresses.Build(_tx.State).GetEndpoints(network));
+    private ServiceNetworkEndpoints Answers(string network) =>
+        Assert.Single(NetworkServiceAddresses.Build(_tx.State).GetEndpoints(network));
 
     private ServiceTask Replica(
-        int slot, string address, TaskState state = TaskState.Running, TaskHealth health = TaskHealth.None, DesiredTaskState desired = DesiredTaskState.Running)
+        int slot,
+        string address,
+        TaskState state = TaskState.Running,
+        TaskHealth health = TaskHealth.None,
+        DesiredTaskState desired = DesiredTaskState.Running
+    )
     {
         var task = _samples.Task(_service, slot, _node.Id, state) with { Desired = desired };
-        task = task with { Observed = task.Observed with { Health = health, Addresses = [new TaskAddress(Front, address)] } };
+        task = task with
+        {
+            Observed = task.Observed with { Health = health, Addresses = [new TaskAddress(Front, address)] },
+        };
         _tx.Put(task);
         return task;
     }

@@ -24,7 +24,10 @@ public sealed class NodeIngressConfigsTests
         _node = _samples.Node("n1");
         _tx.Put(_node);
         var created = _samples.Service("web");
-        _service = created with { FileSpec = created.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = ["a.test"] }] } };
+        _service = created with
+        {
+            FileSpec = created.FileSpec with { Ingress = [new IngressRoute(80) { Hosts = ["a.test"] }] },
+        };
         _tx.Put(_service);
         _tx.Put(_samples.Service("without"));
     }
@@ -37,7 +40,10 @@ public sealed class NodeIngressConfigsTests
 
         var service = Assert.Single(Config().Services);
 
-        Assert.Equal((_service.FullName, "a.test", "10.128.0.2"), (service.FullName, service.Routes[0].Hosts[0], Assert.Single(service.Backends)));
+        Assert.Equal(
+            (_service.FullName, "a.test", "10.128.0.2"),
+            (service.FullName, service.Routes[0].Hosts[0], Assert.Single(service.Backends))
+        );
     }
 
     [Fact]
@@ -59,11 +65,24 @@ public sealed class NodeIngressConfigsTests
     private IngressConfig Config() => Routes().GetForNode(_node.Id);
 
     private NodeIngressConfigs Routes(NodeIngressConfigs? before = null) =>
-        NodeIngressConfigs.Build(_tx.State, _endpoints = ServiceEndpoints.Build(_tx.State, DnsPublishedNodes.Build(_tx.State, before: null), _endpoints), before);
+        NodeIngressConfigs.Build(
+            _tx.State,
+            _endpoints = ServiceEndpoints.Build(
+                _tx.State,
+                DnsPublishedNodes.Build(_tx.State, before: null),
+                _endpoints
+            ),
+            before
+        );
 
     private void Replica(int slot, string address, TaskHealth health)
     {
         var task = _samples.Task(_service, slot, _node.Id, TaskState.Running);
-        _tx.Put(task with { Observed = task.Observed with { Health = health, Addresses = [new TaskAddress("shop_front", address)] } });
+        _tx.Put(
+            task with
+            {
+                Observed = task.Observed with { Health = health, Addresses = [new TaskAddress("shop_front", address)] },
+            }
+        );
     }
 }

@@ -19,10 +19,20 @@ internal sealed class ConvergedCluster(StateStore store, IdGenerator ids, Random
 
     public IdGenerator Ids => ids;
 
-    public static async Task<ConvergedCluster> OpenAsync(int seed, CancellationToken ct, CommitSizeLimits? limits = null)
+    public static async Task<ConvergedCluster> OpenAsync(
+        int seed,
+        CancellationToken ct,
+        CommitSizeLimits? limits = null
+    )
     {
         var ids = IdGenerator.CreateSeeded(seed);
-        var store = await StateStore.OpenAsync(new MemoryBackend(limits), ids, TimeProvider.System, NullLogger<StateStore>.Instance, ct);
+        var store = await StateStore.OpenAsync(
+            new MemoryBackend(limits),
+            ids,
+            TimeProvider.System,
+            NullLogger<StateStore>.Instance,
+            ct
+        );
         return new ConvergedCluster(store, ids, new Random(seed));
     }
 
@@ -36,7 +46,8 @@ internal sealed class ConvergedCluster(StateStore store, IdGenerator ids, Random
                 foreach (var node in nodes)
                     tx.Put(node);
             },
-            ct);
+            ct
+        );
 
     /// <summary>Writes the revision down as a deploy does.</summary>
     public static string Deploy(Transaction tx, StackSpec spec)
@@ -57,14 +68,21 @@ internal sealed class ConvergedCluster(StateStore store, IdGenerator ids, Random
             var before = store.Current.Revision;
             await store.UpdateAsync(tx => ReconcileRound.Advance(tx, ReconcileScope.Everything, Now, ids), ct);
             var isCalm = store.Current.Revision == before;
-            foreach (var some in store.Current.Tasks.Where(_ => isCalm || !late || chance.Next(3) > 0).Select(t => t.Id).Chunk(store.Limits.Operations / 2).DefaultIfEmpty([]))
+            foreach (
+                var some in store
+                    .Current.Tasks.Where(_ => isCalm || !late || chance.Next(3) > 0)
+                    .Select(t => t.Id)
+                    .Chunk(store.Limits.Operations / 2)
+                    .DefaultIfEmpty([])
+            )
             {
                 await store.UpdateAsync(
                     tx =>
                     {
                         WorkerSimulator.Apply(tx, some.Select(id => tx.State.Find(id)).OfType<ServiceTask>(), Now);
                     },
-                    ct);
+                    ct
+                );
             }
 
             if (store.Current.Revision == before)
@@ -78,8 +96,15 @@ internal sealed class ConvergedCluster(StateStore store, IdGenerator ids, Random
     public static SortedDictionary<string, string> GetPlacements(Snapshot state, string stack)
     {
         var nodes = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var task in state.GetServices(stack).SelectMany(s => state.GetTasks(s.Id)).Where(t => t.IsLive).OrderBy(t => t.Revision))
-            nodes[task.Slot > 0 ? task.Name : $"{task.Service} on {GetName(state, task)}"] = task.State < TaskState.Assigned ? "nowhere" : GetName(state, task);
+        foreach (
+            var task in state
+                .GetServices(stack)
+                .SelectMany(s => state.GetTasks(s.Id))
+                .Where(t => t.IsLive)
+                .OrderBy(t => t.Revision)
+        )
+            nodes[task.Slot > 0 ? task.Name : $"{task.Service} on {GetName(state, task)}"] =
+                task.State < TaskState.Assigned ? "nowhere" : GetName(state, task);
         return nodes;
     }
 

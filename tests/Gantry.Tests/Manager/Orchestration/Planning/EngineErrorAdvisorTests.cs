@@ -4,33 +4,73 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 
-/// <summary>What <c>gantry explain</c> advises where a container could not be made or started. The words are those of Docker Engine 20.10.</summary>
+/// <summary>
+/// What <c>gantry explain</c> advises where a container could not be made or started. The words are those of Docker
+/// Engine 20.10.
+/// </summary>
 public sealed class EngineErrorAdvisorTests
 {
-    private const string Runc = "failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: ";
+    private const string Runc =
+        "failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: ";
 
     [Theory]
     [InlineData(Runc + "unable to apply caps: operation not permitted: unknown", "remove privileged")]
     [InlineData("Unknown runtime specified no-such", "does not have this runtime")]
     [InlineData("unknown or invalid runtime name: no-such", "does not have this runtime")]
     [InlineData("could not select device driver \"\" with capabilities: [[gpu]]", "NVIDIA Container Toolkit")]
-    [InlineData("invalid mount config for type \"bind\": bind source path does not exist: /no/such/dir", "create_host_path: true}")]
-    [InlineData("error gathering device information while adding custom device \"/dev/nosuch\": no such file or directory", "has no such device. Correct `devices` of web")]
+    [InlineData(
+        "invalid mount config for type \"bind\": bind source path does not exist: /no/such/dir",
+        "create_host_path: true}"
+    )]
+    [InlineData(
+        "error gathering device information while adding custom device \"/dev/nosuch\": no such file or directory",
+        "has no such device. Correct `devices` of web"
+    )]
     [InlineData("invalid CapAdd: unknown capability: \"CAP_NOPE\"", "Correct cap_add and cap_drop of web")]
     [InlineData("error looking up logging plugin nope: plugin \"nope\" not found", "Correct logging.driver of web")]
-    [InlineData("error looking up volume plugin nope: plugin \"nope\" not found", "Correct `driver` of the volumes of web")]
+    [InlineData(
+        "error looking up volume plugin nope: plugin \"nope\" not found",
+        "Correct `driver` of the volumes of web"
+    )]
     [InlineData("Requested CPUs are not available - requested 99, available: 0-1", "`cpuset` of web: node n1")]
-    [InlineData("Range of CPUs is from 0.01 to 2.00, as there are only 2 CPUs available", "limits.cpus of web: node n1")]
+    [InlineData(
+        "Range of CPUs is from 0.01 to 2.00, as there are only 2 CPUs available",
+        "limits.cpus of web: node n1"
+    )]
     [InlineData("Minimum memory limit allowed is 6MB", "Raise mem_limit")]
     [InlineData("unable to find user nobodyatall: no matching entries in passwd file", "no such user or group")]
     [InlineData("Unable to find group nosuch: no matching entries in group file", "no such user or group")]
-    [InlineData(Runc + "error during container init: error setting rlimits for ready process: error setting rlimit type 7: operation not permitted: unknown", "Reduce `ulimits` of web")]
-    [InlineData(Runc + "error during container init: open /proc/sys/net/nope: no such file or directory: unknown", "Correct `sysctls` of web")]
-    [InlineData(Runc + "error during container init: open sysctl net.nope file: unsafe procfs detected: openat2 fsmount:fscontext:proc/./sys/net/nope: no such file or directory", "Correct `sysctls` of web")]
-    [InlineData("--storage-opt is supported only for overlay over xfs with 'pquota' mount option", "Remove storage_opt of web")]
-    [InlineData(Runc + "error during container init: error mounting \"/etc/hostname\" to rootfs at \"/etc\": mount /etc/hostname:/etc (via /proc/self/fd/6), flags: 0x5000: not a directory: unknown", "web mounts a file over a directory, or a directory over a file")]
-    [InlineData(Runc + "exec: \"/nope\": stat /nope: no such file or directory: unknown", "The command does not exist in the image")]
-    [InlineData(Runc + "exec: \"nope\": executable file not found in $PATH: unknown", "The command does not exist in the image")]
+    [InlineData(
+        Runc
+            + "error during container init: error setting rlimits for ready process: error setting rlimit type 7: operation not permitted: unknown",
+        "Reduce `ulimits` of web"
+    )]
+    [InlineData(
+        Runc + "error during container init: open /proc/sys/net/nope: no such file or directory: unknown",
+        "Correct `sysctls` of web"
+    )]
+    [InlineData(
+        Runc
+            + "error during container init: open sysctl net.nope file: unsafe procfs detected: openat2 fsmount:fscontext:proc/./sys/net/nope: no such file or directory",
+        "Correct `sysctls` of web"
+    )]
+    [InlineData(
+        "--storage-opt is supported only for overlay over xfs with 'pquota' mount option",
+        "Remove storage_opt of web"
+    )]
+    [InlineData(
+        Runc
+            + "error during container init: error mounting \"/etc/hostname\" to rootfs at \"/etc\": mount /etc/hostname:/etc (via /proc/self/fd/6), flags: 0x5000: not a directory: unknown",
+        "web mounts a file over a directory, or a directory over a file"
+    )]
+    [InlineData(
+        Runc + "exec: \"/nope\": stat /nope: no such file or directory: unknown",
+        "The command does not exist in the image"
+    )]
+    [InlineData(
+        Runc + "exec: \"nope\": executable file not found in $PATH: unknown",
+        "The command does not exist in the image"
+    )]
     [InlineData(Runc + "exec: \"/etc\": permission denied: unknown", "The command cannot be executed")]
     [InlineData("something nobody has seen", "Correct the reported error and deploy again")]
     public void What_the_engine_could_not_do_comes_with_what_to_do_next(string words, string advice)
@@ -47,7 +87,12 @@ public sealed class EngineErrorAdvisorTests
     [Fact]
     public void What_a_process_did_that_ran_is_no_matter_of_the_engine()
     {
-        var ended = new ObservedTaskStatus(TaskState.Failed, default, "Exited with code 1: unknown capability.") { ContainerId = "c", StartedAt = default(DateTimeOffset), ExitCode = 1 };
+        var ended = new ObservedTaskStatus(TaskState.Failed, default, "Exited with code 1: unknown capability.")
+        {
+            ContainerId = "c",
+            StartedAt = default(DateTimeOffset),
+            ExitCode = 1,
+        };
 
         Assert.StartsWith("Check the logs: gantry logs ", Explain(ended).Fix, StringComparison.Ordinal);
     }

@@ -16,11 +16,17 @@ public sealed class ExplanationTests
     [Fact]
     public async Task A_task_that_fits_nowhere_says_why_for_every_node_and_what_would_help()
     {
-        await using var cluster = await ClusterAsync(new ContainerSpec("web:1") { Reservation = new ComputeResources(MemoryBytes: 1L << 40) });
+        await using var cluster = await ClusterAsync(
+            new ContainerSpec("web:1") { Reservation = new ComputeResources(MemoryBytes: 1L << 40) }
+        );
 
         var explanation = Explain(cluster);
 
-        Assert.StartsWith("0 of 1 tasks are ready. shop_web.1: The task is waiting for a node: 0 of 1 node suitable (memory 1)", explanation.Summary, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "0 of 1 tasks are ready. shop_web.1: The task is waiting for a node: 0 of 1 node suitable (memory 1)",
+            explanation.Summary,
+            StringComparison.Ordinal
+        );
         var node = Assert.Single(explanation.Nodes);
         Assert.False(node.Fits);
         Assert.Contains("1 TiB", Assert.Single(node.Reasons), StringComparison.Ordinal);
@@ -32,7 +38,14 @@ public sealed class ExplanationTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
-        await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [new ServiceSpec("web", new ContainerSpec("web:1"))], [], [])), ct);
+        await cluster.Store.UpdateAsync(
+            tx =>
+                ConvergedCluster.Deploy(
+                    tx,
+                    new StackSpec("shop", [new ServiceSpec("web", new ContainerSpec("web:1"))], [], [])
+                ),
+            ct
+        );
         await cluster.SettleAsync(ct);
 
         var explanation = Explain(cluster);
@@ -45,13 +58,25 @@ public sealed class ExplanationTests
     [Fact]
     public async Task A_crash_loop_says_how_it_ended_last_and_when_it_goes_on()
     {
-        await using var cluster = await ClusterAsync(new ContainerSpec("web:1") { Limits = new ComputeResources(MemoryBytes: 64 << 20) });
-        await SeeAsync(cluster, new ObservedTaskStatus(TaskState.Failed, Now, "Exited with code 137.") { ExitCode = 137, OomKilled = true, ContainerId = "c" });
+        await using var cluster = await ClusterAsync(
+            new ContainerSpec("web:1") { Limits = new ComputeResources(MemoryBytes: 64 << 20) }
+        );
+        await SeeAsync(
+            cluster,
+            new ObservedTaskStatus(TaskState.Failed, Now, "Exited with code 137.")
+            {
+                ExitCode = 137,
+                OomKilled = true,
+                ContainerId = "c",
+            }
+        );
 
         var explanation = Explain(cluster);
 
         Assert.Contains("The task restarts in 1 s", explanation.Summary, StringComparison.Ordinal);
-        Assert.Contains(explanation.Facts, f => f is { Name: "last exit" } && f.Value.Contains("code 137", StringComparison.Ordinal));
+        Assert.Contains(explanation.Facts, f =>
+            f is { Name: "last exit" } && f.Value.Contains("code 137", StringComparison.Ordinal)
+        );
         Assert.Contains(explanation.Facts, f => f is { Name: "out of memory", Value: "yes" });
         Assert.Matches(@"deploy\.resources\.limits\.memory of web .* 64 MiB", explanation.Fix);
     }
@@ -59,23 +84,33 @@ public sealed class ExplanationTests
     [Theory]
     [InlineData(TaskState.Running, "unhealthy")]
     [InlineData(TaskState.Shutdown, "exit code 143")]
-    public async Task A_task_whose_health_check_fails_says_what_the_check_wrote_and_where_to_look(TaskState state, string value)
+    public async Task A_task_whose_health_check_fails_says_what_the_check_wrote_and_where_to_look(
+        TaskState state,
+        string value
+    )
     {
         var check = new HealthCheck(["CMD", "wget", "localhost"], Interval: TimeSpan.FromSeconds(5), Retries: 2);
         await using var cluster = await ClusterAsync(new ContainerSpec("web:1") { HealthCheck = check });
-        await SeeAsync(cluster, new ObservedTaskStatus(state, Now, "Stopped with exit code 143.")
-        {
-            Health = TaskHealth.Unhealthy,
-            HealthOutput = "connection\n refused\n",
-            ContainerId = "c",
-        });
+        await SeeAsync(
+            cluster,
+            new ObservedTaskStatus(state, Now, "Stopped with exit code 143.")
+            {
+                Health = TaskHealth.Unhealthy,
+                HealthOutput = "connection\n refused\n",
+                ContainerId = "c",
+            }
+        );
 
         var explanation = Explain(cluster);
 
         Assert.Matches("health check .*connection refused", explanation.Summary);
         Assert.Contains(value, explanation.Summary, StringComparison.Ordinal);
         Wording.Check(explanation.Summary);
-        Assert.StartsWith("Check healthcheck of web (CMD wget localhost) and its settings (interval 5s, retries 2)", explanation.Fix, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Check healthcheck of web (CMD wget localhost) and its settings (interval 5s, retries 2)",
+            explanation.Fix,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -84,14 +119,34 @@ public sealed class ExplanationTests
     public async Task A_pull_that_does_not_move_says_since_when_and_where_to_look(PullPolicy policy, string values)
     {
         await using var cluster = await ClusterAsync(new ContainerSpec("r.example/web:1") { PullPolicy = policy });
-        var observed = new ObservedTaskStatus(TaskState.Preparing, Now.AddSeconds(-40), "Pulling r.example/web:1: 9 of 38 MiB.") { PullingSince = Now.AddMinutes(-4) };
+        var observed = new ObservedTaskStatus(
+            TaskState.Preparing,
+            Now.AddSeconds(-40),
+            "Pulling r.example/web:1: 9 of 38 MiB."
+        )
+        {
+            PullingSince = Now.AddMinutes(-4),
+        };
 
-        var explanation = TaskExplainer.Explain(cluster.Store.Current, cluster.Store.Current.Tasks.Single() with { Observed = observed }, Now);
+        var explanation = TaskExplainer.Explain(
+            cluster.Store.Current,
+            cluster.Store.Current.Tasks.Single() with
+            {
+                Observed = observed,
+            },
+            Now
+        );
 
         Assert.Matches($"n1 .* {Now.AddMinutes(-4):HH:mm:ss} UTC.* 9 of 38 MiB", explanation.Summary);
         Wording.Check(explanation.Summary, "summary");
-        Assert.Contains(new ExplanationDetail("pull", $"for 4 min, since {Now.AddMinutes(-4):yyyy-MM-ddTHH:mm:ssZ}"), explanation.Facts);
-        Assert.Contains(new ExplanationDetail("last progress", "40 s ago: Pulling r.example/web:1: 9 of 38 MiB."), explanation.Facts);
+        Assert.Contains(
+            new ExplanationDetail("pull", $"for 4 min, since {Now.AddMinutes(-4):yyyy-MM-ddTHH:mm:ssZ}"),
+            explanation.Facts
+        );
+        Assert.Contains(
+            new ExplanationDetail("last progress", "40 s ago: Pulling r.example/web:1: 9 of 38 MiB."),
+            explanation.Facts
+        );
         Assert.Matches(values, explanation.Fix);
         Wording.Check(explanation.Fix, "fix");
     }
@@ -102,9 +157,18 @@ public sealed class ExplanationTests
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
         await cluster.AddNodesAsync([Node()], SchedulingStrategy.Spread, ct);
-        var db = new ServiceSpec("db", new ContainerSpec("db:1") { Reservation = new ComputeResources(MemoryBytes: 1L << 40) });
-        var web = new ServiceSpec("web", new ContainerSpec("web:1")) { DependsOn = [new Dependency("db", DependencyCondition.Healthy)] };
-        await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [db, web], [], [])), ct);
+        var db = new ServiceSpec(
+            "db",
+            new ContainerSpec("db:1") { Reservation = new ComputeResources(MemoryBytes: 1L << 40) }
+        );
+        var web = new ServiceSpec("web", new ContainerSpec("web:1"))
+        {
+            DependsOn = [new Dependency("db", DependencyCondition.Healthy)],
+        };
+        await cluster.Store.UpdateAsync(
+            tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [db, web], [], [])),
+            ct
+        );
         await cluster.SettleAsync(ct);
 
         var explanation = Explain(cluster);
@@ -130,8 +194,15 @@ public sealed class ExplanationTests
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
         var conflicts = new ConflictingPort("shop", "web", 80, "tcp", "process nginx (pid 812) on 0.0.0.0:80");
-        await cluster.AddNodesAsync([Node() with { HeldPorts = [conflicts, conflicts with { Service = "other", Port = 81 }] }], SchedulingStrategy.Spread, ct);
-        var web = new ServiceSpec("web", new ContainerSpec("web:1")) { Ports = [new PublishedPort(81, 81), new PublishedPort(80, 80)] };
+        await cluster.AddNodesAsync(
+            [Node() with { HeldPorts = [conflicts, conflicts with { Service = "other", Port = 81 }] }],
+            SchedulingStrategy.Spread,
+            ct
+        );
+        var web = new ServiceSpec("web", new ContainerSpec("web:1"))
+        {
+            Ports = [new PublishedPort(81, 81), new PublishedPort(80, 80)],
+        };
         await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [web], [], [])), ct);
         await cluster.SettleAsync(ct);
 
@@ -140,7 +211,9 @@ public sealed class ExplanationTests
         Assert.Equal("degraded", explanation.State);
         Assert.StartsWith(
             "1 task is ready, but port 80/tcp of node n1 is in use by process nginx (pid 812) on 0.0.0.0:80.",
-            explanation.Summary, StringComparison.Ordinal);
+            explanation.Summary,
+            StringComparison.Ordinal
+        );
         Assert.Contains("Or publish another port", explanation.Fix, StringComparison.Ordinal);
     }
 
@@ -149,10 +222,27 @@ public sealed class ExplanationTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
-        await cluster.AddNodesAsync([Node("n1", "zone=eu"), Node("n2", "zone=eu"), Node("n3", "zone=us"), Node("n4", "zone=ap")], SchedulingStrategy.Spread, ct);
-        var placement = new Placement(["node.labels.zone != ap"], ["node.labels.zone"]) { Preferences = [new NodePreference("node.name == n2", 40)] };
-        var service = new ServiceSpec("web", new ContainerSpec("web:1") { Reservation = new ComputeResources(MemoryBytes: 1L << 30) }, Replicas: 2) { Placement = placement };
-        await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [service], [], [])), ct);
+        await cluster.AddNodesAsync(
+            [Node("n1", "zone=eu"), Node("n2", "zone=eu"), Node("n3", "zone=us"), Node("n4", "zone=ap")],
+            SchedulingStrategy.Spread,
+            ct
+        );
+        var placement = new Placement(["node.labels.zone != ap"], ["node.labels.zone"])
+        {
+            Preferences = [new NodePreference("node.name == n2", 40)],
+        };
+        var service = new ServiceSpec(
+            "web",
+            new ContainerSpec("web:1") { Reservation = new ComputeResources(MemoryBytes: 1L << 30) },
+            Replicas: 2
+        )
+        {
+            Placement = placement,
+        };
+        await cluster.Store.UpdateAsync(
+            tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [service], [], [])),
+            ct
+        );
         await cluster.SettleAsync(ct);
         var state = cluster.Store.Current;
         var task = state.Tasks.Single(t => state.Find(t.NodeId!.Value)!.Name == "n2");
@@ -163,7 +253,8 @@ public sealed class ExplanationTests
         Assert.Equal(["n2"], nodes.Where(n => n.HasTask).Select(n => n.Node));
         Assert.Equal(
             "node.labels.zone=eu: 0, wished=40, of service=0, failures=0, reserved=0 %, tasks=0, image=-",
-            string.Join(", ", nodes[0].Score.Select(f => $"{f.Name}={f.Value}")));
+            string.Join(", ", nodes[0].Score.Select(f => $"{f.Name}={f.Value}"))
+        );
         Assert.Equal("us: 1", nodes[2].Score[0].Value);
         Assert.Equal(["constraint node.labels.zone != ap: the value is ap"], nodes[3].Reasons);
     }
@@ -172,7 +263,11 @@ public sealed class ExplanationTests
     [InlineData(NodeState.Suspected, false, "running")]
     [InlineData(NodeState.EngineDown, false, "running")]
     [InlineData(NodeState.Down, true, "lost")]
-    public async Task A_task_of_a_node_that_is_not_heard_says_so_and_not_that_it_serves(NodeState nodeState, bool isLost, string state)
+    public async Task A_task_of_a_node_that_is_not_heard_says_so_and_not_that_it_serves(
+        NodeState nodeState,
+        bool isLost,
+        string state
+    )
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ClusterAsync(new ContainerSpec("web:1"));
@@ -183,7 +278,8 @@ public sealed class ExplanationTests
                 tx.Put(tx.State.Nodes.Single() with { State = nodeState, StateSince = Now, Problem = "out of reach" });
                 tx.Put(tx.State.Tasks.Single() with { LostAt = isLost ? Now : null });
             },
-            ct);
+            ct
+        );
 
         var explanation = TaskExplainer.Explain(cluster.Store.Current, cluster.Store.Current.Tasks.Single(), Now);
         var shown = TaskItemMapper.ToItem(cluster.Store.Current, cluster.Store.Current.Tasks.Single());
@@ -206,7 +302,10 @@ public sealed class ExplanationTests
         var ct = TestContext.Current.CancellationToken;
         var cluster = await ConvergedCluster.OpenAsync(1, ct);
         await cluster.AddNodesAsync([Node()], SchedulingStrategy.Spread, ct);
-        await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [new ServiceSpec("web", container)], [], [])), ct);
+        await cluster.Store.UpdateAsync(
+            tx => ConvergedCluster.Deploy(tx, new StackSpec("shop", [new ServiceSpec("web", container)], [], [])),
+            ct
+        );
         await cluster.SettleAsync(ct);
         return cluster;
     }
@@ -218,19 +317,41 @@ public sealed class ExplanationTests
             tx =>
             {
                 var task = tx.State.Tasks.Single();
-                tx.Put(task with { Observed = mode, EndedAt = mode.State.IsTerminal() ? Now : null, InServiceSince = Now });
+                tx.Put(
+                    task with
+                    {
+                        Observed = mode,
+                        EndedAt = mode.State.IsTerminal() ? Now : null,
+                        InServiceSince = Now,
+                    }
+                );
             },
-            ct);
+            ct
+        );
 
         // What still runs is looked at before the cluster answers to it.
         if (mode.State.IsTerminal())
             await cluster.SettleAsync(ct);
     }
 
-    private static Node Node(string name = "n1", params string[] labels) => new(
-        IdGenerator.CreateSeeded(5 + name[^1]).CreateNodeId(), name, NodeState.Ready, NodeAvailability.Active, "192.0.2.1",
-        ReportedNodeProperties.Unknown with { Os = "linux", Architecture = "amd64", Cpus = 4, MemoryBytes = 4L << 30 }, 0, Now)
-    {
-        Labels = labels.Select(l => l.Split('=')).ToDictionary(l => l[0], l => l[1]),
-    };
+    private static Node Node(string name = "n1", params string[] labels) =>
+        new(
+            IdGenerator.CreateSeeded(5 + name[^1]).CreateNodeId(),
+            name,
+            NodeState.Ready,
+            NodeAvailability.Active,
+            "192.0.2.1",
+            ReportedNodeProperties.Unknown with
+            {
+                Os = "linux",
+                Architecture = "amd64",
+                Cpus = 4,
+                MemoryBytes = 4L << 30,
+            },
+            0,
+            Now
+        )
+        {
+            Labels = labels.Select(l => l.Split('=')).ToDictionary(l => l[0], l => l[1]),
+        };
 }

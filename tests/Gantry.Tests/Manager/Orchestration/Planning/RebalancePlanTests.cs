@@ -10,7 +10,9 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 
-/// <summary>Nodes that were drained come back empty, and the cluster is rebalanced until nothing gains any more.</summary>
+/// <summary>
+/// Nodes that were drained come back empty, and the cluster is rebalanced until nothing gains any more.
+/// </summary>
 public sealed class RebalancePlanTests
 {
     private const int MaxPlans = 60;
@@ -30,11 +32,31 @@ public sealed class RebalancePlanTests
         var plans = 0;
         for (; Plan(cluster.Store.Current).Moves is { Count: > 0 } moves; plans++)
         {
-            Assert.True(plans < MaxPlans, $"Seed {seed} goes on for ever: {string.Join("; ", moves.Select(m => $"{m.Task.Name} {m.From.Name} -> {m.To.Name}: {m.Why}"))}");
+            Assert.True(
+                plans < MaxPlans,
+                $"Seed {seed} goes on for ever: {string.Join("; ", moves.Select(m => $"{m.Task.Name} {m.From.Name} -> {m.To.Name}: {m.Why}"))}"
+            );
             Assert.All(moves.CountBy(m => m.Task.ServiceId), entry => Assert.Equal(1, entry.Value));
-            await cluster.Store.UpdateAsync(tx => RebalanceTasksOperation.Apply(tx, new RebalanceRequest(), default, new Actor("ann"), ConvergedCluster.Now), Ct);
+            await cluster.Store.UpdateAsync(
+                tx =>
+                    RebalanceTasksOperation.Apply(
+                        tx,
+                        new RebalanceRequest(),
+                        default,
+                        new Actor("ann"),
+                        ConvergedCluster.Now
+                    ),
+                Ct
+            );
             await cluster.SettleAsync(Ct);
-            Assert.All(moves, m => Assert.Equal(m.To.Id, Live(cluster.Store.Current).Single(t => t.ServiceId == m.Task.ServiceId && t.Slot == m.Task.Slot).NodeId));
+            Assert.All(moves, m =>
+                Assert.Equal(
+                    m.To.Id,
+                    Live(cluster.Store.Current)
+                        .Single(t => t.ServiceId == m.Task.ServiceId && t.Slot == m.Task.Slot)
+                        .NodeId
+                )
+            );
         }
 
         var after = cluster.Store.Current;
@@ -62,7 +84,10 @@ public sealed class RebalancePlanTests
     {
         await using var cluster = await UnevenAsync(SeedOfTwoMoves);
         var first = Plan(cluster.Store.Current).Moves[0];
-        await cluster.Store.UpdateAsync(tx => tx.Put(first.Task with { Move = new TaskMove(first.To.Id, ConvergedCluster.Now) }), Ct);
+        await cluster.Store.UpdateAsync(
+            tx => tx.Put(first.Task with { Move = new TaskMove(first.To.Id, ConvergedCluster.Now) }),
+            Ct
+        );
 
         var (one, two) = (CreatePlan(1), CreatePlan(2));
 
@@ -70,11 +95,17 @@ public sealed class RebalancePlanTests
         Assert.Empty(one.Moves);
         Assert.NotEqual(first.Task.ServiceId, Assert.Single(two.Moves).Task.ServiceId);
 
-        RebalancePlan CreatePlan(int max) => RebalancePlan.Create(cluster.Store.Current, max, perService: 1, ConvergedCluster.Now);
+        RebalancePlan CreatePlan(int max) =>
+            RebalancePlan.Create(cluster.Store.Current, max, perService: 1, ConvergedCluster.Now);
     }
 
     private static RebalancePlan Plan(Snapshot state) =>
-        RebalancePlan.Create(state, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, ConvergedCluster.Now);
+        RebalancePlan.Create(
+            state,
+            RebalanceRequest.DefaultMoves,
+            RebalanceRequest.DefaultPerService,
+            ConvergedCluster.Now
+        );
 
     private static IEnumerable<ServiceTask> Live(Snapshot state) => state.Tasks.Where(t => t.IsInService);
 
@@ -90,8 +121,16 @@ public sealed class RebalancePlanTests
         var cluster = await ConvergedCluster.OpenAsync(seed, Ct);
         var stacks = new RandomStacks(new Random(seed), IdGenerator.CreateSeeded(seed + 1_000_000));
         var nodes = stacks.Nodes();
-        await cluster.AddNodesAsync(nodes.Select((n, i) => i % 2 == 1 ? n with { Availability = NodeAvailability.Drain } : n), SchedulingStrategy.Spread, Ct);
-        await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, stacks.Stack("shop")) + ConvergedCluster.Deploy(tx, stacks.Stack("other")), Ct);
+        await cluster.AddNodesAsync(
+            nodes.Select((n, i) => i % 2 == 1 ? n with { Availability = NodeAvailability.Drain } : n),
+            SchedulingStrategy.Spread,
+            Ct
+        );
+        await cluster.Store.UpdateAsync(
+            tx =>
+                ConvergedCluster.Deploy(tx, stacks.Stack("shop")) + ConvergedCluster.Deploy(tx, stacks.Stack("other")),
+            Ct
+        );
         await cluster.SettleAsync(Ct);
         await cluster.AddNodesAsync(nodes, SchedulingStrategy.Spread, Ct);
         await cluster.SettleAsync(Ct);

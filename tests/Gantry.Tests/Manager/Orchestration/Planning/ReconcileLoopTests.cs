@@ -15,7 +15,9 @@ namespace Gantry.Tests.Manager.Orchestration.Planning;
 public sealed class ReconcileLoopTests : IAsyncDisposable
 {
     private readonly ManualTime _time = new();
-    private readonly CancellationTokenSource _stopCts = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+    private readonly CancellationTokenSource _stopCts = CancellationTokenSource.CreateLinkedTokenSource(
+        TestContext.Current.CancellationToken
+    );
     private int _rounds;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -76,7 +78,10 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
 
         for (var revision = 1; revision <= 3_000; revision++)
         {
-            await store.UpdateAsync(tx => tx.Put((tx.State.FindStack("shop") ?? Shop(0)) with { Revision = revision }), Ct);
+            await store.UpdateAsync(
+                tx => tx.Put((tx.State.FindStack("shop") ?? Shop(0)) with { Revision = revision }),
+                Ct
+            );
             if (revision % 100 == 0)
                 await UntilAsync(store, s => s.FindStack("shop")?.AppliedRevision == revision);
         }
@@ -155,13 +160,23 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
             Assert.True(TimeProvider.System.GetElapsedTime(since) < TimeSpan.FromSeconds(30), "It never rests.");
     }
 
-    private static Stack Shop(int revision) => new("shop", revision, 0, DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch, "ann");
+    private static Stack Shop(int revision) =>
+        new("shop", revision, 0, DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch, "ann");
 
     private static Task<StateStore> OpenAsync() =>
-        StateStore.OpenAsync(new MemoryBackend(), IdGenerator.CreateSeeded(1), TimeProvider.System, NullLogger<StateStore>.Instance, Ct);
+        StateStore.OpenAsync(
+            new MemoryBackend(),
+            IdGenerator.CreateSeeded(1),
+            TimeProvider.System,
+            NullLogger<StateStore>.Instance,
+            Ct
+        );
 
     private Task Run(StateStore store, Func<Transaction, ReconcileScope, DateTimeOffset, ReconcileSchedule> decide) =>
-        Task.Run(() => new ReconcileLoop(store, decide, _time, NullLogger<ReconcileLoop>.Instance).RunAsync(_stopCts.Token), Ct);
+        Task.Run(
+            () => new ReconcileLoop(store, decide, _time, NullLogger<ReconcileLoop>.Instance).RunAsync(_stopCts.Token),
+            Ct
+        );
 
     private static async Task UntilAsync(StateStore store, Func<Snapshot, bool> isSo)
     {

@@ -12,7 +12,9 @@ using Gantry.Tests.Manager.Operations;
 
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 
-/// <summary>A store may take as few operations at once as etcd does: whatever is larger is done in steps, and comes to the same.</summary>
+/// <summary>
+/// A store may take as few operations at once as etcd does: whatever is larger is done in steps, and comes to the same.
+/// </summary>
 public sealed class SmallTransactionTests : IAsyncLifetime
 {
     private const int Services = 150;
@@ -29,7 +31,11 @@ public sealed class SmallTransactionTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _cluster = await ConvergedCluster.OpenAsync(1, Ct, AsEtcd);
-        await _cluster.AddNodesAsync(Enumerable.Range(0, 3).Select(i => CreateNode(_cluster.Ids, i)), SchedulingStrategy.RoundRobin, Ct);
+        await _cluster.AddNodesAsync(
+            Enumerable.Range(0, 3).Select(i => CreateNode(_cluster.Ids, i)),
+            SchedulingStrategy.RoundRobin,
+            Ct
+        );
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
@@ -64,7 +70,10 @@ public sealed class SmallTransactionTests : IAsyncLifetime
     public async Task A_stack_of_more_services_networks_and_volumes_than_a_transaction_takes_comes_stops_starts_and_goes()
     {
         await DeployAsync(Large());
-        Assert.Equal((Services, Services, Services), (InService(), State.GetNetworks("shop").Count(), State.GetVolumes("shop").Count()));
+        Assert.Equal(
+            (Services, Services, Services),
+            (InService(), State.GetNetworks("shop").Count(), State.GetVolumes("shop").Count())
+        );
 
         await StopAsync(stop: true);
         Assert.Equal(0, InService());
@@ -76,7 +85,9 @@ public sealed class SmallTransactionTests : IAsyncLifetime
         Assert.Single(State.GetServices("shop"));
 
         await DeployAsync(Large());
-        await ApplyAsync(context => RemoveStackOperation.Apply(context, "shop", volumes: true, StackEtagPrecondition.None));
+        await ApplyAsync(context =>
+            RemoveStackOperation.Apply(context, "shop", volumes: true, StackEtagPrecondition.None)
+        );
         Assert.Empty(State.Stacks);
         Assert.Empty(State.Services);
         Assert.Empty(State.Networks);
@@ -94,43 +105,88 @@ public sealed class SmallTransactionTests : IAsyncLifetime
         Assert.All(State.Tasks.Where(t => t.IsLive), t => Assert.Equal((2, true), (t.Revision, t.IsInService)));
     }
 
-    /// <summary>Each layer has two services that restart with both of the layer below; only the lowest one's image is given.</summary>
-    private static StackSpec Layers(string lowest) => new(
-        "shop",
-        [.. Enumerable.Range(0, 80).Select(i => new ServiceSpec($"s{i:000}", new ContainerSpec(i < 2 ? lowest : "web:1"))
-        {
-            DependsOn = i < 2 ? [] : [.. Enumerable.Range((i / 2 * 2) - 2, 2).Select(below => new Dependency($"s{below:000}") { Restart = true })],
-        })],
-        [],
-        []);
+    /// <summary>
+    /// Each layer has two services that restart with both of the layer below; only the lowest one's image is given.
+    /// </summary>
+    private static StackSpec Layers(string lowest) =>
+        new(
+            "shop",
+            [
+                .. Enumerable
+                    .Range(0, 80)
+                    .Select(i => new ServiceSpec($"s{i:000}", new ContainerSpec(i < 2 ? lowest : "web:1"))
+                    {
+                        DependsOn =
+                            i < 2
+                                ? []
+                                :
+                                [
+                                    .. Enumerable
+                                        .Range((i / 2 * 2) - 2, 2)
+                                        .Select(below => new Dependency($"s{below:000}") { Restart = true }),
+                                ],
+                    }),
+            ],
+            [],
+            []
+        );
 
     private static StackSpec Web(int replicas, string image) =>
         new("shop", [new ServiceSpec("web", new ContainerSpec(image)) { Replicas = replicas }], [], []);
 
-    private static StackSpec Large() => new(
-        "shop",
-        [.. Enumerable.Range(0, Services).Select(i => new ServiceSpec($"s{i:000}", new ContainerSpec("web:1")
-        {
-            Networks = [new NetworkAttachment($"shop_n{i:000}", [])],
-            Mounts = [new Mount(MountType.Volume, $"shop_v{i:000}", "/data")],
-        }))],
-        [.. Enumerable.Range(0, Services).Select(i => new NetworkSpec($"shop_n{i:000}"))],
-        [.. Enumerable.Range(0, Services).Select(i => new VolumeSpec($"shop_v{i:000}"))]);
+    private static StackSpec Large() =>
+        new(
+            "shop",
+            [
+                .. Enumerable
+                    .Range(0, Services)
+                    .Select(i => new ServiceSpec(
+                        $"s{i:000}",
+                        new ContainerSpec("web:1")
+                        {
+                            Networks = [new NetworkAttachment($"shop_n{i:000}", [])],
+                            Mounts = [new Mount(MountType.Volume, $"shop_v{i:000}", "/data")],
+                        }
+                    )),
+            ],
+            [.. Enumerable.Range(0, Services).Select(i => new NetworkSpec($"shop_n{i:000}"))],
+            [.. Enumerable.Range(0, Services).Select(i => new VolumeSpec($"shop_v{i:000}"))]
+        );
 
-    private static Node CreateNode(IdGenerator ids, int index) => new(
-        ids.CreateNodeId(), $"n{index}", NodeState.Ready, NodeAvailability.Active, "192.0.2.1", ReportedNodeProperties.Unknown with { Cpus = 1_000, MemoryBytes = 1L << 40 }, index,
-        ConvergedCluster.Now);
+    private static Node CreateNode(IdGenerator ids, int index) =>
+        new(
+            ids.CreateNodeId(),
+            $"n{index}",
+            NodeState.Ready,
+            NodeAvailability.Active,
+            "192.0.2.1",
+            ReportedNodeProperties.Unknown with
+            {
+                Cpus = 1_000,
+                MemoryBytes = 1L << 40,
+            },
+            index,
+            ConvergedCluster.Now
+        );
 
     private int InService() => State.Tasks.Count(t => t.IsInService);
 
     private Task DeployAsync(StackSpec spec) =>
-        ApplyAsync(context => ChangeRig.Deployer().Apply(context, new PreparedStackDeployment(spec, [], [], Prune: true, StackEtagPrecondition.None)));
+        ApplyAsync(context =>
+            ChangeRig
+                .Deployer()
+                .Apply(context, new PreparedStackDeployment(spec, [], [], Prune: true, StackEtagPrecondition.None))
+        );
 
-    private Task StopAsync(bool stop) => ApplyAsync(context => StopStackOperation.Apply(context, "shop", stop, StackEtagPrecondition.None));
+    private Task StopAsync(bool stop) =>
+        ApplyAsync(context => StopStackOperation.Apply(context, "shop", stop, StackEtagPrecondition.None));
 
     private async Task ApplyAsync(Func<ChangeContext, StackChangeOutcome> apply)
     {
-        var outcome = await _cluster.Store.UpdateAsync(tx => apply(new ChangeContext(tx, new Actor("ann"), ConvergedCluster.Now, _cluster.Ids)), Ct);
+        var outcome = await _cluster.Store.UpdateAsync(
+            tx => apply(new ChangeContext(tx, new Actor("ann"), ConvergedCluster.Now, _cluster.Ids)),
+            Ct
+        );
         Assert.IsType<StackChangeOutcome.DeploymentStarted>(outcome);
         await _cluster.SettleAsync(Ct);
     }

@@ -6,7 +6,8 @@ namespace Gantry.Tests.Manager.Orchestration.Planning;
 
 public sealed class SpecDiffBuilderTests
 {
-    private const string Preamble = "mkdir -p /www/cgi-bin && chmod 755 /www/cgi-bin && chown nobody /www/cgi-bin && cd /www && ";
+    private const string Preamble =
+        "mkdir -p /www/cgi-bin && chmod 755 /www/cgi-bin && chown nobody /www/cgi-bin && cd /www && ";
 
     [Fact]
     public void Two_long_commands_are_shown_from_shortly_before_their_first_difference()
@@ -18,7 +19,10 @@ public sealed class SpecDiffBuilderTests
 
     [Fact]
     public void Short_commands_are_shown_whole() =>
-        Assert.Equal("command: sh -c echo hello → sh -c echo bonjour", Between(Shell("echo hello"), Shell("echo bonjour")));
+        Assert.Equal(
+            "command: sh -c echo hello → sh -c echo bonjour",
+            Between(Shell("echo hello"), Shell("echo bonjour"))
+        );
 
     [Theory]
     [InlineData(1_000, 90_000, "stopGracePeriod: 1s → 1m30s")]
@@ -38,45 +42,72 @@ public sealed class SpecDiffBuilderTests
     [InlineData(1, 2, "replicas: 1 → 2")]
     [InlineData(2, 1, "replicas: 2 → 1")]
     public void A_default_is_told_by_its_value(int old, int next, string reason) =>
-        Assert.Equal([reason], SpecDiffBuilder.Diff(new ServiceSpec("web", Busybox, Replicas: old), new ServiceSpec("web", Busybox, Replicas: next)));
+        Assert.Equal(
+            [reason],
+            SpecDiffBuilder.Diff(
+                new ServiceSpec("web", Busybox, Replicas: old),
+                new ServiceSpec("web", Busybox, Replicas: next)
+            )
+        );
 
     [Fact]
     public void No_limit_is_no_number() =>
-        Assert.Equal("limits.memoryBytes: default → 1024", Between(Busybox, Busybox with { Limits = new ComputeResources(MemoryBytes: 1024) }));
+        Assert.Equal(
+            "limits.memoryBytes: default → 1024",
+            Between(Busybox, Busybox with { Limits = new ComputeResources(MemoryBytes: 1024) })
+        );
 
     [Fact]
     public void What_scale_and_update_said_is_marked()
     {
         var file = new ServiceSpec("web", Busybox, Replicas: 2);
-        var overrides = new ServiceOverrides { Replicas = 3, Image = "busybox:2", EnvAdd = new Dictionary<string, string> { ["A"] = "1" } };
+        var overrides = new ServiceOverrides
+        {
+            Replicas = 3,
+            Image = "busybox:2",
+            EnvAdd = new Dictionary<string, string> { ["A"] = "1" },
+        };
         var (scaled, plain) = (Service(file, overrides), Service(file, ServiceOverrides.None));
 
         Assert.Equal(
-            ["environment: -A (override removed)", "image: busybox:2 (override) → busybox:1.36", "replicas: 3 (override) → 2"],
-            SpecDiffBuilder.Diff(scaled, plain));
+            [
+                "environment: -A (override removed)",
+                "image: busybox:2 (override) → busybox:1.36",
+                "replicas: 3 (override) → 2",
+            ],
+            SpecDiffBuilder.Diff(scaled, plain)
+        );
         Assert.Equal(
             ["environment: +A (override)", "image: busybox:1.36 → busybox:2 (override)", "replicas: 2 → 3 (override)"],
-            SpecDiffBuilder.Diff(plain, scaled));
+            SpecDiffBuilder.Diff(plain, scaled)
+        );
     }
 
     [Theory]
     [InlineData(null)]
     [InlineData("sha256:00000000000000000000")]
-    public void What_a_registry_says_of_a_tag_is_told_in_words(string? before) => Assert.Equal(
-        "image busybox:1.36 now resolves to sha256:0123456789ab… in its registry",
-        Between(Busybox with { ImageDigest = before }, Busybox with { ImageDigest = "sha256:0123456789abcdef0123" }));
+    public void What_a_registry_says_of_a_tag_is_told_in_words(string? before) =>
+        Assert.Equal(
+            "image busybox:1.36 now resolves to sha256:0123456789ab… in its registry",
+            Between(Busybox with { ImageDigest = before }, Busybox with { ImageDigest = "sha256:0123456789abcdef0123" })
+        );
 
     [Fact]
-    public void Another_image_says_by_itself_that_it_is_another() => Assert.Equal(
-        "image: busybox:1.36 → busybox:2",
-        Between(Busybox with { ImageDigest = "sha256:0123456789abcdef0123" }, Busybox with { Image = "busybox:2" }));
+    public void Another_image_says_by_itself_that_it_is_another() =>
+        Assert.Equal(
+            "image: busybox:1.36 → busybox:2",
+            Between(Busybox with { ImageDigest = "sha256:0123456789abcdef0123" }, Busybox with { Image = "busybox:2" })
+        );
 
     [Fact]
     public void That_an_image_is_run_by_its_name_is_told_in_words()
     {
         var (pinned, named) = (new ServiceSpec("web", Busybox), new ServiceSpec("web", Busybox) { ImageByName = true });
 
-        Assert.Equal(["image busybox:1.36: each node now runs its own local image with this name"], SpecDiffBuilder.Diff(pinned, named));
+        Assert.Equal(
+            ["image busybox:1.36: each node now runs its own local image with this name"],
+            SpecDiffBuilder.Diff(pinned, named)
+        );
         Assert.Equal(["image busybox:1.36: all nodes now run the same digest"], SpecDiffBuilder.Diff(named, pinned));
     }
 

@@ -61,7 +61,10 @@ public sealed class BoundsTests
     [Theory]
     [InlineData(TaskState.Complete, RestartCondition.OnFailure)]
     [InlineData(TaskState.Failed, RestartCondition.None)]
-    internal void A_job_that_is_over_does_not_run_again_because_a_day_has_passed(TaskState end, RestartCondition condition)
+    internal void A_job_that_is_over_does_not_run_again_because_a_day_has_passed(
+        TaskState end,
+        RestartCondition condition
+    )
     {
         var service = Store(Restarting(new RestartPolicy(condition)) with { UpdatedAt = default });
         var task = Store(Dead(service, 3 * 24 * 60, end));
@@ -94,7 +97,10 @@ public sealed class BoundsTests
 
         TaskHistoryPruner.Apply(Context, service);
 
-        Assert.Equal(Enumerable.Range(1, 10), GetRetainedTasks(service).Where(t => t.HasEnded).Select(MinutesDead).Order());
+        Assert.Equal(
+            Enumerable.Range(1, 10),
+            GetRetainedTasks(service).Where(t => t.HasEnded).Select(MinutesDead).Order()
+        );
     }
 
     [Fact]
@@ -120,7 +126,10 @@ public sealed class BoundsTests
 
         DeploymentProgressRecorder.Apply(Context, "shop");
 
-        Assert.Equal(whole.TakeLast(20).Concat(scaled.TakeLast(20)).Select(d => d.Id), _tx.State.GetDeployments("shop").Select(d => d.Id));
+        Assert.Equal(
+            whole.TakeLast(20).Concat(scaled.TakeLast(20)).Select(d => d.Id),
+            _tx.State.GetDeployments("shop").Select(d => d.Id)
+        );
     }
 
     [Fact]
@@ -132,7 +141,10 @@ public sealed class BoundsTests
 
         DeploymentProgressRecorder.Apply(Context, "shop");
 
-        Assert.Equal([14, 13], _tx.State.GetDeployments("shop").Select(d => (int)(Now - d.FinishedAt!.Value).TotalDays).OrderDescending());
+        Assert.Equal(
+            [14, 13],
+            _tx.State.GetDeployments("shop").Select(d => (int)(Now - d.FinishedAt!.Value).TotalDays).OrderDescending()
+        );
     }
 
     private ReconcileContext Context => new(_tx, Now, _samples.Ids, _ => []);
@@ -145,14 +157,27 @@ public sealed class BoundsTests
         return service with { FileSpec = service.FileSpec with { Restart = policy } };
     }
 
-    private ServiceTask Dead(Service service, int minutes, TaskState state = TaskState.Failed, bool isContainerGone = true)
+    private ServiceTask Dead(
+        Service service,
+        int minutes,
+        TaskState state = TaskState.Failed,
+        bool isContainerGone = true
+    )
     {
         var task = _samples.Task(service, 1, state: state, age: minutes);
-        return task with { EndedAt = task.CreatedAt, Observed = task.Observed with { IsContainerGone = isContainerGone } };
+        return task with
+        {
+            EndedAt = task.CreatedAt,
+            Observed = task.Observed with { IsContainerGone = isContainerGone },
+        };
     }
 
     private Deployment CreateFinishedDeployment(int minutes, string? service) =>
-        _samples.Deployment(minutes: minutes) with { Service = service, State = DeploymentState.Succeeded };
+        _samples.Deployment(minutes: minutes) with
+        {
+            Service = service,
+            State = DeploymentState.Succeeded,
+        };
 
     private List<ServiceTask> GetRetainedTasks(Service service) => [.. _tx.State.GetTasks(service.Id)];
 

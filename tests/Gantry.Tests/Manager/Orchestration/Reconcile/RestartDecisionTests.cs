@@ -23,7 +23,11 @@ public sealed class RestartDecisionTests
     [InlineData(RestartCondition.OnFailure, TaskState.Rejected, "restart")]
     [InlineData(RestartCondition.None, TaskState.Complete, "satisfied")]
     [InlineData(RestartCondition.None, TaskState.Failed, "give up")]
-    internal void The_condition_says_which_ends_are_tried_again(RestartCondition condition, TaskState end, string expected)
+    internal void The_condition_says_which_ends_are_tried_again(
+        RestartCondition condition,
+        TaskState end,
+        string expected
+    )
     {
         var decision = Decide(Ended(0, state: end), new RestartPolicy(condition));
 
@@ -36,7 +40,10 @@ public sealed class RestartDecisionTests
     [InlineData(RestartCondition.None)]
     internal void What_was_asked_to_stop_though_it_was_well_is_filled_at_once(RestartCondition condition)
     {
-        var decision = Decide(Ended(restarts: 4, state: TaskState.Shutdown), new RestartPolicy(condition, MaxAttempts: 1));
+        var decision = Decide(
+            Ended(restarts: 4, state: TaskState.Shutdown),
+            new RestartPolicy(condition, MaxAttempts: 1)
+        );
 
         Assert.Equal(new RestartDecision.Restart(null, 0), decision);
     }
@@ -54,11 +61,21 @@ public sealed class RestartDecisionTests
     [Theory]
     [InlineData(4, null)]
     [InlineData(3600, 4)]
-    public void A_time_that_was_stored_by_a_clock_that_was_set_back_since_holds_a_slot_up_for_its_delay_at_most(int stored, int? expected)
+    public void A_time_that_was_stored_by_a_clock_that_was_set_back_since_holds_a_slot_up_for_its_delay_at_most(
+        int stored,
+        int? expected
+    )
     {
-        var waiting = _samples.Task(_service, 1, node: null, TaskState.Pending) with { RestartCount = 3, NotBefore = Now + TimeSpan.FromSeconds(stored) };
+        var waiting = _samples.Task(_service, 1, node: null, TaskState.Pending) with
+        {
+            RestartCount = 3,
+            NotBefore = Now + TimeSpan.FromSeconds(stored),
+        };
 
-        Assert.Equal(expected is { } seconds ? Now + TimeSpan.FromSeconds(seconds) : null, RestartDecision.FindEarlierRestartTime(waiting, RestartPolicy.Default, Now));
+        Assert.Equal(
+            expected is { } seconds ? Now + TimeSpan.FromSeconds(seconds) : null,
+            RestartDecision.FindEarlierRestartTime(waiting, RestartPolicy.Default, Now)
+        );
     }
 
     [Theory]
@@ -80,7 +97,9 @@ public sealed class RestartDecisionTests
     [InlineData(6, 90, 90)]
     public void The_policys_delay_is_the_least_wait(int restartsSoFar, int delay, int seconds) =>
         Assert.Equal(
-            TimeSpan.FromSeconds(seconds), Wait(Decide(Ended(restartsSoFar), new RestartPolicy(Delay: TimeSpan.FromSeconds(delay)))));
+            TimeSpan.FromSeconds(seconds),
+            Wait(Decide(Ended(restartsSoFar), new RestartPolicy(Delay: TimeSpan.FromSeconds(delay))))
+        );
 
     [Theory]
     [InlineData(9, 0, 1, 1)]
@@ -88,9 +107,16 @@ public sealed class RestartDecisionTests
     [InlineData(59, 3, 8, 4)]
     [InlineData(60, 3, 0, 1)]
     [InlineData(60, 1_000, 0, 1)]
-    public void Ten_seconds_of_service_spare_the_first_wait_and_a_minute_begins_anew(int served, int restartsSoFar, int seconds, int count)
+    public void Ten_seconds_of_service_spare_the_first_wait_and_a_minute_begins_anew(
+        int served,
+        int restartsSoFar,
+        int seconds,
+        int count
+    )
     {
-        var restart = Assert.IsType<RestartDecision.Restart>(Decide(Ended(restartsSoFar, served: served), RestartPolicy.Default));
+        var restart = Assert.IsType<RestartDecision.Restart>(
+            Decide(Ended(restartsSoFar, served: served), RestartPolicy.Default)
+        );
 
         Assert.Equal((TimeSpan.FromSeconds(seconds), count), (Wait(restart), restart.RestartCount));
     }
@@ -132,8 +158,32 @@ public sealed class RestartDecisionTests
     {
         var policy = new RestartPolicy(MaxAttempts: 3, Window: TimeSpan.FromSeconds(60));
 
-        Assert.Equal("give up", Describe(Decide(Ended(9), policy, CreateRestartedTask(61), CreateRestartedTask(60), CreateRestartedTask(30), CreateRestartedTask(1))));
-        Assert.Equal("restart", Describe(Decide(Ended(9), policy, CreateRestartedTask(90), CreateRestartedTask(61), CreateRestartedTask(30), CreateRestartedTask(1))));
+        Assert.Equal(
+            "give up",
+            Describe(
+                Decide(
+                    Ended(9),
+                    policy,
+                    CreateRestartedTask(61),
+                    CreateRestartedTask(60),
+                    CreateRestartedTask(30),
+                    CreateRestartedTask(1)
+                )
+            )
+        );
+        Assert.Equal(
+            "restart",
+            Describe(
+                Decide(
+                    Ended(9),
+                    policy,
+                    CreateRestartedTask(90),
+                    CreateRestartedTask(61),
+                    CreateRestartedTask(30),
+                    CreateRestartedTask(1)
+                )
+            )
+        );
     }
 
     [Theory]
@@ -148,9 +198,16 @@ public sealed class RestartDecisionTests
     [InlineData(9, 0, 244, false)]
     [InlineData(9, 90, 810, true)]
     [InlineData(9, 90, 811, false)]
-    public void A_file_whose_window_is_too_short_to_ever_give_up_has_a_warning(int most, int delay, int window, bool isForever)
+    public void A_file_whose_window_is_too_short_to_ever_give_up_has_a_warning(
+        int most,
+        int delay,
+        int window,
+        bool isForever
+    )
     {
-        var read = ComposeText.Web($"deploy: {{restart_policy: {{max_attempts: {most}, delay: {delay}s, window: {window}s}}}}");
+        var read = ComposeText.Web(
+            $"deploy: {{restart_policy: {{max_attempts: {most}, delay: {delay}s, window: {window}s}}}}"
+        );
 
         Assert.Equal(isForever, read.Problems().Any(p => p.Code == "window_too_short"));
         Assert.Equal(isForever, !IsGivenUp(read.Service().Restart));
@@ -177,7 +234,12 @@ public sealed class RestartDecisionTests
     {
         var policy = new RestartPolicy(MaxAttempts: 1, Window: TimeSpan.FromSeconds(60));
 
-        var later = RestartDecision.DecideAfterExit(Ended(1), policy, [CreateRestartedTask(30)], Now + TimeSpan.FromHours(1));
+        var later = RestartDecision.DecideAfterExit(
+            Ended(1),
+            policy,
+            [CreateRestartedTask(30)],
+            Now + TimeSpan.FromHours(1)
+        );
 
         Assert.Equal("give up", Describe(later));
     }
@@ -193,7 +255,12 @@ public sealed class RestartDecisionTests
             var end = task.EndedAt!.Value;
             if (RestartDecision.DecideAfterExit(task, policy, history, end) is not RestartDecision.Restart restart)
                 return true;
-            task = task with { CreatedAt = end, EndedAt = (restart.NotBefore ?? end) + TimeSpan.FromMilliseconds(10), RestartCount = restart.RestartCount };
+            task = task with
+            {
+                CreatedAt = end,
+                EndedAt = (restart.NotBefore ?? end) + TimeSpan.FromMilliseconds(10),
+                RestartCount = restart.RestartCount,
+            };
         }
 
         return false;
@@ -202,28 +269,31 @@ public sealed class RestartDecisionTests
     private static RestartDecision Decide(ServiceTask ended, RestartPolicy policy, params ServiceTask[] history) =>
         RestartDecision.DecideAfterExit(ended, policy, history, Now);
 
-    private static string Describe(RestartDecision decision) => decision switch
-    {
-        RestartDecision.Restart => "restart",
-        RestartDecision.Completed => "satisfied",
-        RestartDecision.GiveUp => "give up",
-        _ => $"{decision}",
-    };
+    private static string Describe(RestartDecision decision) =>
+        decision switch
+        {
+            RestartDecision.Restart => "restart",
+            RestartDecision.Completed => "satisfied",
+            RestartDecision.GiveUp => "give up",
+            _ => $"{decision}",
+        };
 
     private static TimeSpan Wait(RestartDecision decision) =>
         Assert.IsType<RestartDecision.Restart>(decision).NotBefore is { } due ? due - Now : TimeSpan.Zero;
 
     /// <summary>Ended at this moment.</summary>
-    private ServiceTask Ended(int restarts, int served = 0, TaskState state = TaskState.Failed) => _samples.Task(_service, 1, state: state) with
-    {
-        RestartCount = restarts,
-        InServiceSince = served > 0 ? Now - TimeSpan.FromSeconds(served) : null,
-        EndedAt = Now,
-    };
+    private ServiceTask Ended(int restarts, int served = 0, TaskState state = TaskState.Failed) =>
+        _samples.Task(_service, 1, state: state) with
+        {
+            RestartCount = restarts,
+            InServiceSince = served > 0 ? Now - TimeSpan.FromSeconds(served) : null,
+            EndedAt = Now,
+        };
 
-    private ServiceTask CreateRestartedTask(int secondsAgo) => _samples.Task(_service, 1, state: TaskState.Failed) with
-    {
-        RestartCount = 1,
-        CreatedAt = Now - TimeSpan.FromSeconds(secondsAgo),
-    };
+    private ServiceTask CreateRestartedTask(int secondsAgo) =>
+        _samples.Task(_service, 1, state: TaskState.Failed) with
+        {
+            RestartCount = 1,
+            CreatedAt = Now - TimeSpan.FromSeconds(secondsAgo),
+        };
 }

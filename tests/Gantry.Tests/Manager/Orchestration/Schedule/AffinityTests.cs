@@ -10,7 +10,9 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
-/// <summary>Services that go where another is, or is not: from the store to the node that is written on the task.</summary>
+/// <summary>
+/// Services that go where another is, or is not: from the store to the node that is written on the task.
+/// </summary>
 public sealed class AffinityTests
 {
     private readonly SampleObjects _samples = new();
@@ -41,9 +43,7 @@ public sealed class AffinityTests
 
         Place();
 
-        Assert.Equal(
-            "n1, n2, n3: affinity: needs a task of shop_web, has none",
-            _tx.Find(api)!.Observed.Message);
+        Assert.Equal("n1, n2, n3: affinity: needs a task of shop_web, has none", _tx.Find(api)!.Observed.Message);
     }
 
     [Fact]
@@ -59,7 +59,11 @@ public sealed class AffinityTests
         var second = Waiting("api", slot: 2);
         Place();
 
-        Assert.Contains("n1, n2, n3: anti-affinity: must not run with shop_web, has 1 of its tasks", _tx.Find(second)!.Observed.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "n1, n2, n3: anti-affinity: must not run with shop_web, has 1 of its tasks",
+            _tx.Find(second)!.Observed.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -77,7 +81,11 @@ public sealed class AffinityTests
         Running("api", _tx.State.FindNode("n3")!);
         var third = Waiting("web", slot: 3);
         Place();
-        Assert.Contains("n1, n2, n3: anti-affinity of shop_api: has 1 of its tasks, which must not run with shop_web", _tx.Find(third)!.Observed.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "n1, n2, n3: anti-affinity of shop_api: has 1 of its tasks, which must not run with shop_web",
+            _tx.Find(third)!.Observed.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -104,13 +112,24 @@ public sealed class AffinityTests
             var service = Service($"web-{home.Name}", null, null);
             _tx.Put(_tx.FindRevision(service.Id, 1)! with { Container = new ContainerSpec(image) });
             foreach (var node in _tx.State.Nodes)
-                _tx.Put(new ImageInventory(node.Id, [new NodeImage("sha256:1", 1) { Tags = [node.Id == home.Id ? image : "shop/other:1"] }]));
+                _tx.Put(
+                    new ImageInventory(
+                        node.Id,
+                        [new NodeImage("sha256:1", 1) { Tags = [node.Id == home.Id ? image : "shop/other:1"] }]
+                    )
+                );
 
             var task = Waiting(service.Name, slot: 2);
             Place();
 
             Assert.Equal(home.Name, GetNode(task));
-            _tx.Put(_tx.Find(task)! with { Desired = DesiredTaskState.Shutdown, Observed = new ObservedTaskStatus(TaskState.Shutdown, SampleObjects.Time) });
+            _tx.Put(
+                _tx.Find(task)! with
+                {
+                    Desired = DesiredTaskState.Shutdown,
+                    Observed = new ObservedTaskStatus(TaskState.Shutdown, SampleObjects.Time),
+                }
+            );
         }
     }
 
@@ -118,22 +137,48 @@ public sealed class AffinityTests
     public void What_would_help_is_told()
     {
         var node = PlacementFixture.Node("n1");
-        var near = PlacementFixture.Request(1) with { Neighbours = [new ResolvedServiceAffinity("shop_db", AffinityKind.MustBe, [])] };
-        var apart = PlacementFixture.Request(1) with { Neighbours = [new ResolvedServiceAffinity("shop_db", AffinityKind.MustNotBe, [new TaskCountOnNode(node.Node.Id, 2)])] };
+        var near = PlacementFixture.Request(1) with
+        {
+            Neighbours = [new ResolvedServiceAffinity("shop_db", AffinityKind.MustBe, [])],
+        };
+        var apart = PlacementFixture.Request(1) with
+        {
+            Neighbours =
+            [
+                new ResolvedServiceAffinity("shop_db", AffinityKind.MustNotBe, [new TaskCountOnNode(node.Node.Id, 2)]),
+            ],
+        };
 
-        Assert.Equal("n1: run a task of shop_db there", PlacementFixture.AssertUnschedulable(near, node).SuggestedChange?.Text);
-        Assert.Equal("n1: move shop_db to another node", PlacementFixture.AssertUnschedulable(apart, node).SuggestedChange?.Text);
-        Assert.Equal(NodeFilterKind.AntiAffinity, Assert.Single(PlacementFixture.AssertUnschedulable(apart, node).Refusals).Filter);
-        Assert.StartsWith("0 of 1 node suitable (anti-affinity 1)", PlacementFixture.AssertUnschedulable(apart, node).Summary, StringComparison.Ordinal);
+        Assert.Equal(
+            "n1: run a task of shop_db there",
+            PlacementFixture.AssertUnschedulable(near, node).SuggestedChange?.Text
+        );
+        Assert.Equal(
+            "n1: move shop_db to another node",
+            PlacementFixture.AssertUnschedulable(apart, node).SuggestedChange?.Text
+        );
+        Assert.Equal(
+            NodeFilterKind.AntiAffinity,
+            Assert.Single(PlacementFixture.AssertUnschedulable(apart, node).Refusals).Filter
+        );
+        Assert.StartsWith(
+            "0 of 1 node suitable (anti-affinity 1)",
+            PlacementFixture.AssertUnschedulable(apart, node).Summary,
+            StringComparison.Ordinal
+        );
     }
 
-    private void Place() => PendingTaskScheduler.Apply(_tx, _tx.State.WaitingServices, SampleObjects.Time, (_, _) => { });
+    private void Place() =>
+        PendingTaskScheduler.Apply(_tx, _tx.State.WaitingServices, SampleObjects.Time, (_, _) => { });
 
     private string? GetNode(TaskId id) => _tx.Find(id)!.NodeId is { } node ? _tx.State.Find(node)!.Name : null;
 
     private TaskId Waiting(string name, int slot = 1, ServiceAffinity[]? near = null, ServiceAffinity[]? apart = null)
     {
-        var task = _samples.Task(Service(name, near, apart), slot, state: TaskState.Pending) with { Reservation = ComputeResources.None };
+        var task = _samples.Task(Service(name, near, apart), slot, state: TaskState.Pending) with
+        {
+            Reservation = ComputeResources.None,
+        };
         _tx.Put(task);
         return task.Id;
     }
@@ -141,7 +186,12 @@ public sealed class AffinityTests
     private void Running(string name, Node node, ServiceAffinity[]? apart = null)
     {
         var service = Service(name, null, apart);
-        _tx.Put(_samples.Task(service, _tx.State.GetTasks(service.Id).Count() + 1, node.Id, TaskState.Running) with { Reservation = ComputeResources.None });
+        _tx.Put(
+            _samples.Task(service, _tx.State.GetTasks(service.Id).Count() + 1, node.Id, TaskState.Running) with
+            {
+                Reservation = ComputeResources.None,
+            }
+        );
     }
 
     private Service Service(string name, ServiceAffinity[]? near, ServiceAffinity[]? apart)
@@ -151,7 +201,10 @@ public sealed class AffinityTests
         var service = _samples.Service(name);
         service = service with
         {
-            FileSpec = service.FileSpec with { Placement = Placement.Anywhere with { Affinities = near ?? [], AntiAffinities = apart ?? [] } },
+            FileSpec = service.FileSpec with
+            {
+                Placement = Placement.Anywhere with { Affinities = near ?? [], AntiAffinities = apart ?? [] },
+            },
         };
         _tx.Put(service);
         _tx.Put(SampleObjects.Revision(service.Id, 1));

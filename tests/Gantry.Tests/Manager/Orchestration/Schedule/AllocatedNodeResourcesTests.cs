@@ -61,7 +61,8 @@ public sealed class AllocatedNodeResourcesTests
     public void Tasks_of_other_nodes_give_no_credit() =>
         Assert.Equal(0, Having().GetReleased([Task(2) with { Node = Ids.CreateNodeId() }]).CpuNanos);
 
-    private static PlacedTask Task(long cpuNanos) => new(Ids.CreateTaskId(), "shop_web", Node, new ComputeResources(cpuNanos));
+    private static PlacedTask Task(long cpuNanos) =>
+        new(Ids.CreateTaskId(), "shop_web", Node, new ComputeResources(cpuNanos));
 
     private static AllocatedNodeResources Having(params PlacedTask[] tasks) =>
         new(Node, new ResourceAmount(tasks.Sum(task => task.Reservation.CpuNanos), 0));

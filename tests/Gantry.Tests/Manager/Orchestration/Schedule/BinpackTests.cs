@@ -9,7 +9,11 @@ public sealed class BinpackTests
     public void Binpack_fills_one_node_before_the_next()
     {
         var nodes = PlacementFixture.Nodes(3);
-        var request = PlacementFixture.Request(6) with { Strategy = SchedulingStrategy.Binpack, Reservation = new ComputeResources(CpuNanos: 1_000_000_000) };
+        var request = PlacementFixture.Request(6) with
+        {
+            Strategy = SchedulingStrategy.Binpack,
+            Reservation = new ComputeResources(CpuNanos: 1_000_000_000),
+        };
 
         var names = PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes);
 
@@ -20,7 +24,11 @@ public sealed class BinpackTests
     public void Binpack_leaves_the_large_node_empty()
     {
         SchedulerNode[] nodes = [PlacementFixture.Node("large", cpus: 32), PlacementFixture.Node("small", cpus: 2)];
-        var request = PlacementFixture.Request(1) with { Strategy = SchedulingStrategy.Binpack, Reservation = new ComputeResources(CpuNanos: 1_000_000_000) };
+        var request = PlacementFixture.Request(1) with
+        {
+            Strategy = SchedulingStrategy.Binpack,
+            Reservation = new ComputeResources(CpuNanos: 1_000_000_000),
+        };
 
         Assert.Equal(["small"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes));
     }
@@ -30,7 +38,10 @@ public sealed class BinpackTests
     {
         var nodes = PlacementFixture.Nodes(5);
 
-        var names = PlacementFixture.GetNames(new TaskPlacer(nodes).Place(PlacementFixture.Request(5) with { Strategy = SchedulingStrategy.Binpack }), nodes);
+        var names = PlacementFixture.GetNames(
+            new TaskPlacer(nodes).Place(PlacementFixture.Request(5) with { Strategy = SchedulingStrategy.Binpack }),
+            nodes
+        );
 
         Assert.Single(names.Distinct());
     }

@@ -61,13 +61,25 @@ public sealed class ConstraintTests
     [Theory]
     [InlineData("", "must start with a node property, for example 'node.labels.zone == eu'.")]
     [InlineData("== eu", "must start with a node property, for example 'node.labels.zone == eu'.")]
-    [InlineData("node.labels.zone", "an operator is missing after 'node.labels.zone'. Use ==, !=, =~, <, <=, >, >=, in (a, b), notin (a, b) or exists.")]
-    [InlineData("node.labels.zone is eu", "'is' is not an operator. Use ==, !=, =~, <, <=, >, >=, in (a, b), notin (a, b) or exists.")]
+    [InlineData(
+        "node.labels.zone",
+        "an operator is missing after 'node.labels.zone'. Use ==, !=, =~, <, <=, >, >=, in (a, b), notin (a, b) or exists."
+    )]
+    [InlineData(
+        "node.labels.zone is eu",
+        "'is' is not an operator. Use ==, !=, =~, <, <=, >, >=, in (a, b), notin (a, b) or exists."
+    )]
     [InlineData("node.labels.zone ==", "a value is missing after ==.")]
     [InlineData("node.labels.zone in eu", "'in' must be followed by a list in parentheses, for example 'in (eu, us)'.")]
     [InlineData("node.labels.zone in ()", "'in' must be followed by a list in parentheses, for example 'in (eu, us)'.")]
-    [InlineData("node.lables.zone == eu", "unknown node property 'node.lables.zone'. Use " + NodeProperty.KnownProperties + ".")]
-    [InlineData("node.labels. == eu", "unknown node property 'node.labels.'. Use " + NodeProperty.KnownProperties + ".")]
+    [InlineData(
+        "node.lables.zone == eu",
+        "unknown node property 'node.lables.zone'. Use " + NodeProperty.KnownProperties + "."
+    )]
+    [InlineData(
+        "node.labels. == eu",
+        "unknown node property 'node.labels.'. Use " + NodeProperty.KnownProperties + "."
+    )]
     [InlineData("node.labels.cores > many", "'many' is not a number or version.")]
     public void A_mistake_is_told_with_its_remedy(string text, string problem)
     {
@@ -97,12 +109,22 @@ public sealed class ConstraintTests
 
     [Fact]
     public void A_deploy_hears_of_every_mistake_in_its_placement() =>
-        Assert.Equal(3, PlacementConstraintValidator.Validate(new Placement(["zone == eu", "node.role == manager"], ["zone", "node.labels.zone"], -1)).Count);
+        Assert.Equal(
+            3,
+            PlacementConstraintValidator
+                .Validate(new Placement(["zone == eu", "node.role == manager"], ["zone", "node.labels.zone"], -1))
+                .Count
+        );
 
     private static bool Met(string text)
     {
-        var node = PlacementFixture.Node("front-1", labels: ["zone=eu", "kernel=5.10", "empty=", "com.example/tier=gold"]).Node;
-        var properties = node.Facts with { EngineLabels = new Dictionary<string, string> { ["operatingsystem"] = "ubuntu 22.04" } };
+        var node = PlacementFixture
+            .Node("front-1", labels: ["zone=eu", "kernel=5.10", "empty=", "com.example/tier=gold"])
+            .Node;
+        var properties = node.Facts with
+        {
+            EngineLabels = new Dictionary<string, string> { ["operatingsystem"] = "ubuntu 22.04" },
+        };
         var constraint = Constraint.TryParse(text, out var problem);
         Assert.True(constraint is not null, problem);
         return constraint.IsMetBy(node with { Facts = properties });

@@ -12,10 +12,20 @@ public sealed class EpvmTests
         // Equal in memory and count. With the load before placing, as in Poseidon, both would cost the same.
         SchedulerNode[] nodes =
         [
-            PlacementFixture.Node("busy") with { Node = PlacementFixture.Node("busy").Node with { Usage = new NodeResourceUsage(0.9, 0) } },
-            PlacementFixture.Node("idle") with { Node = PlacementFixture.Node("idle").Node with { Usage = new NodeResourceUsage(0.1, 0) } },
+            PlacementFixture.Node("busy") with
+            {
+                Node = PlacementFixture.Node("busy").Node with { Usage = new NodeResourceUsage(0.9, 0) },
+            },
+            PlacementFixture.Node("idle") with
+            {
+                Node = PlacementFixture.Node("idle").Node with { Usage = new NodeResourceUsage(0.1, 0) },
+            },
         ];
-        var request = PlacementFixture.Request(1) with { Strategy = SchedulingStrategy.Epvm, Reservation = new ComputeResources(CpuNanos: 1_000_000_000) };
+        var request = PlacementFixture.Request(1) with
+        {
+            Strategy = SchedulingStrategy.Epvm,
+            Reservation = new ComputeResources(CpuNanos: 1_000_000_000),
+        };
 
         Assert.Equal(["idle"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes));
     }
@@ -25,7 +35,10 @@ public sealed class EpvmTests
     {
         var node = PlacementFixture.Node("n1") with
         {
-            Node = PlacementFixture.Node("n1").Node with { Usage = new NodeResourceUsage(0.5, 2 * PlacementFixture.GiB) },
+            Node = PlacementFixture.Node("n1").Node with
+            {
+                Usage = new NodeResourceUsage(0.5, 2 * PlacementFixture.GiB),
+            },
             Held = new ComputeResources(MemoryBytes: PlacementFixture.GiB),
             Tasks = 3,
         };
@@ -36,7 +49,9 @@ public sealed class EpvmTests
             RunnersUp = 0,
         };
 
-        var placed = Assert.IsType<PlacementDecision.Scheduled>(Assert.Single(new TaskPlacer([node]).Place(request).Decisions));
+        var placed = Assert.IsType<PlacementDecision.Scheduled>(
+            Assert.Single(new TaskPlacer([node]).Place(request).Decisions)
+        );
 
         const double Base = 1.53960071783900203869;
         var jobs = Math.Pow(Base, 4 / 4.0) - Math.Pow(Base, 3 / 4.0);
@@ -51,7 +66,11 @@ public sealed class EpvmTests
     public void Epvm_counts_the_cpu_of_tasks_placed_in_the_same_cycle()
     {
         var nodes = PlacementFixture.Nodes(4);
-        var request = PlacementFixture.Request(4) with { Strategy = SchedulingStrategy.Epvm, Reservation = new ComputeResources(CpuNanos: 2_000_000_000) };
+        var request = PlacementFixture.Request(4) with
+        {
+            Strategy = SchedulingStrategy.Epvm,
+            Reservation = new ComputeResources(CpuNanos: 2_000_000_000),
+        };
 
         Assert.Equal(4, PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes).Distinct().Count());
     }

@@ -15,13 +15,16 @@ internal sealed class NaivePlacer(RandomCluster cluster)
     private readonly Dictionary<TaskId, PlacedTask> _waitsFor = [];
     private readonly List<PlacedTask> _tasks = [.. cluster.Tasks];
     private readonly Dictionary<string, HashSet<string>> _homes = cluster.Volumes.ToDictionary(
-        volume => volume.Name, volume => volume.Nodes.ToHashSet());
+        volume => volume.Name,
+        volume => volume.Nodes.ToHashSet()
+    );
 
     public IReadOnlyList<string?> Place(PlacementRequest request, out string? cursor)
     {
         var last = request.RoundRobinCursor;
         var names = new string?[request.Slots.Count];
-        var order = request.Slots.Index()
+        var order = request
+            .Slots.Index()
             .OrderBy(slot => slot.Item.Only is not null || slot.Item.Preferred is not null ? 0 : 1)
             .ThenBy(slot => slot.Item.Slot);
         foreach (var (i, slot) in order)
@@ -50,12 +53,16 @@ internal sealed class NaivePlacer(RandomCluster cluster)
     public void Take(Node node, PlacementRequest request, PendingTask slot)
     {
         var before = HeldOn(node).CpuNanos;
-        var leaving = slot.Replaces.FirstOrDefault(task => task.Node == node.Id && _tasks.Exists(held => held.Id == task.Id));
-        _tasks.Add(new PlacedTask(slot.Task, request.Service, node.Id, request.Reservation)
-        {
-            HostPorts = request.HostPorts,
-            Counted = request.Counted,
-        });
+        var leaving = slot.Replaces.FirstOrDefault(task =>
+            task.Node == node.Id && _tasks.Exists(held => held.Id == task.Id)
+        );
+        _tasks.Add(
+            new PlacedTask(slot.Task, request.Service, node.Id, request.Reservation)
+            {
+                HostPorts = request.HostPorts,
+                Counted = request.Counted,
+            }
+        );
         if (leaving is not null)
             _waitsFor[slot.Task] = leaving;
         _cpuPlaced[node.Name] = _cpuPlaced.GetValueOrDefault(node.Name) + HeldOn(node).CpuNanos - before;
@@ -69,33 +76,42 @@ internal sealed class NaivePlacer(RandomCluster cluster)
     private long CountedOn(Node node, DiscreteResource kind, List<PlacedTask> without)
     {
         var tasks = _tasks.FindAll(task => task.Node == node.Id && !without.Exists(gone => gone.Id == task.Id));
-        return tasks.Sum(task => _waitsFor.TryGetValue(task.Id, out var leaving) && tasks.Contains(leaving)
-            ? CountHeld(task) - Math.Min(CountHeld(task), CountHeld(leaving))
-            : CountHeld(task));
+        return tasks.Sum(task =>
+            _waitsFor.TryGetValue(task.Id, out var leaving) && tasks.Contains(leaving)
+                ? CountHeld(task) - Math.Min(CountHeld(task), CountHeld(leaving))
+                : CountHeld(task)
+        );
 
-        long CountHeld(PlacedTask task) => task.Counted.Where(required => required.Kind == kind.Kind).Sum(required => GetAmount(required, node));
+        long CountHeld(PlacedTask task) =>
+            task.Counted.Where(required => required.Kind == kind.Kind).Sum(required => GetAmount(required, node));
     }
 
-    private static long GetAmount(DiscreteResource required, Node node) => required.Count >= 0 ? required.Count : Math.Max(1, node.Facts.Gpus ?? 1);
+    private static long GetAmount(DiscreteResource required, Node node) =>
+        required.Count >= 0 ? required.Count : Math.Max(1, node.Facts.Gpus ?? 1);
 
-    private static long GetCapacity(DiscreteResource required, Node node) => required.Kind == "gpu" ? node.Facts.Gpus ?? long.MaxValue : node.Facts.GenericResources[required.Kind];
+    private static long GetCapacity(DiscreteResource required, Node node) =>
+        required.Kind == "gpu" ? node.Facts.Gpus ?? long.MaxValue : node.Facts.GenericResources[required.Kind];
 
     private bool CountedFits(Node node, DiscreteResource required, PendingTask slot) =>
-        CountedOn(node, required, [.. slot.Replaces.Where(task => task.Node == node.Id)]) + GetAmount(required, node) <= GetCapacity(required, node);
+        CountedOn(node, required, [.. slot.Replaces.Where(task => task.Node == node.Id)]) + GetAmount(required, node)
+        <= GetCapacity(required, node);
 
     private bool HasNeighbour(Node node, ResolvedServiceAffinity affinity) =>
         _tasks.Exists(task => task.Node == node.Id && task.Service == affinity.Service && task.IsLive);
 
-    private bool MayMeet(Node node, ResolvedServiceAffinity affinity) => affinity.Rule switch
-    {
-        AffinityKind.Weighs => true,
-        AffinityKind.MustBe => HasNeighbour(node, affinity),
-        AffinityKind.MustNotBe or AffinityKind.MustNotBeForIt => !HasNeighbour(node, affinity),
-        _ => throw new ArgumentOutOfRangeException(nameof(affinity)),
-    };
+    private bool MayMeet(Node node, ResolvedServiceAffinity affinity) =>
+        affinity.Rule switch
+        {
+            AffinityKind.Weighs => true,
+            AffinityKind.MustBe => HasNeighbour(node, affinity),
+            AffinityKind.MustNotBe or AffinityKind.MustNotBeForIt => !HasNeighbour(node, affinity),
+            _ => throw new ArgumentOutOfRangeException(nameof(affinity)),
+        };
 
     private int GetPreferenceScore(Node node, PlacementRequest request) =>
-        request.Placement.Preferences.Where(preference => IsMet(node, preference.Constraint)).Sum(preference => preference.Weight)
+        request
+            .Placement.Preferences.Where(preference => IsMet(node, preference.Constraint))
+            .Sum(preference => preference.Weight)
         + request.Neighbours.Where(affinity => HasNeighbour(node, affinity)).Sum(affinity => affinity.Weight);
 
     private ResourceAmount HeldOn(Node node, List<PlacedTask> without)
@@ -106,7 +122,10 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         {
             reserved += ResourceAmount.FromReservation(task.Reservation);
             if (_waitsFor.TryGetValue(task.Id, out var leaving) && tasks.Contains(leaving))
-                reserved -= ResourceAmount.Min(ResourceAmount.FromReservation(leaving.Reservation), ResourceAmount.FromReservation(task.Reservation));
+                reserved -= ResourceAmount.Min(
+                    ResourceAmount.FromReservation(leaving.Reservation),
+                    ResourceAmount.FromReservation(task.Reservation)
+                );
         }
 
         return reserved;
@@ -115,7 +134,9 @@ internal sealed class NaivePlacer(RandomCluster cluster)
     private static Node? FindPreferredNode(PlacementRequest request, PendingTask slot, List<Node> fitting)
     {
         var desired = fitting.Find(node => node.Id == (slot.Only ?? slot.Preferred));
-        return slot.Only is null && desired is not null && RandomCluster.GetFailures(request.Service, desired) >= 5 ? null : desired;
+        return slot.Only is null && desired is not null && RandomCluster.GetFailures(request.Service, desired) >= 5
+            ? null
+            : desired;
     }
 
     private bool Fits(Node node, PlacementRequest request, PendingTask slot)
@@ -127,7 +148,8 @@ internal sealed class NaivePlacer(RandomCluster cluster)
             && (request.Reservation.CpuNanos == 0 || request.Reservation.CpuNanos <= free.CpuNanos)
             && (request.Reservation.MemoryBytes == 0 || request.Reservation.MemoryBytes <= free.MemoryBytes)
             && (max == 0 || CountTasks(request, slot, [node]) < max)
-            && !Others(node, slot).Any(task => task.HostPorts.Any(port => request.HostPorts.Any(desired => Conflict(port, desired))))
+            && !Others(node, slot)
+                .Any(task => task.HostPorts.Any(port => request.HostPorts.Any(desired => Conflict(port, desired))))
             && request.Volumes.All(volume => !_homes.TryGetValue(volume, out var homes) || homes.Contains(node.Name));
     }
 
@@ -163,7 +185,11 @@ internal sealed class NaivePlacer(RandomCluster cluster)
     private Node? Best(List<Node> fitting, PlacementRequest request, PendingTask slot, string? cursor) =>
         fitting.MinBy(
             List<ulong> (node) => [.. GetRank(node, request, slot, cursor)],
-            Comparer<List<ulong>>.Create((left, right) => left.Zip(right, (one, other) => one.CompareTo(other)).FirstOrDefault(order => order != 0)));
+            Comparer<List<ulong>>.Create(
+                (left, right) =>
+                    left.Zip(right, (one, other) => one.CompareTo(other)).FirstOrDefault(order => order != 0)
+            )
+        );
 
     /// <summary>What is compared, most important first; less is better.</summary>
     private IEnumerable<ulong> GetRank(Node node, PlacementRequest request, PendingTask slot, string? cursor)
@@ -174,7 +200,9 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         var branch = cluster.Nodes.ToList();
         foreach (var label in request.Placement.SpreadOver.Select(property => property["node.labels.".Length..]))
         {
-            branch = branch.FindAll(other => other.Labels.GetValueOrDefault(label, "") == node.Labels.GetValueOrDefault(label, ""));
+            branch = branch.FindAll(other =>
+                other.Labels.GetValueOrDefault(label, "") == node.Labels.GetValueOrDefault(label, "")
+            );
             yield return (ulong)CountTasks(request, slot, branch);
         }
 
@@ -195,8 +223,19 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         var tasks = Others(node, slot).Count();
         return request.Strategy switch
         {
-            SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized => [(ulong)CountTasks(request, slot, [node]), failures, GetShare(node, reserved), (ulong)tasks],
-            SchedulingStrategy.Binpack => [uint.MaxValue - GetShare(node, reserved + required), uint.MaxValue - (ulong)tasks, failures],
+            SchedulingStrategy.Spread or SchedulingStrategy.Unrecognized =>
+            [
+                (ulong)CountTasks(request, slot, [node]),
+                failures,
+                GetShare(node, reserved),
+                (ulong)tasks,
+            ],
+            SchedulingStrategy.Binpack =>
+            [
+                uint.MaxValue - GetShare(node, reserved + required),
+                uint.MaxValue - (ulong)tasks,
+                failures,
+            ],
             SchedulingStrategy.RoundRobin => [TurnsUntil(node, cursor)],
             SchedulingStrategy.Epvm => [BitConverter.DoubleToUInt64Bits(GetCost(node, request, reserved, tasks)) >> 12],
             _ => throw new ArgumentOutOfRangeException(nameof(request)),
@@ -211,9 +250,14 @@ internal sealed class NaivePlacer(RandomCluster cluster)
     }
 
     // Beyond about twice what there is, one share is like the other.
-    private static ulong GetShare(Node node, ResourceAmount reserved) => Math.Min(2_097_151, Math.Max(
-        (ulong)(reserved.CpuNanos * 1_000_000.0 / (node.Facts.Cpus * 1_000_000_000L)),
-        (ulong)(reserved.MemoryBytes * 1_000_000.0 / node.Facts.MemoryBytes)));
+    private static ulong GetShare(Node node, ResourceAmount reserved) =>
+        Math.Min(
+            2_097_151,
+            Math.Max(
+                (ulong)(reserved.CpuNanos * 1_000_000.0 / (node.Facts.Cpus * 1_000_000_000L)),
+                (ulong)(reserved.MemoryBytes * 1_000_000.0 / node.Facts.MemoryBytes)
+            )
+        );
 
     private double GetCost(Node node, PlacementRequest request, ResourceAmount reserved, int tasks)
     {
@@ -224,8 +268,12 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         double memory = node.Usage.MemoryUsedBytes + reserved.MemoryBytes;
         var memoryAfter = memory + request.Reservation.MemoryBytes;
         var jobs = Lieb((tasks + 1) / 4.0) - Lieb(tasks / 4.0);
-        return Lieb(cpuAfter / scale) - Lieb(cpu / scale) + jobs
-            + Lieb(memoryAfter / node.Facts.MemoryBytes) - Lieb(memory / node.Facts.MemoryBytes) + jobs;
+        return Lieb(cpuAfter / scale)
+            - Lieb(cpu / scale)
+            + jobs
+            + Lieb(memoryAfter / node.Facts.MemoryBytes)
+            - Lieb(memory / node.Facts.MemoryBytes)
+            + jobs;
 
         static double Lieb(double exponent) => Math.Pow(1.53960071783900203869, exponent);
     }

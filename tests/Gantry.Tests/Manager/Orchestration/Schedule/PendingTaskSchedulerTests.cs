@@ -51,7 +51,13 @@ public sealed class PendingTaskSchedulerTests
         Place();
         var held = _tx.Find(first)!;
 
-        _tx.Put(held with { Desired = DesiredTaskState.Shutdown, Observed = held.Observed with { State = TaskState.Shutdown } });
+        _tx.Put(
+            held with
+            {
+                Desired = DesiredTaskState.Shutdown,
+                Observed = held.Observed with { State = TaskState.Shutdown },
+            }
+        );
         Place();
 
         Assert.Equal("n1", GetNode(second));
@@ -70,7 +76,8 @@ public sealed class PendingTaskSchedulerTests
         Assert.Equal(["api"], _tx.State.Tasks.Where(t => t.NodeId is not null).Select(t => t.Service));
     }
 
-    private void Place() => PendingTaskScheduler.Apply(_tx, _tx.State.WaitingServices, SampleObjects.Time, (_, _) => { });
+    private void Place() =>
+        PendingTaskScheduler.Apply(_tx, _tx.State.WaitingServices, SampleObjects.Time, (_, _) => { });
 
     private string? GetNode(TaskId id) => _tx.Find(id)!.NodeId is { } node ? _tx.State.Find(node)!.Name : null;
 
@@ -87,7 +94,15 @@ public sealed class PendingTaskSchedulerTests
         var service = _samples.Service(name);
         _tx.Put(service);
         var revision = SampleObjects.Revision(service.Id, 1);
-        _tx.Put(revision with { Container = revision.Container with { HostPorts = [new PublishedPort(80, 8080, Mode: PublishMode.Host)] } });
+        _tx.Put(
+            revision with
+            {
+                Container = revision.Container with
+                {
+                    HostPorts = [new PublishedPort(80, 8080, Mode: PublishMode.Host)],
+                },
+            }
+        );
         return service;
     }
 }

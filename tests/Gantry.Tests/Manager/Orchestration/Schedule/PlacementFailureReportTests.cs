@@ -28,7 +28,8 @@ public sealed class PlacementFailureReportTests
         Assert.Equal("d: reserve at most 3 GiB of memory", unplaced.SuggestedChange?.Text);
         Assert.Equal(
             "0 of 4 nodes suitable (unreachable 1, constraint 2, memory 3); closest match: d: reserve at most 3 GiB of memory",
-            unplaced.Summary);
+            unplaced.Summary
+        );
         Assert.Equal(
             [
                 "d: memory: needs 4 GiB, 3 GiB of 3 GiB free",
@@ -38,25 +39,37 @@ public sealed class PlacementFailureReportTests
                 "a: down",
                 "a: constraint node.labels.zone == eu: not set",
             ],
-            unplaced.Refusals.Select(rejection => rejection.ToString()));
+            unplaced.Refusals.Select(rejection => rejection.ToString())
+        );
     }
 
     [Fact]
     public void Two_changes_are_told_together_when_no_single_one_will_do() =>
         Assert.Equal(
             "n1: reserve at most 1 GiB of memory and free port 8080/tcp, in use by shop_old.1",
-            PlacementFixture.AssertUnschedulable(
-                PlacementFixture.Request(1) with
-                {
-                    Reservation = new ComputeResources(MemoryBytes: 2 * PlacementFixture.GiB),
-                    HostPorts = [new PublishedPort(80, 8080, Mode: PublishMode.Host)],
-                },
-                PlacementFixture.Node("n1", memoryBytes: PlacementFixture.GiB) with { HostPorts = [new PortInUse(null, 8080, "tcp", "shop_old.1")] }).SuggestedChange?.Text);
+            PlacementFixture
+                .AssertUnschedulable(
+                    PlacementFixture.Request(1) with
+                    {
+                        Reservation = new ComputeResources(MemoryBytes: 2 * PlacementFixture.GiB),
+                        HostPorts = [new PublishedPort(80, 8080, Mode: PublishMode.Host)],
+                    },
+                    PlacementFixture.Node("n1", memoryBytes: PlacementFixture.GiB) with
+                    {
+                        HostPorts = [new PortInUse(null, 8080, "tcp", "shop_old.1")],
+                    }
+                )
+                .SuggestedChange?.Text
+        );
 
     [Fact]
     public void As_many_nodes_as_asked_for_are_explained_and_all_are_counted()
     {
-        var request = PlacementFixture.Request(1) with { Reservation = new ComputeResources(CpuNanos: 5_000_000_000), ExplainedNodes = 3 };
+        var request = PlacementFixture.Request(1) with
+        {
+            Reservation = new ComputeResources(CpuNanos: 5_000_000_000),
+            ExplainedNodes = 3,
+        };
 
         var unplaced = PlacementFixture.AssertUnschedulable(request, PlacementFixture.Nodes(20));
 

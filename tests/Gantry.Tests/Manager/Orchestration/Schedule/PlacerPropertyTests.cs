@@ -23,7 +23,8 @@ public sealed class PlacerPropertyTests
 
                 Assert.True(
                     expected.SequenceEqual(GetNames(cluster, result)) && cursor == result.RoundRobinCursor,
-                    $"{cluster}, request {i} ({request.Strategy}): expected {string.Join(' ', expected)}, is {string.Join(' ', GetNames(cluster, result))}");
+                    $"{cluster}, request {i} ({request.Strategy}): expected {string.Join(' ', expected)}, is {string.Join(' ', GetNames(cluster, result))}"
+                );
             }
         }
     }
@@ -39,18 +40,30 @@ public sealed class PlacerPropertyTests
             foreach (var request in cluster.Requests)
             {
                 var before = cluster.Nodes.ToDictionary(node => node.Id, ledger.HeldOn);
-                var gpusBefore = cluster.Nodes.ToDictionary(node => node.Id, node => ledger.CountedOn(node, RandomCluster.Gpus));
+                var gpusBefore = cluster.Nodes.ToDictionary(
+                    node => node.Id,
+                    node => ledger.CountedOn(node, RandomCluster.Gpus)
+                );
                 var placed = placer.Place(request).Decisions.OfType<PlacementDecision.Scheduled>().ToList();
                 foreach (var task in placed)
                     ledger.Take(cluster.Nodes.Single(node => node.Id == task.Node), request, task.Slot);
                 foreach (var node in cluster.Nodes.Where(node => placed.Exists(task => task.Node == node.Id)))
                 {
                     var reserved = ledger.HeldOn(node);
-                    Assert.True(reserved.CpuNanos <= Math.Max(before[node.Id].CpuNanos, node.Facts.Cpus * ResourceAmount.NanosPerCore), $"{cluster}: cpu of {node.Name}");
-                    Assert.True(reserved.MemoryBytes <= Math.Max(before[node.Id].MemoryBytes, node.Facts.MemoryBytes), $"{cluster}: memory of {node.Name}");
                     Assert.True(
-                        ledger.CountedOn(node, RandomCluster.Gpus) <= Math.Max(gpusBefore[node.Id], node.Facts.Gpus ?? long.MaxValue),
-                        $"{cluster}: GPUs of {node.Name}");
+                        reserved.CpuNanos
+                            <= Math.Max(before[node.Id].CpuNanos, node.Facts.Cpus * ResourceAmount.NanosPerCore),
+                        $"{cluster}: cpu of {node.Name}"
+                    );
+                    Assert.True(
+                        reserved.MemoryBytes <= Math.Max(before[node.Id].MemoryBytes, node.Facts.MemoryBytes),
+                        $"{cluster}: memory of {node.Name}"
+                    );
+                    Assert.True(
+                        ledger.CountedOn(node, RandomCluster.Gpus)
+                            <= Math.Max(gpusBefore[node.Id], node.Facts.Gpus ?? long.MaxValue),
+                        $"{cluster}: GPUs of {node.Name}"
+                    );
                 }
             }
         }
@@ -68,7 +81,10 @@ public sealed class PlacerPropertyTests
             {
                 var stateChanged = request with { Slots = [.. request.Slots.Reverse().Select(Rename)] };
 
-                Assert.Equal(GetNames(cluster, first.Place(request)), GetNames(cluster, second.Place(stateChanged)).Reverse());
+                Assert.Equal(
+                    GetNames(cluster, first.Place(request)),
+                    GetNames(cluster, second.Place(stateChanged)).Reverse()
+                );
             }
         }
 
@@ -116,9 +132,9 @@ public sealed class PlacerPropertyTests
     }
 
     private static string?[] GetNames(RandomCluster cluster, PlacementResult result) =>
-    [
-        .. from decision in result.Decisions
-           let node = (decision as PlacementDecision.Scheduled)?.Node
-           select cluster.Nodes.FirstOrDefault(existing => existing.Id == node)?.Name,
-    ];
+        [
+            .. from decision in result.Decisions
+            let node = (decision as PlacementDecision.Scheduled)?.Node
+            select cluster.Nodes.FirstOrDefault(existing => existing.Id == node)?.Name,
+        ];
 }

@@ -22,7 +22,9 @@ public sealed class SpreadTests
         var nodes = PlacementFixture.Nodes(4);
         var placer = new TaskPlacer(nodes);
 
-        var names = PlacementFixture.GetNames(placer.Place(PlacementFixture.Request(2)), nodes).Concat(PlacementFixture.GetNames(placer.Place(PlacementFixture.Request(2)), nodes));
+        var names = PlacementFixture
+            .GetNames(placer.Place(PlacementFixture.Request(2)), nodes)
+            .Concat(PlacementFixture.GetNames(placer.Place(PlacementFixture.Request(2)), nodes));
 
         Assert.Equal(4, names.Distinct().Count());
     }
@@ -33,10 +35,20 @@ public sealed class SpreadTests
         SchedulerNode[] nodes =
         [
             PlacementFixture.Node("has-one"),
-            PlacementFixture.Node("full") with { Tasks = 40, Held = new ComputeResources(CpuNanos: 3_900_000_000) },
+            PlacementFixture.Node("full") with
+            {
+                Tasks = 40,
+                Held = new ComputeResources(CpuNanos: 3_900_000_000),
+            },
         ];
 
-        Assert.Equal(["full"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(PlacementFixture.Request(1).Having((nodes[0], 1, 0))), nodes));
+        Assert.Equal(
+            ["full"],
+            PlacementFixture.GetNames(
+                new TaskPlacer(nodes).Place(PlacementFixture.Request(1).Having((nodes[0], 1, 0))),
+                nodes
+            )
+        );
     }
 
     [Fact]
@@ -45,12 +57,27 @@ public sealed class SpreadTests
         SchedulerNode[] nodes =
         [
             PlacementFixture.Node("failed"),
-            PlacementFixture.Node("full") with { Held = new ComputeResources(MemoryBytes: 4 * PlacementFixture.GiB) },
-            PlacementFixture.Node("many") with { Tasks = 5 },
-            PlacementFixture.Node("few") with { Tasks = 4 },
+            PlacementFixture.Node("full") with
+            {
+                Held = new ComputeResources(MemoryBytes: 4 * PlacementFixture.GiB),
+            },
+            PlacementFixture.Node("many") with
+            {
+                Tasks = 5,
+            },
+            PlacementFixture.Node("few") with
+            {
+                Tasks = 4,
+            },
         ];
 
-        Assert.Equal(["few", "many", "full", "failed"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(PlacementFixture.Request(4).Having((nodes[0], 0, 2))), nodes));
+        Assert.Equal(
+            ["few", "many", "full", "failed"],
+            PlacementFixture.GetNames(
+                new TaskPlacer(nodes).Place(PlacementFixture.Request(4).Having((nodes[0], 0, 2))),
+                nodes
+            )
+        );
     }
 
     [Fact]
@@ -58,11 +85,20 @@ public sealed class SpreadTests
     {
         SchedulerNode[] nodes =
         [
-            PlacementFixture.Node("cpu-90") with { Held = new ComputeResources(CpuNanos: 3_600_000_000) },
-            PlacementFixture.Node("both-50") with { Held = new ComputeResources(CpuNanos: 2_000_000_000, MemoryBytes: 4 * PlacementFixture.GiB) },
+            PlacementFixture.Node("cpu-90") with
+            {
+                Held = new ComputeResources(CpuNanos: 3_600_000_000),
+            },
+            PlacementFixture.Node("both-50") with
+            {
+                Held = new ComputeResources(CpuNanos: 2_000_000_000, MemoryBytes: 4 * PlacementFixture.GiB),
+            },
         ];
 
-        Assert.Equal(["both-50"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(PlacementFixture.Request(1)), nodes));
+        Assert.Equal(
+            ["both-50"],
+            PlacementFixture.GetNames(new TaskPlacer(nodes).Place(PlacementFixture.Request(1)), nodes)
+        );
     }
 
     [Fact]
@@ -75,7 +111,10 @@ public sealed class SpreadTests
             PlacementFixture.Node("eu-b1", labels: ["zone=eu", "rack=b"]),
             PlacementFixture.Node("us-a1", labels: ["zone=us", "rack=a"]),
         ];
-        var request = PlacementFixture.Request(8) with { Placement = new Placement([], ["node.labels.zone", "node.labels.rack"]) };
+        var request = PlacementFixture.Request(8) with
+        {
+            Placement = new Placement([], ["node.labels.zone", "node.labels.rack"]),
+        };
 
         var names = PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request), nodes);
 
@@ -107,12 +146,21 @@ public sealed class SpreadTests
         var drained = PlacementFixture.Node("eu-old", labels: "zone=eu");
         SchedulerNode[] nodes =
         [
-            drained with { Node = drained.Node with { Availability = NodeAvailability.Drain } },
+            drained with
+            {
+                Node = drained.Node with { Availability = NodeAvailability.Drain },
+            },
             PlacementFixture.Node("eu", labels: "zone=eu"),
             PlacementFixture.Node("us", labels: "zone=us"),
         ];
         var request = PlacementFixture.Request(1) with { Placement = new Placement([], ["node.labels.zone"]) };
 
-        Assert.Equal(["us"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request.Having((nodes[0], 2, 0), (nodes[2], 1, 0))), nodes));
+        Assert.Equal(
+            ["us"],
+            PlacementFixture.GetNames(
+                new TaskPlacer(nodes).Place(request.Having((nodes[0], 2, 0), (nodes[2], 1, 0))),
+                nodes
+            )
+        );
     }
 }

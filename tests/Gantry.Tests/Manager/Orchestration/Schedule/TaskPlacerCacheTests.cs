@@ -15,7 +15,9 @@ public sealed class TaskPlacerCacheTests
     private const int Rounds = 80;
     private const int MemoryOfNode = 20_000;
 
-    /// <summary>Over rounds in which tasks come, end and are not committed after all, and nodes and volumes change.</summary>
+    /// <summary>
+    /// Over rounds in which tasks come, end and are not committed after all, and nodes and volumes change.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -31,8 +33,12 @@ public sealed class TaskPlacerCacheTests
         {
             var before = Next(state, tx => Happen(tx, samples, random));
 
-            var expected = Next(before, tx => PendingTaskScheduler.Apply(tx, tx.State.WaitingServices, SampleObjects.Time, (_, _) => { }));
-            var after = Next(before, tx => PendingTaskScheduler.Apply(tx, tx.State.WaitingServices, SampleObjects.Time, (_, _) => { }, placerCache));
+            var expected = Next(before, tx =>
+                PendingTaskScheduler.Apply(tx, tx.State.WaitingServices, SampleObjects.Time, (_, _) => { })
+            );
+            var after = Next(before, tx =>
+                PendingTaskScheduler.Apply(tx, tx.State.WaitingServices, SampleObjects.Time, (_, _) => { }, placerCache)
+            );
 
             Assert.Equal(PlacesIn(expected), PlacesIn(after));
             placed += after.Tasks.Count(t => t.NodeId is not null && before.Find(t.Id)?.NodeId is null);
@@ -55,7 +61,11 @@ public sealed class TaskPlacerCacheTests
     }
 
     private static List<string> PlacesIn(Snapshot state) =>
-        [.. state.Tasks.Select(t => $"{t.Id} {t.Name} on {(t.NodeId is { } node ? state.Find(node)?.Name : "none")}: {t.Observed.Message}")];
+        [
+            .. state.Tasks.Select(t =>
+                $"{t.Id} {t.Name} on {(t.NodeId is { } node ? state.Find(node)?.Name : "none")}: {t.Observed.Message}"
+            ),
+        ];
 
     private static Snapshot Next(Snapshot state, Action<Transaction> change)
     {
@@ -65,22 +75,62 @@ public sealed class TaskPlacerCacheTests
     }
 
     private static Snapshot Cluster(SampleObjects samples) => Next(Snapshot.Empty, tx =>
-    {
-        tx.Put(new ClusterSettings(samples.Ids.CreateClusterId(), SampleObjects.Time));
-        for (var i = 1; i <= Nodes; i++)
-            tx.Put(samples.Node($"n{i}") with { Facts = ReportedNodeProperties.Unknown with { Cpus = 4, MemoryBytes = MemoryOfNode } });
-        Put(tx, samples, "plain", container => container);
-        Put(tx, samples, "port", container => container with { HostPorts = [new PublishedPort(80, 8080, Mode: PublishMode.Host)] });
-        Put(tx, samples, "data", container => container with { Mounts = [new Mount(MountType.Volume, "data", "/data")] });
-        Put(tx, samples, "ssd", container => container, new Placement(["node.labels.disk == ssd"], []));
-        Put(tx, samples, "usage", container => container, Placement.Anywhere with { Strategy = SchedulingStrategy.Epvm });
-    });
+        {
+            tx.Put(new ClusterSettings(samples.Ids.CreateClusterId(), SampleObjects.Time));
+            for (var i = 1; i <= Nodes; i++)
+                tx.Put(
+                    samples.Node($"n{i}") with
+                    {
+                        Facts = ReportedNodeProperties.Unknown with { Cpus = 4, MemoryBytes = MemoryOfNode },
+                    }
+                );
+            Put(tx, samples, "plain", container => container);
+            Put(tx, samples, "port", container =>
+                container with
+                {
+                    HostPorts = [new PublishedPort(80, 8080, Mode: PublishMode.Host)],
+                }
+            );
+            Put(tx, samples, "data", container =>
+                container with
+                {
+                    Mounts = [new Mount(MountType.Volume, "data", "/data")],
+                }
+            );
+            Put(tx, samples, "ssd", container => container, new Placement(["node.labels.disk == ssd"], []));
+            Put(
+                tx,
+                samples,
+                "usage",
+                container => container,
+                Placement.Anywhere with
+                {
+                    Strategy = SchedulingStrategy.Epvm,
+                }
+            );
+        });
 
-    private static void Put(Transaction tx, SampleObjects samples, string name, Func<ContainerSpec, ContainerSpec> having, Placement? placement = null)
+    private static void Put(
+        Transaction tx,
+        SampleObjects samples,
+        string name,
+        Func<ContainerSpec, ContainerSpec> having,
+        Placement? placement = null
+    )
     {
-        var container = having(new ContainerSpec("busybox:1.36") { Reservation = new ComputeResources(CpuNanos: 100, MemoryBytes: 1_000, Pids: 1) });
+        var container = having(
+            new ContainerSpec("busybox:1.36")
+            {
+                Reservation = new ComputeResources(CpuNanos: 100, MemoryBytes: 1_000, Pids: 1),
+            }
+        );
         var service = samples.Service(name);
-        tx.Put(service with { FileSpec = service.FileSpec with { Container = container, Placement = placement ?? Placement.Anywhere } });
+        tx.Put(
+            service with
+            {
+                FileSpec = service.FileSpec with { Container = container, Placement = placement ?? Placement.Anywhere },
+            }
+        );
         tx.Put(SampleObjects.Revision(service.Id, 1) with { Container = container });
     }
 
@@ -93,11 +143,22 @@ public sealed class TaskPlacerCacheTests
         }
 
         foreach (var task in tx.State.Tasks.Where(t => t.HoldsResources && random.Next(4) == 0).ToList())
-            tx.Put(task with { Desired = DesiredTaskState.Shutdown, Observed = task.Observed with { State = TaskState.Shutdown } });
+            tx.Put(
+                task with
+                {
+                    Desired = DesiredTaskState.Shutdown,
+                    Observed = task.Observed with { State = TaskState.Shutdown },
+                }
+            );
 
         var nodes = tx.State.Nodes.ToList();
         if (random.Next(5) == 0)
-            tx.Put(nodes[random.Next(Nodes)] with { Labels = new Dictionary<string, string> { ["disk"] = random.Next(2) == 0 ? "ssd" : "hdd" } });
+            tx.Put(
+                nodes[random.Next(Nodes)] with
+                {
+                    Labels = new Dictionary<string, string> { ["disk"] = random.Next(2) == 0 ? "ssd" : "hdd" },
+                }
+            );
         var volume = new Volume("shop", new VolumeSpec("data"), [nodes[random.Next(Nodes)].Id]);
         if (random.Next(16) == 0)
             tx.Put(volume);

@@ -16,11 +16,22 @@ public sealed class TaskPlacerTests
         SchedulerNode[] nodes =
         [
             PlacementFixture.Node("a"),
-            PlacementFixture.Node("b") with { Tasks = 30, Held = new ComputeResources(CpuNanos: 3_000_000_000) },
+            PlacementFixture.Node("b") with
+            {
+                Tasks = 30,
+                Held = new ComputeResources(CpuNanos: 3_000_000_000),
+            },
         ];
-        var request = PlacementFixture.Request(2) with { Strategy = strategy, Reservation = new ComputeResources(CpuNanos: 1_000_000_000) };
+        var request = PlacementFixture.Request(2) with
+        {
+            Strategy = strategy,
+            Reservation = new ComputeResources(CpuNanos: 1_000_000_000),
+        };
 
-        var names = PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request.Having((nodes[0], 0, 5), (nodes[1], 3, 0))), nodes);
+        var names = PlacementFixture.GetNames(
+            new TaskPlacer(nodes).Place(request.Having((nodes[0], 0, 5), (nodes[1], 3, 0))),
+            nodes
+        );
 
         Assert.Equal(["b", "a"], names);
     }
@@ -42,14 +53,16 @@ public sealed class TaskPlacerTests
     [Fact]
     public void A_preferred_node_where_the_revision_keeps_failing_is_left()
     {
-        SchedulerNode[] nodes =
-        [
-            PlacementFixture.Node("bad"),
-            PlacementFixture.Node("good"),
-        ];
-        var request = PlacementFixture.Request(0) with { Slots = [PlacementFixture.Slot(1) with { Preferred = nodes[0].Node.Id }] };
+        SchedulerNode[] nodes = [PlacementFixture.Node("bad"), PlacementFixture.Node("good")];
+        var request = PlacementFixture.Request(0) with
+        {
+            Slots = [PlacementFixture.Slot(1) with { Preferred = nodes[0].Node.Id }],
+        };
 
-        Assert.Equal(["good"], PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request.Having((nodes[0], 0, 5))), nodes));
+        Assert.Equal(
+            ["good"],
+            PlacementFixture.GetNames(new TaskPlacer(nodes).Place(request.Having((nodes[0], 0, 5))), nodes)
+        );
     }
 
     [Fact]
@@ -73,10 +86,16 @@ public sealed class TaskPlacerTests
     {
         var reservation = new ComputeResources(CpuNanos: 4_000_000_000);
         var empty = PlacementFixture.Node("n1");
-        var old = PlacementFixture.Held(empty, "shop_web", reservation) with { HostPorts = [new PublishedPort(80, 8080, Mode: PublishMode.Host)] };
+        var old = PlacementFixture.Held(empty, "shop_web", reservation) with
+        {
+            HostPorts = [new PublishedPort(80, 8080, Mode: PublishMode.Host)],
+        };
         var node = SchedulerNode.Create(empty.Node, [old]);
         var request = PlacementFixture.Request(2) with { Reservation = reservation, HostPorts = old.HostPorts };
-        var replacing = request with { Slots = [PlacementFixture.Slot(1) with { Replaces = [old] }, PlacementFixture.Slot(2)] };
+        var replacing = request with
+        {
+            Slots = [PlacementFixture.Slot(1) with { Replaces = [old] }, PlacementFixture.Slot(2)],
+        };
 
         Assert.Equal(["n1", "-"], PlacementFixture.GetNames(new TaskPlacer([node]).Place(replacing), node));
         Assert.Equal(["-", "-"], PlacementFixture.GetNames(new TaskPlacer([node]).Place(request), node));
@@ -93,7 +112,18 @@ public sealed class TaskPlacerTests
         var request = PlacementFixture.Request(0) with
         {
             Reservation = half,
-            Slots = [PlacementFixture.Slot(1) with { Replaces = [first] }, PlacementFixture.Slot(2) with { Replaces = [second] }, PlacementFixture.Slot(3)],
+            Slots =
+            [
+                PlacementFixture.Slot(1) with
+                {
+                    Replaces = [first],
+                },
+                PlacementFixture.Slot(2) with
+                {
+                    Replaces = [second],
+                },
+                PlacementFixture.Slot(3),
+            ],
         };
 
         Assert.Equal(["n1", "n1", "-"], PlacementFixture.GetNames(new TaskPlacer([node]).Place(request), node));
@@ -104,18 +134,27 @@ public sealed class TaskPlacerTests
     {
         SchedulerNode[] nodes =
         [
-            PlacementFixture.Node("d") with { Node = PlacementFixture.Node("d").Node with { Availability = NodeAvailability.Drain } },
+            PlacementFixture.Node("d") with
+            {
+                Node = PlacementFixture.Node("d").Node with { Availability = NodeAvailability.Drain },
+            },
             PlacementFixture.Node("b", cpus: 1),
             PlacementFixture.Node("a"),
             PlacementFixture.Node("c"),
         ];
 
-        var eligible = new TaskPlacer(nodes).FindEligibleNodes(PlacementFixture.Request(0) with { Reservation = new ComputeResources(CpuNanos: 2_000_000_000) });
+        var eligible = new TaskPlacer(nodes).FindEligibleNodes(
+            PlacementFixture.Request(0) with
+            {
+                Reservation = new ComputeResources(CpuNanos: 2_000_000_000),
+            }
+        );
 
         Assert.Equal([nodes[2].Node.Id, nodes[3].Node.Id], eligible.Nodes);
         Assert.Equal(
             ["b: cpu: needs 2, 1 of 1 cores free", "d: drained"],
-            eligible.Refusals.Select(rejection => rejection.ToString()));
+            eligible.Refusals.Select(rejection => rejection.ToString())
+        );
     }
 
     [Fact]
@@ -129,7 +168,10 @@ public sealed class TaskPlacerTests
             Having("drained", node => node with { Availability = NodeAvailability.Drain }),
         ];
 
-        var request = PlacementFixture.Request(0, "shop_agent") with { Reservation = new ComputeResources(CpuNanos: 4_000_000_000) };
+        var request = PlacementFixture.Request(0, "shop_agent") with
+        {
+            Reservation = new ComputeResources(CpuNanos: 4_000_000_000),
+        };
         var eligible = new TaskPlacer(nodes).FindEligibleNodes(request.Having([.. nodes.Select(node => (node, 1, 0))]));
 
         Assert.Equal(nodes.Take(3).Select(node => node.Node.Id), eligible.Nodes);
@@ -138,7 +180,10 @@ public sealed class TaskPlacerTests
         SchedulerNode Having(string name, Func<Node, Node> change)
         {
             var empty = PlacementFixture.Node(name);
-            return SchedulerNode.Create(change(empty.Node), [PlacementFixture.Held(empty, "shop_agent", new ComputeResources(CpuNanos: 4_000_000_000))]);
+            return SchedulerNode.Create(
+                change(empty.Node),
+                [PlacementFixture.Held(empty, "shop_agent", new ComputeResources(CpuNanos: 4_000_000_000))]
+            );
         }
     }
 
@@ -147,9 +192,18 @@ public sealed class TaskPlacerTests
     {
         SchedulerNode[] nodes =
         [
-            PlacementFixture.Node("third", labels: "zone=us") with { Tasks = 2 },
-            PlacementFixture.Node("second", labels: "zone=eu") with { Tasks = 4 },
-            PlacementFixture.Node("first", labels: "zone=eu") with { Held = new ComputeResources(CpuNanos: 1_000_000_000) },
+            PlacementFixture.Node("third", labels: "zone=us") with
+            {
+                Tasks = 2,
+            },
+            PlacementFixture.Node("second", labels: "zone=eu") with
+            {
+                Tasks = 4,
+            },
+            PlacementFixture.Node("first", labels: "zone=eu") with
+            {
+                Held = new ComputeResources(CpuNanos: 1_000_000_000),
+            },
             PlacementFixture.Node("unfit", cpus: 1, labels: "zone=ap"),
         ];
         var request = PlacementFixture.Request(1) with
@@ -159,7 +213,9 @@ public sealed class TaskPlacerTests
             RunnersUp = 5,
         };
 
-        var placed = Assert.IsType<PlacementDecision.Scheduled>(Assert.Single(new TaskPlacer(nodes).Place(request.Having((nodes[0], 2, 1), (nodes[1], 1, 0))).Decisions));
+        var placed = Assert.IsType<PlacementDecision.Scheduled>(
+            Assert.Single(new TaskPlacer(nodes).Place(request.Having((nodes[0], 2, 1), (nodes[1], 1, 0))).Decisions)
+        );
 
         Assert.Equal(["first", "second", "third"], placed.Scores.Select(score => score.Node));
         Assert.Equal([0, 1, 2], placed.Scores.Select(score => score.ServiceTasks));

@@ -28,7 +28,10 @@ public sealed class TournamentTreeTests
             var least = keys.Min();
             Assert.Equal(least, tree.Least);
             if (least != TournamentTree.None)
-                Assert.Equal(Enumerable.Range(0, count).Select(i => (start + i) % count).First(i => keys[i] == least), tree.FindFirstMin(start));
+                Assert.Equal(
+                    Enumerable.Range(0, count).Select(i => (start + i) % count).First(i => keys[i] == least),
+                    tree.FindFirstMin(start)
+                );
         }
     }
 

@@ -18,7 +18,10 @@ public sealed class OpenApiDocumentTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        GeneratedFile.AssertIsCurrent("docs/openapi.json", $"{JsonNode.Parse(await OpenApiDocumentBuilder.WriteAsync(rig.App.Services, Ct))}\n");
+        GeneratedFile.AssertIsCurrent(
+            "docs/openapi.json",
+            $"{JsonNode.Parse(await OpenApiDocumentBuilder.WriteAsync(rig.App.Services, Ct))}\n"
+        );
     }
 
     [Fact]
@@ -27,7 +30,9 @@ public sealed class OpenApiDocumentTests
         await using var rig = await DryRunTests.PrepareRigAsync();
 
         // Prefer refuses nothing: it only shortens an answer.
-        var operations = (await OperationsAsync(rig)).Select(o => o with { Headers = [.. o.Headers.Where(h => h != "Prefer")] }).ToList();
+        var operations = (await OperationsAsync(rig))
+            .Select(o => o with { Headers = [.. o.Headers.Where(h => h != "Prefer")] })
+            .ToList();
 
         foreach (var operation in operations)
         {
@@ -38,7 +43,10 @@ public sealed class OpenApiDocumentTests
                     read.Add(header);
             }
 
-            Assert.True(operation.Headers.SequenceEqual(read), $"{operation} reads [{string.Join(", ", read)}] and says [{string.Join(", ", operation.Headers)}]");
+            Assert.True(
+                operation.Headers.SequenceEqual(read),
+                $"{operation} reads [{string.Join(", ", read)}] and says [{string.Join(", ", operation.Headers)}]"
+            );
         }
 
         Assert.Equal(Conditions, operations.SelectMany(o => o.Headers).Distinct().Order(StringComparer.Ordinal));
@@ -51,10 +59,18 @@ public sealed class OpenApiDocumentTests
 
         foreach (var operation in (await OperationsAsync(rig)).Where(o => o.Method == "GET"))
         {
-            using var response = await rig.SendAsync(HttpMethod.Get, await PathAsync(rig, operation), body: null, ("Accept", "text/event-stream"));
+            using var response = await rig.SendAsync(
+                HttpMethod.Get,
+                await PathAsync(rig, operation),
+                body: null,
+                ("Accept", "text/event-stream")
+            );
 
             var isWatched = response.Content.Headers.ContentType?.MediaType == "text/event-stream";
-            Assert.True(isWatched == operation.Types.Contains("text/event-stream"), $"{operation} answers with events: {isWatched}, and says [{string.Join(", ", operation.Types)}]");
+            Assert.True(
+                isWatched == operation.Types.Contains("text/event-stream"),
+                $"{operation} answers with events: {isWatched}, and says [{string.Join(", ", operation.Types)}]"
+            );
             Assert.Equal(isWatched, operation.Query.Contains("watch"));
         }
     }
@@ -68,12 +84,18 @@ public sealed class OpenApiDocumentTests
         int[] ofChanges = [404, 409, 412, 413, 422, 503, 507];
 
         Assert.All(operations, o => Assert.Empty(ofAnyRoute.Except(o.Statuses)));
-        Assert.All(operations.Where(o => o.Method != "GET" && o.Pattern is not ("/v1/login" or "/v1/logout")), o => Assert.Empty(ofChanges.Except(o.Statuses)));
+        Assert.All(operations.Where(o => o.Method != "GET" && o.Pattern is not ("/v1/login" or "/v1/logout")), o =>
+            Assert.Empty(ofChanges.Except(o.Statuses))
+        );
         Assert.All(operations.Where(o => o.Headers.Contains("Last-Event-ID")), o => Assert.Contains(410, o.Statuses));
 
-        // What no route answers with is what comes before any of them, the method and the type of the body, and the worker link's.
+        // What no route answers with is what comes before any of them, the method and the type of the body, and the
+        // worker link's.
         var documented = operations.SelectMany(o => o.Statuses).ToHashSet();
-        Assert.Equal([405, 415], ProblemCodeTableTests.Known().Select(p => p.Status).Distinct().Where(s => !documented.Contains(s)).Order());
+        Assert.Equal(
+            [405, 415],
+            ProblemCodeTableTests.Known().Select(p => p.Status).Distinct().Where(s => !documented.Contains(s)).Order()
+        );
     }
 
     [Fact]
@@ -84,7 +106,10 @@ public sealed class OpenApiDocumentTests
         var schemas = document.RootElement.GetProperty("components").GetProperty("schemas");
 
         Assert.Equal("How one task of a deployment failed.", GetDescription(schemas.GetProperty("TaskFailure")));
-        Assert.Equal("Its name, for example `shop_web.1`.", GetDescription(schemas.GetProperty("TaskFailure").GetProperty("properties").GetProperty("task")));
+        Assert.Equal(
+            "Its name, for example `shop_web.1`.",
+            GetDescription(schemas.GetProperty("TaskFailure").GetProperty("properties").GetProperty("task"))
+        );
         Assert.Equal("A list returned by the API.", GetDescription(schemas.GetProperty("ListResponseOfEventItem")));
 
         static string? GetDescription(JsonElement schema) => schema.GetProperty("description").GetString();
@@ -106,7 +131,12 @@ public sealed class OpenApiDocumentTests
     [InlineData("GET", "/v1/networks/{network}", "/v1/networks/nosuch", 404)]
     [InlineData("GET", "/v1/registries/{host}", "/v1/registries/nosuch", 404)]
     [InlineData("POST", "/v1/services/{service}/restart", "/v1/services/twice/restart", 409)]
-    public async Task A_name_that_means_nothing_or_too_much_is_answered_as_the_document_says(string method, string pattern, string path, int status)
+    public async Task A_name_that_means_nothing_or_too_much_is_answered_as_the_document_says(
+        string method,
+        string pattern,
+        string path,
+        int status
+    )
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("one", "services: {twice: {image: web:1}}")).Dispose();
@@ -116,10 +146,15 @@ public sealed class OpenApiDocumentTests
         using var response = await rig.SendAsync(new HttpMethod(method), path);
 
         Assert.Equal(status, (int)response.StatusCode);
-        Assert.Contains(status, (await OperationsAsync(rig)).Single(o => (o.Method, o.Pattern) == (method, pattern)).Statuses);
+        Assert.Contains(
+            status,
+            (await OperationsAsync(rig)).Single(o => (o.Method, o.Pattern) == (method, pattern)).Statuses
+        );
     }
 
-    /// <summary>Whether a value that no route can do what it says with is answered with the problem that it makes.</summary>
+    /// <summary>
+    /// Whether a value that no route can do what it says with is answered with the problem that it makes.
+    /// </summary>
     private static async Task<bool> ReadsAsync(ApiRig rig, Operation operation, string header)
     {
         var (value, status) = header switch
@@ -133,7 +168,12 @@ public sealed class OpenApiDocumentTests
         var flag = operation.Query.FirstOrDefault(q => q is "dryRun" or "watch");
         var path = await PathAsync(rig, operation) + (flag is null ? "" : $"?{flag}=true");
         var body = DryRunTests.Bodies.GetValueOrDefault($"{operation.Method} {operation.Pattern}");
-        using var response = await rig.SendAsync(new HttpMethod(operation.Method), path, body is { Length: > 0 } ? body : null, (header, value));
+        using var response = await rig.SendAsync(
+            new HttpMethod(operation.Method),
+            path,
+            body is { Length: > 0 } ? body : null,
+            (header, value)
+        );
         if ((int)response.StatusCode != status)
             return false;
         var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
@@ -142,8 +182,11 @@ public sealed class OpenApiDocumentTests
 
     private static async Task<string> PathAsync(ApiRig rig, Operation operation)
     {
-        var deployment = (await rig.GetAsync("/v1/deployments", ApiJsonContext.Default.ListResponseDeployment)).Items[0].Id.ToString();
-        return DryRunTests.FillPattern(operation.Pattern)
+        var deployment = (await rig.GetAsync("/v1/deployments", ApiJsonContext.Default.ListResponseDeployment))
+            .Items[0]
+            .Id.ToString();
+        return DryRunTests
+            .FillPattern(operation.Pattern)
             .Replace("{task}", "shop_web.1", StringComparison.Ordinal)
             .Replace("{deployment}", deployment, StringComparison.Ordinal)
             .Replace("{volume}", "shop_data", StringComparison.Ordinal)
@@ -156,27 +199,42 @@ public sealed class OpenApiDocumentTests
         return
         [
             .. from path in document.RootElement.GetProperty("paths").EnumerateObject()
-               from method in path.Value.EnumerateObject()
-               let responses = method.Value.GetProperty("responses").EnumerateObject().ToList()
-               select new Operation(
-                   method.Name.ToUpperInvariant(),
-                   path.Name,
-                   GetParameters(method.Value, "header"),
-                   GetParameters(method.Value, "query"),
-                   [.. responses.Select(r => int.Parse(r.Name))],
-                   [.. responses.Where(r => r.Name == "200").SelectMany(r => GetContent(r.Value))]),
+            from method in path.Value.EnumerateObject()
+            let responses = method.Value.GetProperty("responses").EnumerateObject().ToList()
+            select new Operation(
+                method.Name.ToUpperInvariant(),
+                path.Name,
+                GetParameters(method.Value, "header"),
+                GetParameters(method.Value, "query"),
+                [.. responses.Select(r => int.Parse(r.Name))],
+                [.. responses.Where(r => r.Name == "200").SelectMany(r => GetContent(r.Value))]
+            ),
         ];
     }
 
-    private static IReadOnlyList<string> GetParameters(JsonElement operation, string place) => operation.TryGetProperty("parameters", out var parameters)
-        ? [.. parameters.EnumerateArray().Where(p => p.GetProperty("in").GetString() == place).Select(p => p.GetProperty("name").GetString()!).Order(StringComparer.Ordinal)]
-        : [];
+    private static IReadOnlyList<string> GetParameters(JsonElement operation, string place) =>
+        operation.TryGetProperty("parameters", out var parameters)
+            ?
+            [
+                .. parameters
+                    .EnumerateArray()
+                    .Where(p => p.GetProperty("in").GetString() == place)
+                    .Select(p => p.GetProperty("name").GetString()!)
+                    .Order(StringComparer.Ordinal),
+            ]
+            : [];
 
     private static IEnumerable<string> GetContent(JsonElement response) =>
         response.TryGetProperty("content", out var content) ? content.EnumerateObject().Select(c => c.Name) : [];
 
     private sealed record Operation(
-        string Method, string Pattern, IReadOnlyList<string> Headers, IReadOnlyList<string> Query, IReadOnlyList<int> Statuses, IReadOnlyList<string> Types)
+        string Method,
+        string Pattern,
+        IReadOnlyList<string> Headers,
+        IReadOnlyList<string> Query,
+        IReadOnlyList<int> Statuses,
+        IReadOnlyList<string> Types
+    )
     {
         public override string ToString() => $"{Method} {Pattern}";
     }

@@ -95,7 +95,9 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts time
         if (await Task.WhenAny(working, broken) != working)
         {
             await stop.CancelAsync();
-            await working.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await working.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+            );
             throw Broken(call);
         }
 
@@ -110,7 +112,12 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts time
         lock (_lock)
         {
             return _isDown
-                ? throw EngineException.CreateUnreachable(call, Address, "no process is listening on the socket", cause: null)
+                ? throw EngineException.CreateUnreachable(
+                    call,
+                    Address,
+                    "no process is listening on the socket",
+                    cause: null
+                )
                 : (_hang?.Task, _broken.Task);
         }
     }

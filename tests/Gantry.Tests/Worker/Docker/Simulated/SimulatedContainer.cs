@@ -4,9 +4,18 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Tests.Worker.Docker.Simulated;
 
-/// <summary>A simulated container and its planned behaviour. Every member must be called under the state's lock.</summary>
+/// <summary>
+/// A simulated container and its planned behaviour. Every member must be called under the state's lock.
+/// </summary>
 internal sealed class SimulatedContainer(
-    SimulatedEngineState state, string id, int number, string name, CreateContainerRequest body, SimulatedImage image, string imageId)
+    SimulatedEngineState state,
+    string id,
+    int number,
+    string name,
+    CreateContainerRequest body,
+    SimulatedImage image,
+    string imageId
+)
 {
     private const int Killed = 137;
 
@@ -51,7 +60,8 @@ internal sealed class SimulatedContainer(
 
     public List<(EngineTimestamp At, string Text)> Log { get; } = [];
 
-    private bool HasHealthcheck => body.Healthcheck?.Test is { Count: > 0 } test ? test[0] != "NONE" : image.HasHealthcheck;
+    private bool HasHealthcheck =>
+        body.Healthcheck?.Test is { Count: > 0 } test ? test[0] != "NONE" : image.HasHealthcheck;
 
     public void Start()
     {
@@ -146,55 +156,77 @@ internal sealed class SimulatedContainer(
         state.Events.Publish("container", action, id, attributes);
     }
 
-    public ContainerDetails Details() => new()
-    {
-        Id = id,
-        Name = "/" + name,
-        Created = _created,
-        Image = imageId,
-        State = new ContainerState
+    public ContainerDetails Details() =>
+        new()
         {
-            Status = IsPaused ? "paused" : Status,
-            Running = IsRunning,
-            Paused = IsPaused,
-            OomKilled = OomKilled,
-            Pid = IsRunning ? 1000 + number : 0,
-            ExitCode = ExitCode,
-            Error = Error,
-            StartedAt = _startedAt,
-            FinishedAt = _finishedAt,
-            Health = HasHealthcheck ? new ContainerHealth { Status = _health ?? "starting", FailingStreak = _failingStreak } : null,
-        },
-        Config = body,
-        HostConfig = body.HostConfig ?? new HostConfig(),
-        NetworkSettings = Addresses(),
-        Mounts = [.. Volumes.Select(v => new MountPoint { Type = "volume", Name = v.Name, Destination = v.Path, Writable = true })],
-    };
+            Id = id,
+            Name = "/" + name,
+            Created = _created,
+            Image = imageId,
+            State = new ContainerState
+            {
+                Status = IsPaused ? "paused" : Status,
+                Running = IsRunning,
+                Paused = IsPaused,
+                OomKilled = OomKilled,
+                Pid = IsRunning ? 1000 + number : 0,
+                ExitCode = ExitCode,
+                Error = Error,
+                StartedAt = _startedAt,
+                FinishedAt = _finishedAt,
+                Health = HasHealthcheck
+                    ? new ContainerHealth { Status = _health ?? "starting", FailingStreak = _failingStreak }
+                    : null,
+            },
+            Config = body,
+            HostConfig = body.HostConfig ?? new HostConfig(),
+            NetworkSettings = Addresses(),
+            Mounts =
+            [
+                .. Volumes.Select(v => new MountPoint
+                {
+                    Type = "volume",
+                    Name = v.Name,
+                    Destination = v.Path,
+                    Writable = true,
+                }),
+            ],
+        };
 
-    public ContainerSummary Summary() => new()
-    {
-        Id = id,
-        Names = ["/" + name],
-        Image = body.Image,
-        ImageId = imageId,
-        Created = _created.ToUnixTimeSeconds(),
-        State = IsPaused ? "paused" : Status,
-        Status = Status switch
+    public ContainerSummary Summary() =>
+        new()
         {
-            "created" => "Created",
-            "running" => _health is null ? "Up" : $"Up ({_health})",
-            _ => $"Exited ({ExitCode})",
-        },
-        Labels = body.Labels,
-        Mounts = [.. Volumes.Select(v => new MountPoint { Type = "volume", Name = v.Name, Destination = v.Path })],
-        NetworkSettings = Addresses(),
-    };
+            Id = id,
+            Names = ["/" + name],
+            Image = body.Image,
+            ImageId = imageId,
+            Created = _created.ToUnixTimeSeconds(),
+            State = IsPaused ? "paused" : Status,
+            Status = Status switch
+            {
+                "created" => "Created",
+                "running" => _health is null ? "Up" : $"Up ({_health})",
+                _ => $"Exited ({ExitCode})",
+            },
+            Labels = body.Labels,
+            Mounts =
+            [
+                .. Volumes.Select(v => new MountPoint
+                {
+                    Type = "volume",
+                    Name = v.Name,
+                    Destination = v.Path,
+                }),
+            ],
+            NetworkSettings = Addresses(),
+        };
 
-    private NetworkSettings Addresses() => new()
-    {
-        Networks = Endpoints.ToDictionary(),
-        Ports = IsRunning ? SimulatedHostResourceAllocator.PublishPorts(body) : null,
-    };
+    private NetworkSettings Addresses() =>
+        new()
+        {
+            Networks = Endpoints.ToDictionary(),
+            Ports = IsRunning ? SimulatedHostResourceAllocator.PublishPorts(body) : null,
+        };
 
     private void PlanHealth()
     {
@@ -213,7 +245,12 @@ internal sealed class SimulatedContainer(
     private void Become(string health)
     {
         _health = health;
-        _failingStreak = health == "unhealthy" ? body.Healthcheck?.Retries is > 0 and var retries ? retries : 3 : 0;
+        _failingStreak =
+            health == "unhealthy"
+                ? body.Healthcheck?.Retries is > 0 and var retries
+                    ? retries
+                    : 3
+                : 0;
         Publish("health_status: " + health);
     }
 

@@ -11,33 +11,51 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
     /// The engine's warning on kernels since 5.0, which have no Block I/O weight. The simulated engine acts as if it
     /// ran on one.
     /// </summary>
-    public const string WeightDiscarded = "Your kernel does not support Block I/O weight or the cgroup is not mounted. Weight discarded.";
+    public const string WeightDiscarded =
+        "Your kernel does not support Block I/O weight or the cgroup is not mounted. Weight discarded.";
 
     public async Task<CreateContainerResponse> CreateAsync(
-        string name, CreateContainerRequest body, string? platform, CancellationToken ct)
+        string name,
+        CreateContainerRequest body,
+        string? platform,
+        CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("create container", name);
         body = UnsupportedFieldValidator.RemoveUnsupported(body, SimulatedEngine.Version);
-        UnsupportedFieldValidator.EnsureSupported(call, SimulatedEngine.Version, UnsupportedFieldValidator.GetVersionedFields(body));
+        UnsupportedFieldValidator.EnsureSupported(
+            call,
+            SimulatedEngine.Version,
+            UnsupportedFieldValidator.GetVersionedFields(body)
+        );
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
             var (_, imageId, image) = SimulatedImageApi.Find(state, call, body.Image ?? "");
             if (state.Containers.Find(c => c.Name == name) is { } other)
             {
-                throw SimulatedErrorFactory.Conflict(call,
+                throw SimulatedErrorFactory.Conflict(
+                    call,
                     $"Conflict. The container name \"/{name}\" is already in use by container \"{other.Id}\". "
-                    + "You have to remove (or rename) that container to be able to reuse that name.");
+                        + "You have to remove (or rename) that container to be able to reuse that name."
+                );
             }
 
             if (body.HostConfig?.RestartPolicy?.Name is not (null or "" or "no"))
-                throw SimulatedErrorFactory.BadRequest(call, "the simulated engine only supports the restart policy 'no'");
+                throw SimulatedErrorFactory.BadRequest(
+                    call,
+                    "the simulated engine only supports the restart policy 'no'"
+                );
 
             var container = new SimulatedContainer(state, state.NextId(), state.LastNumber, name, body, image, imageId);
             SimulatedHostResourceAllocator.Attach(state, container);
             state.Containers.Add(container);
             container.Publish("create");
-            return new CreateContainerResponse { Id = container.Id, Warnings = body.HostConfig?.BlkioWeight > 0 ? [WeightDiscarded] : [] };
+            return new CreateContainerResponse
+            {
+                Id = container.Id,
+                Warnings = body.HostConfig?.BlkioWeight > 0 ? [WeightDiscarded] : [],
+            };
         }
     }
 
@@ -93,7 +111,10 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         {
             var found = state.Container(call, container);
             if (!found.IsRunning)
-                throw SimulatedErrorFactory.Conflict(call, $"Cannot kill container: {container}: Container {found.Id} is not running");
+                throw SimulatedErrorFactory.Conflict(
+                    call,
+                    $"Cannot kill container: {container}: Container {found.Id} is not running"
+                );
             found.Signal(signal);
         }
     }
@@ -106,7 +127,10 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         {
             var found = state.Container(call, container);
             if (!found.IsRunning || found.IsPaused)
-                throw SimulatedErrorFactory.Conflict(call, $"Container {found.Id} is {(found.IsPaused ? "already paused" : "not running")}");
+                throw SimulatedErrorFactory.Conflict(
+                    call,
+                    $"Container {found.Id} is {(found.IsPaused ? "already paused" : "not running")}"
+                );
             found.Pause();
             found.Publish("pause");
         }
@@ -134,7 +158,11 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
             return state.Container(call, container).Details();
     }
 
-    public async Task<IReadOnlyList<ContainerSummary>> ListAsync(EngineObjectFilter filter, bool all, CancellationToken ct)
+    public async Task<IReadOnlyList<ContainerSummary>> ListAsync(
+        EngineObjectFilter filter,
+        bool all,
+        CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("list containers");
         await state.Gate.EnterAsync(call, ct);
@@ -143,7 +171,9 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
             // Newest first, as the engine does it.
             return
             [
-                .. state.Containers.AsEnumerable().Reverse()
+                .. state
+                    .Containers.AsEnumerable()
+                    .Reverse()
                     .Where(c => all || c.IsRunning || filter.Terms.ContainsKey("status"))
                     .Where(c => Matches(call, filter, c))
                     .Select(c => c.Summary()),
@@ -160,8 +190,11 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
             var found = state.Container(call, container);
             if (found.IsRunning && !force)
             {
-                throw SimulatedErrorFactory.Conflict(call, $"You cannot remove a running container {found.Id}. "
-                    + "Stop the container before attempting removal or force remove");
+                throw SimulatedErrorFactory.Conflict(
+                    call,
+                    $"You cannot remove a running container {found.Id}. "
+                        + "Stop the container before attempting removal or force remove"
+                );
             }
 
             if (found.IsRunning)
@@ -208,7 +241,10 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
     }
 
     public async IAsyncEnumerable<OutputFrame> ReadLogsAsync(
-        string container, ContainerLogQuery query, [EnumeratorCancellation] CancellationToken ct)
+        string container,
+        ContainerLogQuery query,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("read the logs of container", container);
         await state.Gate.EnterAsync(call, ct);
@@ -220,8 +256,8 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
             ended = found.IsRunning ? found.Ended : Task.CompletedTask;
             lines =
             [
-                .. found.Log
-                    .Where(l => query.Since is not { } since || l.At.UnixNanos >= since.UnixNanos)
+                .. found
+                    .Log.Where(l => query.Since is not { } since || l.At.UnixNanos >= since.UnixNanos)
                     .Where(l => query.Until is not { } until || l.At.UnixNanos <= until.UnixNanos)
                     .TakeLast(query.Tail ?? int.MaxValue),
             ];
@@ -239,13 +275,15 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
     }
 
     private static bool Matches(EngineCallDescription call, EngineObjectFilter filter, SimulatedContainer container) =>
-        filter.Terms.All(term => term.Key switch
-        {
-            "label" => term.Value.TrueForAll(label => SimulatedEngineState.HasLabel(container.Body.Labels, label)),
-            "name" => term.Value.Exists(n => container.Name.Contains(n.TrimStart('/'), StringComparison.Ordinal)),
-            "id" => term.Value.Exists(i => container.Id.StartsWith(i, StringComparison.Ordinal)),
-            "volume" => container.Volumes.Exists(v => term.Value.Contains(v.Name)),
-            "status" => term.Value.Contains(container.Status),
-            _ => throw SimulatedErrorFactory.BadRequest(call, $"Invalid filter '{term.Key}'"),
-        });
+        filter.Terms.All(term =>
+            term.Key switch
+            {
+                "label" => term.Value.TrueForAll(label => SimulatedEngineState.HasLabel(container.Body.Labels, label)),
+                "name" => term.Value.Exists(n => container.Name.Contains(n.TrimStart('/'), StringComparison.Ordinal)),
+                "id" => term.Value.Exists(i => container.Id.StartsWith(i, StringComparison.Ordinal)),
+                "volume" => container.Volumes.Exists(v => term.Value.Contains(v.Name)),
+                "status" => term.Value.Contains(container.Status),
+                _ => throw SimulatedErrorFactory.BadRequest(call, $"Invalid filter '{term.Key}'"),
+            }
+        );
 }

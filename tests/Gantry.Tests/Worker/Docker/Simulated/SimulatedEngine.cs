@@ -43,8 +43,16 @@ internal sealed class SimulatedEngine : IEngine
         Networks = new SimulatedNetworkApi(_state);
         Volumes = new SimulatedVolumeApi(_state);
         SimulatedNetworkApi.Add(_state, new CreateNetworkRequest("bridge"), IPNetwork.Parse("172.17.0.0/16"));
-        SimulatedNetworkApi.Add(_state, new CreateNetworkRequest("host") { Driver = "host" }, IPNetwork.Parse("0.0.0.0/32"));
-        SimulatedNetworkApi.Add(_state, new CreateNetworkRequest("none") { Driver = "null" }, IPNetwork.Parse("255.255.255.255/32"));
+        SimulatedNetworkApi.Add(
+            _state,
+            new CreateNetworkRequest("host") { Driver = "host" },
+            IPNetwork.Parse("0.0.0.0/32")
+        );
+        SimulatedNetworkApi.Add(
+            _state,
+            new CreateNetworkRequest("none") { Driver = "null" },
+            IPNetwork.Parse("255.255.255.255/32")
+        );
         _events.Forget();
     }
 
@@ -73,12 +81,18 @@ internal sealed class SimulatedEngine : IEngine
     {
         lock (_state.Lock)
         {
-            _state.LocalImages[ImageReferenceParser.WithTag(reference)] = image ?? SimulatedImage.FromReference(reference)
-                ?? throw new ArgumentException($"The simulated engine reads what a container does from the name of its image, such as sim:exit-3-after-5s, and '{reference}' is no such name. Pass a SimulatedImage.", nameof(image));
+            _state.LocalImages[ImageReferenceParser.WithTag(reference)] = image
+                ?? SimulatedImage.FromReference(reference)
+                ?? throw new ArgumentException(
+                    $"The simulated engine reads what a container does from the name of its image, such as sim:exit-3-after-5s, and '{reference}' is no such name. Pass a SimulatedImage.",
+                    nameof(image)
+                );
         }
     }
 
-    /// <summary>Adds an image that can be pulled. Not needed for those of <see cref="SimulatedImage.FromReference"/>.</summary>
+    /// <summary>
+    /// Adds an image that can be pulled. Not needed for those of <see cref="SimulatedImage.FromReference"/>.
+    /// </summary>
     public void AddRemoteImage(string reference, SimulatedImage image)
     {
         lock (_state.Lock)
@@ -93,7 +107,9 @@ internal sealed class SimulatedEngine : IEngine
     }
 
     /// <summary>Stops the engine's process. As after SIGKILL, its events are lost when it comes back.</summary>
-    /// <param name="withContainers">Also stops its containers, as when the machine fails or the engine shuts down properly.</param>
+    /// <param name="withContainers">
+    /// Also stops its containers, as when the machine fails or the engine shuts down properly.
+    /// </param>
     public void GoDown(bool withContainers)
     {
         Gate.GoDown();
@@ -116,7 +132,13 @@ internal sealed class SimulatedEngine : IEngine
     public async Task<EngineVersion> GetVersionAsync(CancellationToken ct)
     {
         await Gate.EnterAsync(new EngineCallDescription("return its version"), ct);
-        return new EngineVersion { Version = Info.ServerVersion ?? "", ApiVersion = Version.ToString(), Os = "linux", Arch = "amd64" };
+        return new EngineVersion
+        {
+            Version = Info.ServerVersion ?? "",
+            ApiVersion = Version.ToString(),
+            Os = "linux",
+            Arch = "amd64",
+        };
     }
 
     public async Task<EngineInfo> GetInfoAsync(CancellationToken ct)
@@ -126,16 +148,26 @@ internal sealed class SimulatedEngine : IEngine
     }
 
     public Task<byte[]> GetSecretAsync(string plugin, SecretProviderRequest request, CancellationToken ct) =>
-        throw EngineException.CreateRefused(null, new EngineCallDescription("get a secret from plug-in", plugin), "it is not installed on this node");
+        throw EngineException.CreateRefused(
+            null,
+            new EngineCallDescription("get a secret from plug-in", plugin),
+            "it is not installed on this node"
+        );
 
     public async Task CheckLoginAsync(EngineRegistryAuth login, CancellationToken ct)
     {
         var call = new EngineCallDescription("log in to registry", login.Server);
         await Gate.EnterAsync(call, ct);
         if (Logins is not null && Logins.GetValueOrDefault(login.UserName ?? "") != login.Password)
-            throw SimulatedErrorFactory.ServerError(call, $"login attempt to https://{login.Server}/v2/ failed with status: 401 Unauthorized");
+            throw SimulatedErrorFactory.ServerError(
+                call,
+                $"login attempt to https://{login.Server}/v2/ failed with status: 401 Unauthorized"
+            );
     }
 
-    public IAsyncEnumerable<EngineEvent> WatchEventsAsync(EngineObjectFilter filter, EngineTimestamp? since, CancellationToken ct) =>
-        _events.ListenAsync(filter, since, ct);
+    public IAsyncEnumerable<EngineEvent> WatchEventsAsync(
+        EngineObjectFilter filter,
+        EngineTimestamp? since,
+        CancellationToken ct
+    ) => _events.ListenAsync(filter, since, ct);
 }

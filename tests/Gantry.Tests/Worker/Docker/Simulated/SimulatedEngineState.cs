@@ -5,8 +5,15 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Tests.Worker.Docker.Simulated;
 
-/// <summary>All objects of a simulated engine. Hold <see cref="Lock"/> to read or change them, and do not await meanwhile.</summary>
-internal sealed class SimulatedEngineState(TimeProvider time, EngineFaultInjector gate, SimulatedEventStream events, string seed)
+/// <summary>
+/// All objects of a simulated engine. Hold <see cref="Lock"/> to read or change them, and do not await meanwhile.
+/// </summary>
+internal sealed class SimulatedEngineState(
+    TimeProvider time,
+    EngineFaultInjector gate,
+    SimulatedEventStream events,
+    string seed
+)
 {
     public Lock Lock { get; } = new();
 

@@ -45,7 +45,10 @@ internal sealed class SimulatedEventStream(TimeProvider time, EngineFaultInjecto
     }
 
     public async IAsyncEnumerable<EngineEvent> ListenAsync(
-        EngineObjectFilter filter, EngineTimestamp? since, [EnumeratorCancellation] CancellationToken ct)
+        EngineObjectFilter filter,
+        EngineTimestamp? since,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("stream events");
         await gate.EnterAsync(call, ct);
@@ -78,14 +81,24 @@ internal sealed class SimulatedEventStream(TimeProvider time, EngineFaultInjecto
         }
     }
 
-    private static bool Matches(EngineObjectFilter filter, EngineEvent engineEvent) => filter.Terms.All(term => term.Key switch
-    {
-        "type" => term.Value.Contains(engineEvent.Type),
-        // Health events have their result after a colon; filters match the part before it.
-        "event" => term.Value.Contains(engineEvent.Action.Split(':')[0]),
-        "label" => term.Value.TrueForAll(label => SimulatedEngineState.HasLabel(engineEvent.Actor.Attributes, label)),
-        "container" => engineEvent.Type == "container" && term.Value.Exists(
-            c => c == engineEvent.Actor.Id || c == engineEvent.Actor.Attributes.GetValueOrDefault("name")),
-        _ => throw SimulatedErrorFactory.BadRequest(new EngineCallDescription("stream events"), $"Invalid filter '{term.Key}'"),
-    });
+    private static bool Matches(EngineObjectFilter filter, EngineEvent engineEvent) =>
+        filter.Terms.All(term =>
+            term.Key switch
+            {
+                "type" => term.Value.Contains(engineEvent.Type),
+                // Health events have their result after a colon; filters match the part before it.
+                "event" => term.Value.Contains(engineEvent.Action.Split(':')[0]),
+                "label" => term.Value.TrueForAll(label =>
+                    SimulatedEngineState.HasLabel(engineEvent.Actor.Attributes, label)
+                ),
+                "container" => engineEvent.Type == "container"
+                    && term.Value.Exists(c =>
+                        c == engineEvent.Actor.Id || c == engineEvent.Actor.Attributes.GetValueOrDefault("name")
+                    ),
+                _ => throw SimulatedErrorFactory.BadRequest(
+                    new EngineCallDescription("stream events"),
+                    $"Invalid filter '{term.Key}'"
+                ),
+            }
+        );
 }

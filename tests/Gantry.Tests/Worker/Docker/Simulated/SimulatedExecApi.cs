@@ -8,8 +8,10 @@ namespace Gantry.Tests.Worker.Docker.Simulated;
 /// <summary>Simulated exec calls. Commands end at once, with the result that their image defines.</summary>
 internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExecApi
 {
-    private readonly SortedDictionary<string, (SimulatedContainer Container, CreateExecRequest Body, int? ExitCode)> _execs =
-        new(StringComparer.Ordinal);
+    private readonly SortedDictionary<
+        string,
+        (SimulatedContainer Container, CreateExecRequest Body, int? ExitCode)
+    > _execs = new(StringComparer.Ordinal);
 
     public async Task<string> CreateAsync(string container, CreateExecRequest body, CancellationToken ct)
     {
@@ -21,7 +23,10 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
             if (!found.IsRunning)
                 throw SimulatedErrorFactory.Conflict(call, $"Container {found.Id} is not running");
             if (found.IsPaused)
-                throw SimulatedErrorFactory.Conflict(call, $"Container {found.Id} is paused, unpause the container before exec");
+                throw SimulatedErrorFactory.Conflict(
+                    call,
+                    $"Container {found.Id} is paused, unpause the container before exec"
+                );
             var id = state.NextId();
             _execs.Add(id, (found, body, ExitCode: null));
             return id;
@@ -36,12 +41,18 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
         {
             var (container, body, exitCode) = Find(call, exec);
             if (!container.IsRunning || exitCode is not null)
-                throw SimulatedErrorFactory.Conflict(call, $"Container {container.Id} is not running, or the exec {exec} has already run");
+                throw SimulatedErrorFactory.Conflict(
+                    call,
+                    $"Container {container.Id} is not running, or the exec {exec} has already run"
+                );
             var outcome = container.Image.Exec(body.Cmd);
             _execs[exec] = (container, body, outcome.ExitCode);
             return new ExecProcessConnection(
-                new SimulatedProcessConnection(Frame(Encoding.UTF8.GetBytes(outcome.Output), tty)), tty, closeInput: () => { },
-                createError: _ => EngineFaultInjector.Broken(call));
+                new SimulatedProcessConnection(Frame(Encoding.UTF8.GetBytes(outcome.Output), tty)),
+                tty,
+                closeInput: () => { },
+                createError: _ => EngineFaultInjector.Broken(call)
+            );
         }
     }
 
@@ -66,7 +77,12 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
         lock (state.Lock)
         {
             var (container, _, exitCode) = Find(call, exec);
-            return new ExecDetails { Id = exec, ContainerId = container.Id, ExitCode = exitCode };
+            return new ExecDetails
+            {
+                Id = exec,
+                ContainerId = container.Id,
+                ExitCode = exitCode,
+            };
         }
     }
 
@@ -81,7 +97,10 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
         return framed;
     }
 
-    private (SimulatedContainer Container, CreateExecRequest Body, int? ExitCode) Find(EngineCallDescription call, string exec) =>
+    private (SimulatedContainer Container, CreateExecRequest Body, int? ExitCode) Find(
+        EngineCallDescription call,
+        string exec
+    ) =>
         _execs.TryGetValue(exec, out var found)
             ? found
             : throw SimulatedErrorFactory.NotFound(call, $"No such exec instance: {exec}");

@@ -4,13 +4,17 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Tests.Worker.Docker.Simulated;
 
-/// <summary>Allocates host resources to a container: networks and volumes when created, addresses and ports when started.</summary>
+/// <summary>
+/// Allocates host resources to a container: networks and volumes when created, addresses and ports when started.
+/// </summary>
 internal static class SimulatedHostResourceAllocator
 {
     public static void Attach(SimulatedEngineState state, SimulatedContainer container)
     {
         var body = container.Body;
-        foreach (var (network, endpoint) in Networks(body.NetworkingConfig?.EndpointsConfig, body.HostConfig?.NetworkMode))
+        foreach (
+            var (network, endpoint) in Networks(body.NetworkingConfig?.EndpointsConfig, body.HostConfig?.NetworkMode)
+        )
             container.Endpoints[network] = endpoint;
         foreach (var (name, path) in Volumes(body.HostConfig ?? new HostConfig(), body.Volumes))
         {
@@ -20,21 +24,34 @@ internal static class SimulatedHostResourceAllocator
         }
     }
 
-    /// <exception cref="EngineException">A network is missing, or an address or port is taken. Nothing remains allocated then.</exception>
+    /// <exception cref="EngineException">
+    /// A network is missing, or an address or port is taken. Nothing remains allocated then.
+    /// </exception>
     public static void Occupy(SimulatedEngineState state, EngineCallDescription call, SimulatedContainer container)
     {
         foreach (var port in HostPorts(container))
         {
-            if (state.ForeignPorts.Contains(port) || state.Containers.Any(c => c.IsRunning && HostPorts(c).Contains(port)))
+            if (
+                state.ForeignPorts.Contains(port)
+                || state.Containers.Any(c => c.IsRunning && HostPorts(c).Contains(port))
+            )
             {
-                throw SimulatedErrorFactory.ServerError(call, "driver failed programming external connectivity on endpoint "
-                    + $"{container.Name}: Bind for 0.0.0.0:{port} failed: port is already allocated");
+                throw SimulatedErrorFactory.ServerError(
+                    call,
+                    "driver failed programming external connectivity on endpoint "
+                        + $"{container.Name}: Bind for 0.0.0.0:{port} failed: port is already allocated"
+                );
             }
         }
 
-        var networks = container.Endpoints.Keys
-            .Select(name => (Name: name, Network: state.Network(name)
-                ?? throw SimulatedErrorFactory.NotFound(call, $"network {name} not found")))
+        var networks = container
+            .Endpoints.Keys.Select(name =>
+                (
+                    Name: name,
+                    Network: state.Network(name)
+                        ?? throw SimulatedErrorFactory.NotFound(call, $"network {name} not found")
+                )
+            )
             .ToList();
         var taken = new List<(SimulatedNetwork Network, string Address)>();
         foreach (var (name, network) in networks.Where(n => n.Network.Body.Name is not ("host" or "none")))
@@ -42,7 +59,10 @@ internal static class SimulatedHostResourceAllocator
             if (network.Take(container.Endpoints[name].Addresses?.Ipv4Address) is not { } address)
             {
                 taken.ForEach(t => t.Network.Return(t.Address));
-                throw SimulatedErrorFactory.Forbidden(call, $"no available IPv4 addresses on network {name}, or Address already in use");
+                throw SimulatedErrorFactory.Forbidden(
+                    call,
+                    $"no available IPv4 addresses on network {name}, or Address already in use"
+                );
             }
 
             taken.Add((network, address));
@@ -50,13 +70,14 @@ internal static class SimulatedHostResourceAllocator
         }
     }
 
-    public static EndpointSettings AssignAddress(EndpointSettings endpoint, SimulatedNetwork network, string address) => endpoint with
-    {
-        NetworkId = network.Id,
-        Gateway = network.Gateway,
-        IpAddress = address,
-        IpPrefixLength = network.Subnet.PrefixLength,
-    };
+    public static EndpointSettings AssignAddress(EndpointSettings endpoint, SimulatedNetwork network, string address) =>
+        endpoint with
+        {
+            NetworkId = network.Id,
+            Gateway = network.Gateway,
+            IpAddress = address,
+            IpPrefixLength = network.Subnet.PrefixLength,
+        };
 
     /// <summary>As on the real engine, a binding counts only if its port is exposed.</summary>
     public static IReadOnlyDictionary<string, IReadOnlyList<PortBinding>?> PublishPorts(CreateContainerRequest body) =>
@@ -65,13 +86,15 @@ internal static class SimulatedHostResourceAllocator
             .ToDictionary();
 
     private static IEnumerable<int> HostPorts(SimulatedContainer container) =>
-        PublishPorts(container.Body).Values
-            .SelectMany(bindings => bindings ?? [])
+        PublishPorts(container.Body)
+            .Values.SelectMany(bindings => bindings ?? [])
             .Where(b => !string.IsNullOrEmpty(b.HostPort))
             .Select(b => int.Parse(b.HostPort ?? "", CultureInfo.InvariantCulture));
 
     private static IEnumerable<KeyValuePair<string, EndpointSettings>> Networks(
-        IReadOnlyDictionary<string, EndpointSettings>? endpoints, string? mode)
+        IReadOnlyDictionary<string, EndpointSettings>? endpoints,
+        string? mode
+    )
     {
         if (endpoints is { Count: > 0 })
             return endpoints;
@@ -81,10 +104,12 @@ internal static class SimulatedHostResourceAllocator
     }
 
     private static IEnumerable<(string? Name, string Path)> Volumes(
-        HostConfig host, IReadOnlyDictionary<string, EmptyObject>? anonymous) =>
-    [
-        .. (host.Mounts ?? []).Where(m => m.Type == "volume").Select(m => (m.Source, m.Target)),
-        .. (host.Binds ?? []).Select(b => b.Split(':')).Where(b => !b[0].StartsWith('/')).Select(b => (b[0], b[1])),
-        .. (anonymous?.Keys ?? []).Select(path => ((string?)null, path)),
-    ];
+        HostConfig host,
+        IReadOnlyDictionary<string, EmptyObject>? anonymous
+    ) =>
+        [
+            .. (host.Mounts ?? []).Where(m => m.Type == "volume").Select(m => (m.Source, m.Target)),
+            .. (host.Binds ?? []).Select(b => b.Split(':')).Where(b => !b[0].StartsWith('/')).Select(b => (b[0], b[1])),
+            .. (anonymous?.Keys ?? []).Select(path => ((string?)null, path)),
+        ];
 }

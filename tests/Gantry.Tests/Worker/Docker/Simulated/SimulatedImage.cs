@@ -42,7 +42,8 @@ internal sealed partial record SimulatedImage
     public IReadOnlyList<string> Output { get; init; } = [];
 
     /// <summary>Output and exit code of commands run in the container.</summary>
-    public Func<IReadOnlyList<string>, SimulatedCommandResult> Exec { get; init; } = _ => new SimulatedCommandResult(ExitCode: 0, Output: "");
+    public Func<IReadOnlyList<string>, SimulatedCommandResult> Exec { get; init; } =
+        _ => new SimulatedCommandResult(ExitCode: 0, Output: "");
 
     /// <summary>Whether the image has a health check of its own.</summary>
     public bool HasHealthcheck => HealthyAfter is not null || UnhealthyAfter is not null;
@@ -62,8 +63,12 @@ internal sealed partial record SimulatedImage
     private static SimulatedImage With(SimulatedImage image, string word)
     {
         var match = Word().Match(word);
-        var number = match.Groups["number"] is { Success: true } n ? int.Parse(n.Value, CultureInfo.InvariantCulture) : 0;
-        var span = match.Groups["span"] is { Success: true } s ? Span(s.Value, match.Groups["unit"].Value) : TimeSpan.Zero;
+        var number = match.Groups["number"] is { Success: true } n
+            ? int.Parse(n.Value, CultureInfo.InvariantCulture)
+            : 0;
+        var span = match.Groups["span"] is { Success: true } s
+            ? Span(s.Value, match.Groups["unit"].Value)
+            : TimeSpan.Zero;
         return match.Groups["verb"].Value switch
         {
             "runs" or "v" => image,
@@ -73,11 +78,15 @@ internal sealed partial record SimulatedImage
             "unhealthy" => image with { UnhealthyAfter = span },
             "stops" => image with { StopsAfter = span },
             "pull" => image with { PullDuration = span },
-            "fails-to-start" => image with { StartError = "OCI runtime create failed: this simulated image always fails to start" },
+            "fails-to-start" => image with
+            {
+                StartError = "OCI runtime create failed: this simulated image always fails to start",
+            },
             "fails-to-pull" => image with { PullError = "manifest unknown: manifest unknown" },
             _ => throw new FormatException(
                 $"'{word}' is not a valid behaviour of a simulated image. Use runs, v1, exit-3, exit-3-after-5s, oom-after-5s, "
-                + "healthy-after-2s, unhealthy-after-1m, stops-after-500ms, pull-10s, fails-to-start or fails-to-pull."),
+                    + "healthy-after-2s, unhealthy-after-1m, stops-after-500ms, pull-10s, fails-to-start or fails-to-pull."
+            ),
         };
     }
 
@@ -92,9 +101,11 @@ internal sealed partial record SimulatedImage
         };
     }
 
-    [GeneratedRegex("^((?<verb>runs|fails-to-start|fails-to-pull)|(?<verb>v)[0-9]+|(?<verb>exit)-(?<number>[0-9]{1,3})"
-        + "(-after-(?<span>[0-9]{1,6})(?<unit>ms|s|m))?|(?<verb>oom|healthy|unhealthy|stops)-after-(?<span>[0-9]{1,6})(?<unit>ms|s|m)"
-        + "|(?<verb>pull)-(?<span>[0-9]{1,6})(?<unit>ms|s|m))$")]
+    [GeneratedRegex(
+        "^((?<verb>runs|fails-to-start|fails-to-pull)|(?<verb>v)[0-9]+|(?<verb>exit)-(?<number>[0-9]{1,3})"
+            + "(-after-(?<span>[0-9]{1,6})(?<unit>ms|s|m))?|(?<verb>oom|healthy|unhealthy|stops)-after-(?<span>[0-9]{1,6})(?<unit>ms|s|m)"
+            + "|(?<verb>pull)-(?<span>[0-9]{1,6})(?<unit>ms|s|m))$"
+    )]
     private static partial Regex Word();
 }
 

@@ -15,12 +15,20 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     /// Finds a local image by any of its names, and its id, which is the same in every run. Call only under the state's
     /// lock.
     /// </summary>
-    public static (string Reference, string Id, SimulatedImage Image) Find(SimulatedEngineState state, EngineCallDescription call, string image)
+    public static (string Reference, string Id, SimulatedImage Image) Find(
+        SimulatedEngineState state,
+        EngineCallDescription call,
+        string image
+    )
     {
         foreach (var (reference, found) in state.LocalImages)
         {
             var id = GetId(reference, found);
-            if (reference == ImageReferenceParser.WithTag(image) || id == image || GetDigests(state, reference, found).Contains(image))
+            if (
+                reference == ImageReferenceParser.WithTag(image)
+                || id == image
+                || GetDigests(state, reference, found).Contains(image)
+            )
                 return (reference, id, found);
         }
 
@@ -55,19 +63,25 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         {
             return
             [
-                .. state.LocalImages.Where(l => Matches(call, filter, l.Key)).Select(l => new ImageSummary
-                {
-                    Id = GetId(l.Key, l.Value),
-                    RepoTags = GetTags(l.Key),
-                    RepoDigests = GetDigests(state, l.Key, l.Value),
-                    Size = Bytes,
-                }),
+                .. state
+                    .LocalImages.Where(l => Matches(call, filter, l.Key))
+                    .Select(l => new ImageSummary
+                    {
+                        Id = GetId(l.Key, l.Value),
+                        RepoTags = GetTags(l.Key),
+                        RepoDigests = GetDigests(state, l.Key, l.Value),
+                        Size = Bytes,
+                    }),
             ];
         }
     }
 
     public async IAsyncEnumerable<PullProgress> PullAsync(
-        string image, string? platform, EngineRegistryAuth? login, [EnumeratorCancellation] CancellationToken ct)
+        string image,
+        string? platform,
+        EngineRegistryAuth? login,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("pull image", image);
         await state.Gate.EnterAsync(call, ct, state.Gate.Deadlines.PullSilence);
@@ -77,8 +91,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
 
         for (var step = 1; step <= Steps && remote.PullDuration > TimeSpan.Zero; step++)
         {
-            await state.Gate.DuringAsync(
-                call, token => Task.Delay(remote.PullDuration / Steps, state.Time, token), ct);
+            await state.Gate.DuringAsync(call, token => Task.Delay(remote.PullDuration / Steps, state.Time, token), ct);
             yield return new PullProgress
             {
                 Layer = SimulatedEngineState.Digest(reference)[..12],
@@ -96,12 +109,19 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         yield return new PullProgress { Status = $"Status: Downloaded newer image for {reference}" };
     }
 
-    public async Task<DistributionInspectResponse> InspectInRegistryAsync(string image, EngineRegistryAuth? login, CancellationToken ct)
+    public async Task<DistributionInspectResponse> InspectInRegistryAsync(
+        string image,
+        EngineRegistryAuth? login,
+        CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("get the registry digest of image", image);
         await state.Gate.EnterAsync(call, ct);
         var reference = ImageReferenceParser.WithTag(image);
-        return new DistributionInspectResponse { Descriptor = new ImageManifestDescriptor(GetId(reference, Remote(call, reference))) };
+        return new DistributionInspectResponse
+        {
+            Descriptor = new ImageManifestDescriptor(GetId(reference, Remote(call, reference))),
+        };
     }
 
     public async Task RemoveAsync(string image, bool force, CancellationToken ct)
@@ -111,10 +131,16 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         lock (state.Lock)
         {
             var (reference, id, _) = Find(state, call, image);
-            if (!force && state.Containers.Find(c => ImageReferenceParser.WithTag(c.Body.Image ?? "") == reference) is { } user)
+            if (
+                !force
+                && state.Containers.Find(c => ImageReferenceParser.WithTag(c.Body.Image ?? "") == reference) is { } user
+            )
             {
-                throw SimulatedErrorFactory.Conflict(call, $"conflict: unable to remove repository reference \"{image}\" "
-                    + $"(must force) - container {user.Id[..12]} is using its referenced image");
+                throw SimulatedErrorFactory.Conflict(
+                    call,
+                    $"conflict: unable to remove repository reference \"{image}\" "
+                        + $"(must force) - container {user.Id[..12]} is using its referenced image"
+                );
             }
 
             state.LocalImages.Remove(reference);
@@ -155,27 +181,38 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
             throw SimulatedErrorFactory.BadRequest(call, "invalid archive: does not contain a manifest.json");
         lock (state.Lock)
         {
-            state.LocalImages[reference] = SimulatedImage.FromReference(reference) ?? new SimulatedImage { Content = content };
+            state.LocalImages[reference] = SimulatedImage.FromReference(reference)
+                ?? new SimulatedImage { Content = content };
             state.Events.Publish("image", "load", reference, new Dictionary<string, string> { ["name"] = reference });
         }
 
         return reference;
     }
 
-    private static bool Matches(EngineCallDescription call, EngineObjectFilter filter, string reference) => filter.Terms.All(term => term.Key switch
-    {
-        "reference" => term.Value.Contains(reference),
-        _ => throw SimulatedErrorFactory.BadRequest(call, $"Invalid filter '{term.Key}'"),
-    });
+    private static bool Matches(EngineCallDescription call, EngineObjectFilter filter, string reference) =>
+        filter.Terms.All(term =>
+            term.Key switch
+            {
+                "reference" => term.Value.Contains(reference),
+                _ => throw SimulatedErrorFactory.BadRequest(call, $"Invalid filter '{term.Key}'"),
+            }
+        );
 
     private SimulatedImage Remote(EngineCallDescription call, string reference)
     {
         lock (state.Lock)
         {
-            var remote = state.RemoteImages.GetValueOrDefault(reference) ?? SimulatedImage.FromReference(reference)
-                ?? state.RemoteImages.Where(r => ImageReferenceParser.WithDigest(r.Key, GetId(r.Key, r.Value)) == reference).Select(r => r.Value).FirstOrDefault()
-                ?? throw SimulatedErrorFactory.NotFound(call, $"pull access denied for {ImageReferenceParser.GetRepository(reference)}, repository does "
-                    + "not exist or may require 'docker login': denied: requested access to the resource is denied");
+            var remote = state.RemoteImages.GetValueOrDefault(reference)
+                ?? SimulatedImage.FromReference(reference)
+                ?? state
+                    .RemoteImages.Where(r => ImageReferenceParser.WithDigest(r.Key, GetId(r.Key, r.Value)) == reference)
+                    .Select(r => r.Value)
+                    .FirstOrDefault()
+                ?? throw SimulatedErrorFactory.NotFound(
+                    call,
+                    $"pull access denied for {ImageReferenceParser.GetRepository(reference)}, repository does "
+                        + "not exist or may require 'docker login': denied: requested access to the resource is denied"
+                );
             return remote.PullError is { } error ? throw SimulatedErrorFactory.NotFound(call, error) : remote;
         }
     }
@@ -184,11 +221,18 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     private static string GetId(string reference, SimulatedImage image) =>
         ImageReferenceParser.GetDigest(reference) ?? "sha256:" + SimulatedEngineState.Digest(reference + image.Content);
 
-    private static IReadOnlyList<string> GetTags(string reference) => ImageReferenceParser.HasDigest(reference) ? [] : [reference];
+    private static IReadOnlyList<string> GetTags(string reference) =>
+        ImageReferenceParser.HasDigest(reference) ? [] : [reference];
 
     // Images that were only added locally have no digest from a registry.
-    private static IReadOnlyList<string> GetDigests(SimulatedEngineState state, string reference, SimulatedImage image) =>
-        ImageReferenceParser.HasDigest(reference) || state.RemoteImages.ContainsKey(reference) || SimulatedImage.FromReference(reference) is not null
+    private static IReadOnlyList<string> GetDigests(
+        SimulatedEngineState state,
+        string reference,
+        SimulatedImage image
+    ) =>
+        ImageReferenceParser.HasDigest(reference)
+        || state.RemoteImages.ContainsKey(reference)
+        || SimulatedImage.FromReference(reference) is not null
             ? [ImageReferenceParser.WithDigest(reference, GetId(reference, image))]
             : [];
 }

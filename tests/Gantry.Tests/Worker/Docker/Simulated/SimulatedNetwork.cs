@@ -42,35 +42,43 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
     public bool Overlaps(IPNetwork other) => subnet.Contains(other.BaseAddress) || other.Contains(subnet.BaseAddress);
 
     /// <param name="members">The running containers on it.</param>
-    public NetworkDetails Details(IEnumerable<SimulatedContainer> members) => new()
-    {
-        Id = id,
-        Name = body.Name,
-        Created = created,
-        Scope = "local",
-        Driver = body.Driver ?? "bridge",
-        Internal = body.Internal is true,
-        Attachable = body.Attachable is true,
-        EnableIpv6 = body.EnableIpv6 is true,
-        Addressing = new NetworkIpamConfig
+    public NetworkDetails Details(IEnumerable<SimulatedContainer> members) =>
+        new()
         {
-            Driver = "default",
-            Config = [new IpamAddressPool(subnet.ToString(), Gateway)],
-        },
-        Containers = members.ToDictionary(
-            c => c.Id,
-            c => new NetworkContainer
+            Id = id,
+            Name = body.Name,
+            Created = created,
+            Scope = "local",
+            Driver = body.Driver ?? "bridge",
+            Internal = body.Internal is true,
+            Attachable = body.Attachable is true,
+            EnableIpv6 = body.EnableIpv6 is true,
+            Addressing = new NetworkIpamConfig
             {
-                Name = c.Name,
-                Ipv4Address = string.Create(CultureInfo.InvariantCulture, $"{c.Endpoints[body.Name].IpAddress}/{subnet.PrefixLength}"),
-            }),
-        Options = body.Options,
-        Labels = body.Labels,
-    };
+                Driver = "default",
+                Config = [new IpamAddressPool(subnet.ToString(), Gateway)],
+            },
+            Containers = members.ToDictionary(
+                c => c.Id,
+                c => new NetworkContainer
+                {
+                    Name = c.Name,
+                    Ipv4Address = string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"{c.Endpoints[body.Name].IpAddress}/{subnet.PrefixLength}"
+                    ),
+                }
+            ),
+            Options = body.Options,
+            Labels = body.Labels,
+        };
 
-    private static uint Number(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork
-        ? System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes())
-        : throw new NotSupportedException($"The simulated engine only supports IPv4, but {address} is not an IPv4 address.");
+    private static uint Number(IPAddress address) =>
+        address.AddressFamily == AddressFamily.InterNetwork
+            ? System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes())
+            : throw new NotSupportedException(
+                $"The simulated engine only supports IPv4, but {address} is not an IPv4 address."
+            );
 
     private static string Format(uint number) =>
         new IPAddress([(byte)(number >> 24), (byte)(number >> 16), (byte)(number >> 8), (byte)number]).ToString();

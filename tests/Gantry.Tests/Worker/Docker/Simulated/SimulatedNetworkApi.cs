@@ -15,7 +15,9 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         {
             if (state.Network(body.Name) is not null)
                 throw SimulatedErrorFactory.Conflict(call, $"network with name {body.Name} already exists");
-            var subnet = body.Addressing?.Config is [{ Subnet: { } text }, ..] ? IPNetwork.Parse(text) : FreeSubnet(call);
+            var subnet = body.Addressing?.Config is [{ Subnet: { } text }, ..]
+                ? IPNetwork.Parse(text)
+                : FreeSubnet(call);
             if (state.Networks.Exists(n => n.Overlaps(subnet)))
                 throw SimulatedErrorFactory.Forbidden(call, "Pool overlaps with other one on this address space");
             return Add(state, body, subnet).Id;
@@ -49,11 +51,16 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         {
             var found = Find(call, network);
             if (found.IsPredefined)
-                throw SimulatedErrorFactory.Forbidden(call, $"{network} is a pre-defined network and cannot be removed");
+                throw SimulatedErrorFactory.Forbidden(
+                    call,
+                    $"{network} is a pre-defined network and cannot be removed"
+                );
             if (Members(found).Any())
             {
-                throw SimulatedErrorFactory.Forbidden(call,
-                    $"error while removing network: network {found.Body.Name} id {found.Id} has active endpoints");
+                throw SimulatedErrorFactory.Forbidden(
+                    call,
+                    $"error while removing network: network {found.Body.Name} id {found.Id} has active endpoints"
+                );
             }
 
             state.Networks.Remove(found);
@@ -69,14 +76,18 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         {
             var (to, member) = (Find(call, network), state.Container(call, container));
             if (member.Endpoints.ContainsKey(to.Body.Name))
-                throw SimulatedErrorFactory.Forbidden(call, $"endpoint with name {member.Name} already exists in network {to.Body.Name}");
+                throw SimulatedErrorFactory.Forbidden(
+                    call,
+                    $"endpoint with name {member.Name} already exists in network {to.Body.Name}"
+                );
             if (!member.IsRunning)
             {
                 member.Endpoints[to.Body.Name] = endpoint;
                 return;
             }
 
-            var address = to.Take(endpoint.Addresses?.Ipv4Address) ?? throw SimulatedErrorFactory.Forbidden(call, "Address already in use");
+            var address = to.Take(endpoint.Addresses?.Ipv4Address)
+                ?? throw SimulatedErrorFactory.Forbidden(call, "Address already in use");
             member.Endpoints[to.Body.Name] = SimulatedHostResourceAllocator.AssignAddress(endpoint, to, address);
         }
     }
@@ -89,7 +100,10 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         {
             var (from, member) = (Find(call, network), state.Container(call, container));
             if (!member.Endpoints.Remove(from.Body.Name, out var endpoint))
-                throw SimulatedErrorFactory.Forbidden(call, $"container {member.Id} is not connected to network {from.Body.Name}");
+                throw SimulatedErrorFactory.Forbidden(
+                    call,
+                    $"container {member.Id} is not connected to network {from.Body.Name}"
+                );
             if (endpoint.IpAddress is { Length: > 0 } address)
                 from.Return(address);
         }
@@ -104,18 +118,24 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         return network;
     }
 
-    private static void Publish(SimulatedEngineState state, SimulatedNetwork network, string action) => state.Events.Publish(
-        "network", action, network.Id,
-        new Dictionary<string, string> { ["name"] = network.Body.Name, ["type"] = network.Body.Driver ?? "bridge" });
+    private static void Publish(SimulatedEngineState state, SimulatedNetwork network, string action) =>
+        state.Events.Publish(
+            "network",
+            action,
+            network.Id,
+            new Dictionary<string, string> { ["name"] = network.Body.Name, ["type"] = network.Body.Driver ?? "bridge" }
+        );
 
     private static bool Matches(EngineCallDescription call, EngineObjectFilter filter, SimulatedNetwork network) =>
-        filter.Terms.All(term => term.Key switch
-        {
-            "label" => term.Value.TrueForAll(label => SimulatedEngineState.HasLabel(network.Body.Labels, label)),
-            "name" => term.Value.Exists(n => network.Body.Name.Contains(n, StringComparison.Ordinal)),
-            "id" => term.Value.Exists(i => network.Id.StartsWith(i, StringComparison.Ordinal)),
-            _ => throw SimulatedErrorFactory.BadRequest(call, $"Invalid filter '{term.Key}'"),
-        });
+        filter.Terms.All(term =>
+            term.Key switch
+            {
+                "label" => term.Value.TrueForAll(label => SimulatedEngineState.HasLabel(network.Body.Labels, label)),
+                "name" => term.Value.Exists(n => network.Body.Name.Contains(n, StringComparison.Ordinal)),
+                "id" => term.Value.Exists(i => network.Id.StartsWith(i, StringComparison.Ordinal)),
+                _ => throw SimulatedErrorFactory.BadRequest(call, $"Invalid filter '{term.Key}'"),
+            }
+        );
 
     private IEnumerable<SimulatedContainer> Members(SimulatedNetwork network) =>
         state.Containers.Where(c => c.IsRunning && c.Endpoints.ContainsKey(network.Body.Name));
@@ -131,7 +151,9 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         }
 
         throw SimulatedErrorFactory.ServerError(
-            call, "could not find an available, non-overlapping IPv4 address pool among the defaults to assign to the network");
+            call,
+            "could not find an available, non-overlapping IPv4 address pool among the defaults to assign to the network"
+        );
     }
 
     private SimulatedNetwork Find(EngineCallDescription call, string network) =>

@@ -42,7 +42,12 @@ internal sealed class SimulatedVolumeApi(SimulatedEngineState state) : IEngineVo
                 throw SimulatedErrorFactory.Conflict(call, $"remove {volume}: volume is in use - [{user.Id}]");
             state.Volumes.Remove(found.Name);
             state.VolumeFiles.Remove(found.Name);
-            state.Events.Publish("volume", "destroy", volume, new Dictionary<string, string> { ["driver"] = found.Driver });
+            state.Events.Publish(
+                "volume",
+                "destroy",
+                volume,
+                new Dictionary<string, string> { ["driver"] = found.Driver }
+            );
         }
     }
 
@@ -53,8 +58,13 @@ internal sealed class SimulatedVolumeApi(SimulatedEngineState state) : IEngineVo
         {
             return
             [
-                .. state.Volumes.Keys.Select(name => new MeasuredVolume(name, new VolumeUsageData(
-                    state.VolumeFiles.GetValueOrDefault(name)?.Length ?? 0, state.Containers.Count(c => c.Volumes.Exists(v => v.Name == name))))),
+                .. state.Volumes.Keys.Select(name => new MeasuredVolume(
+                    name,
+                    new VolumeUsageData(
+                        state.VolumeFiles.GetValueOrDefault(name)?.Length ?? 0,
+                        state.Containers.Count(c => c.Volumes.Exists(v => v.Name == name))
+                    )
+                )),
             ];
         }
     }
@@ -75,18 +85,26 @@ internal sealed class SimulatedVolumeApi(SimulatedEngineState state) : IEngineVo
             Labels = body.Labels,
         };
         state.Volumes.Add(body.Name, created);
-        state.Events.Publish("volume", "create", body.Name, new Dictionary<string, string> { ["driver"] = created.Driver });
+        state.Events.Publish(
+            "volume",
+            "create",
+            body.Name,
+            new Dictionary<string, string> { ["driver"] = created.Driver }
+        );
         return created;
     }
 
     private static bool Matches(EngineCallDescription call, EngineObjectFilter filter, VolumeDetails volume) =>
-        filter.Terms.All(term => term.Key switch
-        {
-            "label" => term.Value.TrueForAll(label => SimulatedEngineState.HasLabel(volume.Labels, label)),
-            "name" => term.Value.Exists(n => volume.Name.Contains(n, StringComparison.Ordinal)),
-            _ => throw SimulatedErrorFactory.BadRequest(call, $"Invalid filter '{term.Key}'"),
-        });
+        filter.Terms.All(term =>
+            term.Key switch
+            {
+                "label" => term.Value.TrueForAll(label => SimulatedEngineState.HasLabel(volume.Labels, label)),
+                "name" => term.Value.Exists(n => volume.Name.Contains(n, StringComparison.Ordinal)),
+                _ => throw SimulatedErrorFactory.BadRequest(call, $"Invalid filter '{term.Key}'"),
+            }
+        );
 
     private VolumeDetails Find(EngineCallDescription call, string volume) =>
-        state.Volumes.GetValueOrDefault(volume) ?? throw SimulatedErrorFactory.NotFound(call, $"get {volume}: no such volume");
+        state.Volumes.GetValueOrDefault(volume)
+        ?? throw SimulatedErrorFactory.NotFound(call, $"get {volume}: no such volume");
 }

@@ -3,10 +3,17 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.Tests.Worker.Docker.Simulated;
 
-/// <summary>The archive API on volumes, which a simulated engine keeps as whole archives. Containers have no other files.</summary>
+/// <summary>
+/// The archive API on volumes, which a simulated engine keeps as whole archives. Containers have no other files.
+/// </summary>
 internal static class SimulatedVolumeFiles
 {
-    public static MemoryStream Read(SimulatedEngineState state, EngineCallDescription call, SimulatedContainer container, string path)
+    public static MemoryStream Read(
+        SimulatedEngineState state,
+        EngineCallDescription call,
+        SimulatedContainer container,
+        string path
+    )
     {
         var (volume, _, _) = container.Volumes.Find(v => v.Path == path);
         if (volume is null)
@@ -14,17 +21,27 @@ internal static class SimulatedVolumeFiles
         return new MemoryStream(state.VolumeFiles.GetValueOrDefault(volume) ?? EmptyFolder(Path.GetFileName(path)));
     }
 
-    public static void Write(SimulatedEngineState state, EngineCallDescription call, SimulatedContainer container, string folder, byte[] tar)
+    public static void Write(
+        SimulatedEngineState state,
+        EngineCallDescription call,
+        SimulatedContainer container,
+        string folder,
+        byte[] tar
+    )
     {
         using var entries = new TarReader(new MemoryStream(tar));
-        var first = entries.GetNextEntry() ?? throw SimulatedErrorFactory.BadRequest(call, "the simulated engine cannot extract an empty archive");
+        var first = entries.GetNextEntry()
+            ?? throw SimulatedErrorFactory.BadRequest(call, "the simulated engine cannot extract an empty archive");
         var path = $"{folder}/{first.Name.TrimEnd('/')}";
         var (volume, _, _) = container.Volumes.Find(v => v.Path == path);
         if (volume is null)
             throw SimulatedErrorFactory.BadRequest(call, "the simulated engine can only write complete volumes");
         state.VolumeFiles.Remove(volume);
         if (first.EntryType != TarEntryType.Directory)
-            throw SimulatedErrorFactory.ServerError(call, $"Error processing tar file(exit status 1): unlinkat {path}: device or resource busy");
+            throw SimulatedErrorFactory.ServerError(
+                call,
+                $"Error processing tar file(exit status 1): unlinkat {path}: device or resource busy"
+            );
         state.VolumeFiles[volume] = tar;
     }
 
