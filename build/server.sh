@@ -2,6 +2,7 @@
 
 socket="$state/gantry.sock"
 gantry="$state/bin/gantry"
+command_link=/usr/local/bin/gantry
 url="http://127.0.0.1:${HELLO_PORT:-8080}/"
 api_listen="127.0.0.1:${GANTRY_DEV_API_PORT:-4000}"
 telemetry_listen="127.0.0.1:${GANTRY_DEV_TELEMETRY_PORT:-4002}"
@@ -14,6 +15,7 @@ up() {
   start_server
   client deploy -f samples/hello-web/compose.yaml hello-web --yes >&2
   wait_until 30 url_answers || die "hello-web is deployed but $url does not answer. Ask: ./dev run explain hello-web_web"
+  link_command
   client stack ps hello-web
   echo "$url"
   client ui
@@ -35,6 +37,7 @@ down() {
     forget_context
   fi
   stop_engine
+  [ "$(readlink "$command_link")" != "$gantry" ] || rm "$command_link"
   rm -rf "$state/data" "$state/bin" "$socket" "$state/server.pid" "$state/server.log"
 }
 
@@ -48,10 +51,21 @@ traces() {
 
 is_traceless() { [ -z "$(traces "$1")" ]; }
 
-# The first start of a server writes a context with its address and its token.
-forget_context() {
-  "$gantry" context ls --format json | { grep -F "[\"https://$api_listen\"]" || true; } |
-    sed 's/^{"name":"\([^"]*\)".*/\1/' | xargs -r "$gantry" context rm >/dev/null
+# Prints the context that the server wrote at its first start.
+find_context() {
+  "$gantry" context ls --format json | { grep -F "[\"https://$api_listen\"]" || true; } | sed 's/^{"name":"\([^"]*\)".*/\1/'
+}
+
+forget_context() { find_context | xargs -r "$gantry" context rm >/dev/null; }
+
+# Makes plain `gantry ps` work. An installed gantry and the user's current context are left alone.
+link_command() {
+  command -v gantry >/dev/null || ln -s "$gantry" "$command_link" 2>/dev/null || true
+  if [ "$(readlink "$command_link")" != "$gantry" ]; then
+    say "to use this server, run: $gantry --host unix://$socket ps"
+  elif [[ "$("$gantry" context ls)" != *' * '* ]]; then
+    find_context | tail -n 1 | xargs -r "$gantry" context use >&2
+  fi
 }
 
 # An ordinary build: publishing native code takes minutes and a linker. The running server keeps its own copy.
