@@ -369,7 +369,7 @@ public sealed class PageTests
                 .Filter(new() { HasText = path.Length == 0 ? "Overview" : path.Split('_', '/')[^1] })
                 .WaitForAsync();
             await page.Locator(".meter")
-                .Filter(new() { HasTextRegex = new(@"Memory\s*[1-9][0-9.]* [kMG]B") })
+                .Filter(new() { HasTextRegex = new(@"Memory\s*[1-9][0-9.]*[KMG]iB") })
                 .WaitForAsync();
         }
 
@@ -378,12 +378,12 @@ public sealed class PageTests
             () => page.GetByRole(AriaRole.Button, new() { Name = "24h" }).ClickAsync(),
             response => response.Ok && response.Url.EndsWith("/m1/usage?last=24h", StringComparison.Ordinal)
         );
-        foreach (var (by, amount) in new[] { ("Memory", "[kM]B"), ("CPU", "cores") })
+        foreach (var (by, amount) in new[] { ("Memory", "[KM]iB"), ("CPU", " cores") })
         {
             await browser.OpenAsync("map");
             await page.GetByRole(AriaRole.Link, new() { Name = by, Exact = true }).ClickAsync();
             await page.Locator(".map-task")
-                .Filter(new() { HasTextRegex = new($@"shop_db\.1\s*[0-9.]+ {amount}") })
+                .Filter(new() { HasTextRegex = new($@"shop_db\.1\s*[0-9.]+{amount}") })
                 .WaitForAsync();
         }
 
