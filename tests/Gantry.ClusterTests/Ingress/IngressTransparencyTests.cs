@@ -31,9 +31,7 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
         foreach (var (exchange, text) in RawRequests)
             differences.AddRange(await CompareAsync(exchange, proxy => proxies.SendRawAsync(proxy, exchange, text)));
 
-        var unknown = differences
-            .Where(difference => !KnownDifferences.All.Values.Any(explains => explains(difference)))
-            .ToList();
+        var unknown = differences.Where(difference => !IsKnown(difference)).ToList();
         var examples = unknown.GroupBy(difference => difference.Aspect).SelectMany(group => group.Take(4)).Take(60);
         Assert.True(unknown.Count == 0, $"{unknown.Count} differences, for example:\n{string.Join('\n', examples)}");
         Assert.Empty(KnownDifferences.All.Where(known => !differences.Any(known.Value)).Select(known => known.Key));
@@ -93,7 +91,22 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
         Func<(int, int), Task<IReadOnlyDictionary<string, string>>> send
     )
     {
-        var (caddy, gantry) = (await send(proxies.Caddy), await send(proxies.Gantry));
+        var gantry = await send(proxies.Gantry);
+        var differences = FindDifferences(exchange, await send(proxies.Caddy), gantry).ToList();
+
+        // On a busy machine Caddy has been seen to drop a response body. Only the reference gets a second try.
+        return differences.All(IsKnown) ? differences : FindDifferences(exchange, await send(proxies.Caddy), gantry);
+    }
+
+    private static bool IsKnown(Difference difference) =>
+        KnownDifferences.All.Values.Any(explains => explains(difference));
+
+    private static IEnumerable<Difference> FindDifferences(
+        Exchange exchange,
+        IReadOnlyDictionary<string, string> caddy,
+        IReadOnlyDictionary<string, string> gantry
+    )
+    {
         return caddy
             .Keys.Union(gantry.Keys)
             .Select(aspect => new Difference(
