@@ -34,7 +34,7 @@ internal static class CompletionCandidatesCommand
         var names = new CompletionNameProvider();
         var root = CommandTree.Create(context.Environment, extension, names);
         var candidates = GetCandidates(root, words);
-        if (names.Wanted.Count == 0)
+        if (names.Requested.Count == 0)
             return candidates;
         await new CompletionNameCache(context.Environment, root.Parse(words)).FetchAsync(names, ct);
         return GetCandidates(root, words);

@@ -21,11 +21,10 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            foreach (var kind in names.Wanted.ToList())
-                names.SetNames(
-                    kind,
-                    kind == CompletionNameKind.Context ? ListContexts() : await GetCachedAsync(kind, linkedCts.Token)
-                );
+            var sources = names.Requested.ToList();
+            var lists = await Task.WhenAll(sources.Select(source => GetNamesAsync(source, linkedCts.Token)));
+            foreach (var (source, list) in sources.Zip(lists))
+                names.SetNames(source, list);
         }
         catch (Exception ex)
             when (ex is CliException or OperationCanceledException or IOException or UnauthorizedAccessException)
@@ -37,19 +36,22 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
     private List<string> ListContexts() =>
         [.. CliContextFile.FromEnvironment(environment.Variable).Load().Contexts.Select(c => c.Name)];
 
-    private async Task<IReadOnlyList<string>> GetCachedAsync(CompletionNameKind kind, CancellationToken ct)
+    private async Task<IReadOnlyList<string>> GetNamesAsync(CompletionSource source, CancellationToken ct)
     {
+        if (source == CompletionSource.Contexts)
+            return ListContexts();
+
         var target = ApiClientConfigurationResolver.Resolve(
             parseResult.GetValue<string?>("--host"),
             parseResult.GetValue<string?>("--context"),
             environment.Variable
         );
-        var path = GetCachePath(target, kind);
+        var path = GetCachePath(target, source);
         var age = environment.Time.GetUtcNow() - File.GetLastWriteTimeUtc(path);
         if (age < CacheLifetime && age > -CacheLifetime && File.Exists(path))
             return await File.ReadAllLinesAsync(path, ct);
 
-        var names = await FetchAsync(new ApiClient(target, environment.Time), kind, ct);
+        var names = await FetchNamesAsync(new ApiClient(target, environment.Time), source, ct);
         Directory.CreateDirectory(
             Path.GetDirectoryName(path)!,
             UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
@@ -61,98 +63,40 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
         return names;
     }
 
-    private string GetCachePath(ApiClientConfiguration target, CompletionNameKind kind)
+    private string GetCachePath(ApiClientConfiguration target, CompletionSource source)
     {
         var folder = environment.Variable("XDG_CACHE_HOME") is { Length: > 0 } configured
             ? configured
             : Path.Combine(environment.Variable("HOME") ?? Path.GetTempPath(), ".cache");
-        return Path.Combine(folder, "gantry", $"names-{StableHash.ComputeSha256Hex($"{target} {kind}")[..16]}");
+        return Path.Combine(folder, "gantry", $"names-{StableHash.ComputeSha256Hex($"{target} {source.List}")[..16]}");
     }
-
-    private static async Task<IReadOnlyList<string>> FetchAsync(
-        ApiClient api,
-        CompletionNameKind kind,
-        CancellationToken ct
-    ) =>
-        kind switch
-        {
-            CompletionNameKind.Stack => await FetchNamesAsync(api, "stacks", "name", ct),
-            CompletionNameKind.Service => await FetchNamesAsync(api, "services", "fullName", ct),
-            CompletionNameKind.Task => await FetchNamesAsync(api, "tasks", "name", ct),
-            CompletionNameKind.ServiceOrTask => await FetchAllAsync(
-                api,
-                [CompletionNameKind.Service, CompletionNameKind.Task],
-                ct
-            ),
-            CompletionNameKind.StackServiceOrTask => await FetchAllAsync(
-                api,
-                [CompletionNameKind.Stack, CompletionNameKind.Service, CompletionNameKind.Task],
-                ct
-            ),
-            CompletionNameKind.Node => await FetchNamesAsync(api, "nodes", "name", ct),
-            CompletionNameKind.Deployment =>
-            [
-                .. (await FetchNamesAsync(api, "deployments", "id", ct)).Select(id =>
-                    id[..Math.Min(id.Length, RandomId.ShownLength)]
-                ),
-            ],
-            CompletionNameKind.Registry => await FetchNamesAsync(api, "registries", "host", ct),
-            CompletionNameKind.Volume => await FetchNamesAsync(api, "volumes", "name", ct),
-            CompletionNameKind.Network => await FetchNamesAsync(api, "networks", "name", ct),
-            CompletionNameKind.Certificate => await FetchNamesAsync(api, "certificates", "name", ct),
-            CompletionNameKind.User => await FetchNamesAsync(api, "users", "name", ct),
-            CompletionNameKind.Group => await FetchNamesAsync(api, "groups", "name", ct),
-            CompletionNameKind.Context => [],
-            _ => throw new InvalidOperationException($"Shell completion does not support {kind}."),
-        };
-
-    private static async Task<IReadOnlyList<string>> FetchAllAsync(
-        ApiClient api,
-        IEnumerable<CompletionNameKind> kinds,
-        CancellationToken ct
-    ) => [.. (await Task.WhenAll(kinds.Select(kind => FetchAsync(api, kind, ct)))).SelectMany(names => names)];
 
     // Only one field of each item is needed. Initializing JSON for the full records takes longer than a completion may.
     private static async Task<IReadOnlyList<string>> FetchNamesAsync(
         ApiClient api,
-        string kind,
-        string member,
+        CompletionSource source,
         CancellationToken ct
     )
     {
         try
         {
-            using var list = JsonDocument.Parse(await api.GetBytesAsync(ApiPathBuilder.Build(kind), ct));
+            using var list = JsonDocument.Parse(await api.GetBytesAsync(ApiPathBuilder.Build(source.List), ct));
             return
             [
                 .. list
                     .RootElement.GetProperty("items")
                     .EnumerateArray()
-                    .Select(item => item.GetProperty(member).GetString() ?? ""),
+                    .Select(item => item.GetProperty(source.Member).GetString() ?? "")
+                    .Select(name => name[..Math.Min(name.Length, source.MaxLength)]),
             ];
         }
         catch (Exception ex) when (ex is JsonException or KeyNotFoundException or InvalidOperationException)
         {
-            throw new CliException(ExitCode.Error, $"Cannot read the server's list of {kind}: {ex.Message}", cause: ex);
+            throw new CliException(
+                ExitCode.Error,
+                $"Cannot read the server's list of {source.List}: {ex.Message}",
+                cause: ex
+            );
         }
     }
-}
-
-/// <summary>Kinds of names that can be completed.</summary>
-internal enum CompletionNameKind
-{
-    Stack,
-    Service,
-    Task,
-    ServiceOrTask,
-    StackServiceOrTask,
-    Node,
-    Deployment,
-    Context,
-    Registry,
-    Volume,
-    Network,
-    Certificate,
-    User,
-    Group,
 }

@@ -6,17 +6,17 @@ namespace Gantry.Cli.Commands;
 /// </summary>
 internal sealed class CompletionNameProvider
 {
-    private readonly SortedSet<CompletionNameKind> _desired = [];
-    private readonly Dictionary<CompletionNameKind, IReadOnlyList<string>> _known = [];
+    private readonly HashSet<CompletionSource> _requested = [];
+    private readonly Dictionary<CompletionSource, IReadOnlyList<string>> _known = [];
 
-    public IReadOnlySet<CompletionNameKind> Wanted => _desired;
+    public IReadOnlySet<CompletionSource> Requested => _requested;
 
     /// <returns>Empty until the names are fetched.</returns>
-    public IEnumerable<string> GetNames(CompletionNameKind kind)
+    public IEnumerable<string> GetNames(CompletionSource source)
     {
-        _desired.Add(kind);
-        return _known.GetValueOrDefault(kind) ?? [];
+        _requested.Add(source);
+        return _known.GetValueOrDefault(source) ?? [];
     }
 
-    public void SetNames(CompletionNameKind kind, IReadOnlyList<string> names) => _known[kind] = names;
+    public void SetNames(CompletionSource source, IReadOnlyList<string> names) => _known[source] = names;
 }

@@ -10,66 +10,57 @@ internal sealed class SharedArguments(CliEnvironment environment, CompletionName
 
     public CliEnvironment Environment => environment;
 
+    /// <summary>Creates an argument that the shell completes with the names of existing objects.</summary>
+    public Argument<string> CreateNameArgument(string name, string description, params CompletionSource[] sources)
+    {
+        var argument = new Argument<string>(name) { Description = description };
+        argument.CompletionSources.Add(_ => sources.SelectMany(names.GetNames).ToList());
+        return argument;
+    }
+
     public Argument<string> CreateStackArgument(string description = "Stack name") =>
-        CreateWithCompletion("STACK", description, CompletionNameKind.Stack);
+        CreateNameArgument("STACK", description, CompletionSource.Stacks);
 
     public Argument<string> CreateServiceArgument() =>
-        CreateWithCompletion(
+        CreateNameArgument(
             "SERVICE",
             "Service: full name (STACK_SERVICE), ID, or short name if it is unique",
-            CompletionNameKind.Service
+            CompletionSource.Services
         );
 
     public Argument<string> CreateTaskArgument() =>
-        CreateWithCompletion("TASK", "Task name, for example shop_web.1, or ID", CompletionNameKind.Task);
+        CreateNameArgument("TASK", "Task name, for example shop_web.1, or ID", CompletionSource.Tasks);
 
     public Argument<string> CreateNodeArgument() =>
-        CreateWithCompletion(
+        CreateNameArgument(
             "NODE",
             "Node: name, ID, or 'self' for the node you are connected to",
-            CompletionNameKind.Node
+            CompletionSource.Nodes
         );
 
     public Argument<string> CreateDeploymentArgument() =>
-        CreateWithCompletion(
+        CreateNameArgument(
             "DEPLOYMENT",
             "Deployment ID, a unique prefix of it, or a stack name for the last deployment of that stack",
-            CompletionNameKind.Deployment
+            CompletionSource.Deployments
         );
 
     public Argument<string> CreateContextArgument() =>
-        CreateWithCompletion("NAME", "Context name", CompletionNameKind.Context);
-
-    public Argument<string> CreateRegistryArgument() =>
-        CreateWithCompletion("HOST", "Registry as HOST[:PORT], for example ghcr.io", CompletionNameKind.Registry);
-
-    public Argument<string> CreateCertificateArgument() =>
-        CreateWithCompletion("NAME", "Name of the certificate", CompletionNameKind.Certificate);
-
-    public Argument<string> CreateUserArgument() =>
-        CreateWithCompletion("USER", "Name of the user", CompletionNameKind.User);
-
-    public Argument<string> CreateGroupArgument() =>
-        CreateWithCompletion("GROUP", "Name of the user group", CompletionNameKind.Group);
+        CreateNameArgument("NAME", "Context name", CompletionSource.Contexts);
 
     public Argument<string> CreateVolumeArgument() =>
-        CreateWithCompletion("VOLUME", "Full name of the volume, for example shop_data", CompletionNameKind.Volume);
-
-    public Argument<string> CreateNetworkArgument() =>
-        CreateWithCompletion(
-            "NETWORK",
-            "Full name of the network, for example shop_default",
-            CompletionNameKind.Network
-        );
+        CreateNameArgument("VOLUME", "Full name of the volume, for example shop_data", new CompletionSource("volumes"));
 
     public Argument<string> CreateSubjectArgument(string name, string description) =>
-        CreateWithCompletion(name, description, CompletionNameKind.ServiceOrTask);
+        CreateNameArgument(name, description, CompletionSource.Services, CompletionSource.Tasks);
 
     public Argument<string> CreateLogSourceArgument() =>
-        CreateWithCompletion(
+        CreateNameArgument(
             "STACK|SERVICE|TASK",
             "Stack, service or task whose logs to show",
-            CompletionNameKind.StackServiceOrTask
+            CompletionSource.Stacks,
+            CompletionSource.Services,
+            CompletionSource.Tasks
         );
 
     public Argument<string[]> CreateServiceReplicasArgument(string description)
@@ -79,20 +70,20 @@ internal sealed class SharedArguments(CliEnvironment environment, CompletionName
             Description = description,
             Arity = ArgumentArity.OneOrMore,
         };
-        argument.CompletionSources.Add(_ => names.GetNames(CompletionNameKind.Service).Select(n => $"{n}="));
+        argument.CompletionSources.Add(_ => names.GetNames(CompletionSource.Services).Select(n => $"{n}="));
         return argument;
     }
 
     public Option<string?> CreateStackFilter(string description) =>
-        CreateWithCompletion("--stack", "STACK", description, CompletionNameKind.Stack);
+        CreateNameOption("--stack", "STACK", description, CompletionSource.Stacks);
 
     public Option<string?> CreateServiceFilter(string description) =>
-        CreateWithCompletion("--service", "SERVICE", description, CompletionNameKind.Service);
+        CreateNameOption("--service", "SERVICE", description, CompletionSource.Services);
 
     public Option<string?> CreateNodeFilter(string description) => CreateNodeOption("--node", description);
 
     public Option<string?> CreateNodeOption(string name, string description) =>
-        CreateWithCompletion(name, "NODE", description, CompletionNameKind.Node);
+        CreateNameOption(name, "NODE", description, CompletionSource.Nodes);
 
     /// <summary><c>ls</c>, which is also <c>list</c>.</summary>
     public static Command CreateListCommand(string description) => new("ls", description) { Aliases = { "list" } };
@@ -117,22 +108,10 @@ internal sealed class SharedArguments(CliEnvironment environment, CompletionName
         return optional;
     }
 
-    private Option<string?> CreateWithCompletion(
-        string name,
-        string helpName,
-        string description,
-        CompletionNameKind kind
-    )
+    private Option<string?> CreateNameOption(string name, string helpName, string description, CompletionSource source)
     {
         var option = new Option<string?>(name) { Description = description, HelpName = helpName };
-        option.CompletionSources.Add(_ => names.GetNames(kind));
+        option.CompletionSources.Add(_ => names.GetNames(source));
         return option;
-    }
-
-    private Argument<string> CreateWithCompletion(string name, string description, CompletionNameKind kind)
-    {
-        var argument = new Argument<string>(name) { Description = description };
-        argument.CompletionSources.Add(_ => names.GetNames(kind));
-        return argument;
     }
 }

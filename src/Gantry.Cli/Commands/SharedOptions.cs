@@ -26,7 +26,7 @@ internal sealed class SharedOptions(CompletionNameProvider names)
             Description = "Context to use instead of the current one",
             HelpName = "NAME",
             Recursive = true,
-            CompletionSources = { _ => names.GetNames(CompletionNameKind.Context) },
+            CompletionSources = { _ => names.GetNames(CompletionSource.Contexts) },
         };
 
     public Option<bool> Debug =>

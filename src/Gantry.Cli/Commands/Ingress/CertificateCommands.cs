@@ -30,7 +30,7 @@ internal static class CertificateCommands
 
     private static Command CreateStore(SharedArguments shared, bool isNew)
     {
-        var name = shared.CreateCertificateArgument();
+        var name = CreateCertificateArgument(shared);
         var chain = new Option<string>("--cert")
         {
             Description = "PEM file with the certificate, followed by its intermediate certificates",
@@ -87,7 +87,7 @@ internal static class CertificateCommands
 
     private static Command CreateInspect(SharedArguments shared)
     {
-        var names = SharedArguments.ToVariadic(shared.CreateCertificateArgument());
+        var names = SharedArguments.ToVariadic(CreateCertificateArgument(shared));
         var pem = new Option<bool>("--pem")
         {
             Description = "Only print the certificate and its intermediate certificates, in PEM format",
@@ -125,7 +125,7 @@ internal static class CertificateCommands
 
     private static Command CreateRm(SharedArguments shared)
     {
-        var names = SharedArguments.ToVariadic(shared.CreateCertificateArgument());
+        var names = SharedArguments.ToVariadic(CreateCertificateArgument(shared));
         return new Command("rm", "Remove one or more certificates. They must not be used by any route")
             .With(names, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
@@ -168,4 +168,7 @@ internal static class CertificateCommands
             ApiJsonContext.Default.ListResponseIngressCertificateItem,
             ApiJsonContext.Default.WatchEventIngressCertificateItem
         );
+
+    private static Argument<string> CreateCertificateArgument(SharedArguments shared) =>
+        shared.CreateNameArgument("NAME", "Name of the certificate", new CompletionSource("certificates"));
 }

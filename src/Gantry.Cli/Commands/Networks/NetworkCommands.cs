@@ -51,7 +51,13 @@ internal static class NetworkCommands
 
     private static Command CreateInspect(SharedArguments shared)
     {
-        var networks = SharedArguments.ToVariadic(shared.CreateNetworkArgument());
+        var networks = SharedArguments.ToVariadic(
+            shared.CreateNameArgument(
+                "NETWORK",
+                "Full name of the network, for example shop_default",
+                new CompletionSource("networks")
+            )
+        );
         return new Command("inspect", "Show details of one or more networks")
             .With(networks)
             .WithInspectOptions(shared)

@@ -73,7 +73,7 @@ internal static class RegistryCommands
 
     private static Command CreateRm(SharedArguments shared)
     {
-        var hosts = SharedArguments.ToVariadic(shared.CreateRegistryArgument());
+        var hosts = SharedArguments.ToVariadic(shared.CreateNameArgument("HOST", "Registry as HOST[:PORT], for example ghcr.io", new CompletionSource("registries", "host")));
         var command = new Command("rm", "Remove the stored logins for one or more registries").With(
             hosts,
             shared.Common.DryRun

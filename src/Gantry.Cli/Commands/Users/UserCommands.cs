@@ -99,7 +99,7 @@ internal static class UserCommands
 
     private static Command CreateUpdate(SharedArguments shared)
     {
-        var name = shared.CreateUserArgument();
+        var name = CreateUserArgument(shared);
         var roles = CreateRoleOption("New roles of the user, which replace all current roles");
         var groups = new Option<string[]>("--group")
         {
@@ -185,7 +185,7 @@ internal static class UserCommands
 
     private static Command CreateInspect(SharedArguments shared)
     {
-        var names = SharedArguments.ToVariadic(shared.CreateUserArgument());
+        var names = SharedArguments.ToVariadic(CreateUserArgument(shared));
         return new Command("inspect", "Show details of one or more users")
             .With(names)
             .WithInspectOptions(shared)
@@ -197,7 +197,7 @@ internal static class UserCommands
     private static Command CreateRm(SharedArguments shared) =>
         CreateRm(
             shared,
-            SharedArguments.ToVariadic(shared.CreateUserArgument()),
+            SharedArguments.ToVariadic(CreateUserArgument(shared)),
             "users",
             "Remove one or more users and all their sessions, tokens and keys"
         );
@@ -205,7 +205,7 @@ internal static class UserCommands
     private static Command CreateGroupRm(SharedArguments shared) =>
         CreateRm(
             shared,
-            SharedArguments.ToVariadic(shared.CreateGroupArgument()),
+            SharedArguments.ToVariadic(CreateGroupArgument(shared)),
             "groups",
             "Remove one or more user groups. They must have no users"
         );
@@ -230,7 +230,7 @@ internal static class UserCommands
 
     private static Command CreateGroupSet(SharedArguments shared, bool isNew)
     {
-        var name = shared.CreateGroupArgument();
+        var name = CreateGroupArgument(shared);
         var roles = CreateRoleOption(
             "Role that the group gives its members: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated"
         );
@@ -332,4 +332,10 @@ internal static class UserCommands
             ApiJsonContext.Default.ListResponseUserGroupItem,
             ApiJsonContext.Default.WatchEventUserGroupItem
         );
+
+    private static Argument<string> CreateUserArgument(SharedArguments shared) =>
+        shared.CreateNameArgument("USER", "Name of the user", new CompletionSource("users"));
+
+    private static Argument<string> CreateGroupArgument(SharedArguments shared) =>
+        shared.CreateNameArgument("GROUP", "Name of the user group", new CompletionSource("groups"));
 }
