@@ -68,33 +68,27 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
         }
     }
 
-    public StackEtagPrecondition StackCondition => new(Seen, MustExist, MustBeNew);
+    public StackEtagPrecondition StackCondition => new(IfMatch, MustExist, MustBeNew);
 
     public ExistencePrecondition ExistenceCondition => new(MustExist, MustBeNew);
 
     public ServiceEtagPrecondition ServiceCondition => new(GetExpectedRevision("service"));
 
-    public NodeEtagPrecondition NodeCondition => new(Seen);
-
     public ClusterEtagPrecondition ClusterCondition => new(GetExpectedRevision("cluster"));
 
-    public JoinTokenEtagPrecondition JoinTokenCondition => new(GetExpectedRevision("join token"));
-
-    public RegistryLoginEtagPrecondition RegistryCondition => new(GetExpectedRevision("registry"), MustBeNew);
-
-    public SecretEtagPrecondition SecretCondition => new(Seen, MustBeNew);
-
     /// <summary>The ETag in <c>If-Match</c>; null when none was given.</summary>
-    private string? Seen => ParseETag(Http.Request.Headers.IfMatch.ToString());
+    public string? IfMatch => ParseETag(Http.Request.Headers.IfMatch.ToString());
 
-    private bool MustExist => Http.Request.Headers.IfMatch.ToString() == "*";
+    /// <summary>Whether the request has <c>If-Match: *</c>.</summary>
+    public bool MustExist => Http.Request.Headers.IfMatch.ToString() == "*";
 
-    private bool MustBeNew => Http.Request.Headers.IfNoneMatch.ToString() == "*";
+    /// <summary>Whether the request has <c>If-None-Match: *</c>.</summary>
+    public bool MustBeNew => Http.Request.Headers.IfNoneMatch.ToString() == "*";
 
     /// <summary>Refuses <c>If-Match</c> for objects without an ETag, instead of silently ignoring it.</summary>
     public void RejectPrecondition(string subject)
     {
-        if (Seen is not null)
+        if (IfMatch is not null)
             throw ApiProblemFactory.CreatePreconditionFailed(
                 $"{subject} has no ETag: send the request without If-Match."
             );
@@ -141,9 +135,11 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
             : new MutatingApiRequest(http, bytes);
     }
 
-    private ClusterRevision? GetExpectedRevision(string subject)
+    /// <summary>Returns <c>If-Match</c> as a store revision, or null without the header.</summary>
+    /// <param name="subject">The kind of object, for the error message.</param>
+    public ClusterRevision? GetExpectedRevision(string subject)
     {
-        if (Seen is not { } text)
+        if (IfMatch is not { } text)
             return null;
         return ClusterRevision.TryParse(text, out var revision)
             ? revision

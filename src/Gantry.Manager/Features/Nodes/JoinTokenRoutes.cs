@@ -49,7 +49,7 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
                 body.Role,
                 TimeSpan.FromSeconds(body.LifeSeconds),
                 body.Uses,
-                request.JoinTokenCondition,
+                GetPrecondition(request),
                 request.Actor,
                 request.IsDryRun,
                 request.Aborted
@@ -69,7 +69,7 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
         var token = ChangeResponseMapper.GetResultOrThrow(
             await joinTokens.RevokeAsync(
                 id,
-                request.JoinTokenCondition,
+                GetPrecondition(request),
                 request.Actor,
                 request.IsDryRun,
                 request.Aborted
@@ -83,4 +83,6 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
             )
         );
     }
+
+    private static JoinTokenEtagPrecondition GetPrecondition(MutatingApiRequest request) => new(request.GetExpectedRevision("join token"));
 }

@@ -57,7 +57,7 @@ internal sealed class NodeRoutes(
                     ChangeResponseMapper.GetResultOrThrow(
                         await declareNodeLost.RunAsync(
                             ResolveNodeId(request),
-                            request.NodeCondition,
+                            GetPrecondition(request),
                             request.Actor,
                             request.IsDryRun,
                             request.Aborted
@@ -88,7 +88,7 @@ internal sealed class NodeRoutes(
                         await removeNode.RunAsync(
                             ResolveNodeId(request),
                             request.Http.GetQueryFlag("force"),
-                            request.NodeCondition,
+                            GetPrecondition(request),
                             request.Actor,
                             request.IsDryRun,
                             request.Aborted
@@ -110,7 +110,7 @@ internal sealed class NodeRoutes(
                 await updateNode.RunAsync(
                     ResolveNodeId(request),
                     request.Read<NodeUpdateRequest>(),
-                    request.NodeCondition,
+                    GetPrecondition(request),
                     request.Actor,
                     request.IsDryRun,
                     request.Aborted
@@ -129,4 +129,6 @@ internal sealed class NodeRoutes(
                 ApiJsonContext.Default.NodeItem
             )
         );
+
+    private static NodeEtagPrecondition GetPrecondition(MutatingApiRequest request) => new(request.IfMatch);
 }

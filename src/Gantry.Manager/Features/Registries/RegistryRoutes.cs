@@ -66,7 +66,7 @@ internal sealed class RegistryRoutes(
         return ToResponse(
             await loginRegistry.RunAsync(
                 login,
-                request.RegistryCondition,
+                GetPrecondition(request),
                 request.Actor,
                 request.IsDryRun,
                 request.Aborted
@@ -78,7 +78,7 @@ internal sealed class RegistryRoutes(
         ToResponse(
             await removeRegistry.RunAsync(
                 request.Http.GetRouteText("host"),
-                request.RegistryCondition,
+                GetPrecondition(request),
                 request.Actor,
                 request.IsDryRun,
                 request.Aborted
@@ -91,4 +91,6 @@ internal sealed class RegistryRoutes(
         var item = new RegistryItem(registry.Host, registry.Username, registry.UpdatedAt);
         return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.RegistryItem));
     }
+
+    private static RegistryLoginEtagPrecondition GetPrecondition(MutatingApiRequest request) => new(request.GetExpectedRevision("registry"), request.MustBeNew);
 }

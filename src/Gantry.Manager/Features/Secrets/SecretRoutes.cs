@@ -110,7 +110,7 @@ internal sealed class SecretRoutes(
                         kind,
                         request.Http.GetRouteText("name"),
                         request.Read<PutSecretRequest>().Value,
-                        request.SecretCondition,
+                        GetPrecondition(request),
                         request.Caller,
                         request.IsDryRun,
                         request.Aborted
@@ -130,7 +130,7 @@ internal sealed class SecretRoutes(
                     await removeSecret.RunAsync(
                         kind,
                         request.Http.GetRouteText("name"),
-                        request.SecretCondition,
+                        GetPrecondition(request),
                         request.Actor,
                         request.IsDryRun,
                         request.Aborted
@@ -171,7 +171,7 @@ internal sealed class SecretRoutes(
                         kind,
                         request.Http.GetRouteText("name"),
                         request.Read<SecretRollbackRequest>().Version,
-                        request.SecretCondition,
+                        GetPrecondition(request),
                         request.Caller,
                         request.IsDryRun,
                         request.Aborted
@@ -197,7 +197,7 @@ internal sealed class SecretRoutes(
                             kind,
                             request.Http.GetRouteText("name"),
                             request.Read<SecretPruneRequest>().All,
-                            request.SecretCondition,
+                            GetPrecondition(request),
                             request.Actor,
                             request.IsDryRun,
                             request.Aborted
@@ -235,4 +235,6 @@ internal sealed class SecretRoutes(
         };
         return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.SecretItem));
     }
+
+    private static SecretEtagPrecondition GetPrecondition(MutatingApiRequest request) => new(request.IfMatch, request.MustBeNew);
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gantry.Model.Secrets;
 
-namespace Gantry.Manager.Operations;
+namespace Gantry.Manager.Features.Secrets;
 
 /// <summary>
 /// Precondition on the newest version of a secret or config: <c>If-Match</c> with its number, and

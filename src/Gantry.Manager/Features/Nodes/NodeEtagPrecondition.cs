@@ -3,7 +3,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 
-namespace Gantry.Manager.Operations;
+namespace Gantry.Manager.Features.Nodes;
 
 /// <summary>Precondition on the version of a node that the caller last read: <c>If-Match</c> with its ETag.</summary>
 /// <param name="Seen">Null when none was given.</param>

@@ -1,0 +1,21 @@
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Features.Nodes;
+
+/// <summary>Precondition on the version of a join token that the caller last read: <c>If-Match</c>.</summary>
+/// <param name="Seen">Null when none was given.</param>
+internal readonly record struct JoinTokenEtagPrecondition(ClusterRevision? Seen)
+{
+    /// <param name="id">Null when the token is about to be created.</param>
+    /// <returns>How it differs, for display; null when the precondition is met.</returns>
+    public string? Check(Snapshot state, JoinTokenId? id)
+    {
+        if (Seen is not { } seenRevision)
+            return null;
+        var current = id is { } token ? state.GetModifiedRevision(StoredObjectKey.FromId(token)) : null;
+        return current == seenRevision
+            ? null
+            : $"The request expects a join token at revision {seenRevision}, but {(current is null ? "there is none yet" : $"it is of {current}")}. List join tokens with 'gantry node token ls', then retry.";
+    }
+}
