@@ -148,13 +148,13 @@ internal sealed class Snapshot
     /// <summary>Oldest first.</summary>
     public IEnumerable<Deployment> GetDeployments(string stack) => Tables.DeploymentsByStack.GetGroup(stack);
 
-    /// <summary>Returns all objects of a kind that is registered with <c>DescribeNamed</c>, ordered by name.</summary>
+    /// <summary>Returns all objects of a kind that is identified by its name, ordered by name.</summary>
     public IEnumerable<T> GetAll<T>()
-        where T : class => Tables.GetNameTable<T>().Values;
+        where T : class => GetNameTable<T>().Values;
 
-    /// <summary>Returns an object of a kind that is registered with <c>DescribeNamed</c>, or null.</summary>
+    /// <summary>Returns an object of a kind that is identified by its name, or null.</summary>
     public T? FindByName<T>(string name)
-        where T : class => Tables.GetNameTable<T>().Find(name);
+        where T : class => GetNameTable<T>().Find(name);
 
     public StoredRegistryLogin? FindRegistry(string host) => FindByName<StoredRegistryLogin>(host);
 
@@ -193,4 +193,9 @@ internal sealed class Snapshot
     }
 
     internal VersionedValue<object> Read(in StoredObjectKey key) => Tables.GetTable(key.Kind).Read(key);
+
+    private NameTable<T> GetNameTable<T>()
+        where T : class =>
+        ObjectTypeRegistry.GetDescriptor<T>().GetTable(Tables) as NameTable<T>
+        ?? throw new InvalidOperationException($"{typeof(T).Name} is not stored by name.");
 }

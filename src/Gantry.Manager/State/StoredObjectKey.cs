@@ -74,14 +74,6 @@ internal readonly record struct StoredObjectKey
     public static StoredObjectKey FromRun(ServiceId id, int number) =>
         new(StoredObjectKind.JobRun, "", id.Value, number);
 
-    public static StoredObjectKey FromRegistry(string host) => FromName(StoredObjectKind.Registry, host);
-
-    public static StoredObjectKey FromCertificate(string name) => FromName(StoredObjectKind.Certificate, name);
-
-    public static StoredObjectKey FromUser(string name) => FromName(StoredObjectKind.User, name);
-
-    public static StoredObjectKey FromUserGroup(string name) => FromName(StoredObjectKind.UserGroup, name);
-
     public static StoredObjectKey FromId(CredentialId id) => new(StoredObjectKind.Credential, "", id.Value, 0);
 
     /// <param name="after">
@@ -89,6 +81,10 @@ internal readonly record struct StoredObjectKey
     /// </param>
     public static StoredObjectKey FromEventSeal(long after) =>
         FromName(StoredObjectKind.EventSeal, after.ToString("D19", CultureInfo.InvariantCulture));
+
+    /// <summary>Returns the key of an object that is identified by its name alone.</summary>
+    public static StoredObjectKey FromName<T>(string name) =>
+        FromName(ObjectTypeRegistry.GetDescriptor<T>().Kind, name);
 
     public static StoredObjectKey FromObject(object entity) => ObjectTypeRegistry.GetDescriptor(entity).GetKey(entity);
 

@@ -1,6 +1,9 @@
 namespace Gantry.Manager.State;
 
-/// <summary>The kinds of objects in the store. The numbers are written to disk: never change or reuse one.</summary>
+/// <summary>
+/// The number of a kind of object in the store. It is written to disk: never change or reuse one. Only kinds with their
+/// own table are named here; <see cref="Tables.ObjectTypeRegistry"/> lists all kinds.
+/// </summary>
 internal enum StoredObjectKind
 {
     Settings = 1,
@@ -13,14 +16,10 @@ internal enum StoredObjectKind
     Network = 8,
     Volume = 9,
     Deployment = 10,
-    Registry = 11,
     JoinToken = 12,
     ImageInventory = 13,
     Secret = 14,
     JobRun = 15,
-    Certificate = 16,
-    User = 17,
-    UserGroup = 18,
     Credential = 19,
     EventSeal = 20,
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Serialization.Metadata;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
@@ -94,7 +95,7 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
             );
     }
 
-    public T Read<T>() => RequestParser.Read<T>(Body);
+    public T Read<T>(JsonTypeInfo<T> type) => RequestParser.Read(Body, type);
 
     /// <summary>Refuses a body on routes that take none, instead of silently ignoring it.</summary>
     public void RejectBody()

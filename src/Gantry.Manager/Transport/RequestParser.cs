@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -22,10 +23,7 @@ internal static class RequestParser
     private const string UnknownMember = "could not be mapped to any";
 
     // The types themselves are lenient: clients and stores use them too, and may read data of newer servers.
-    private static readonly JsonSerializerOptions StrictOptions = new(ApiJsonContext.Default.Options)
-    {
-        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-    };
+    private static readonly ConcurrentDictionary<JsonSerializerOptions, JsonSerializerOptions> StrictOptions = [];
 
     extension(HttpContext http)
     {
@@ -121,11 +119,14 @@ internal static class RequestParser
     /// worked.
     /// </summary>
     /// <exception cref="JsonException">The body is not a valid <typeparamref name="T"/>.</exception>
-    public static T Read<T>(ReadOnlyMemory<byte> body)
+    public static T Read<T>(ReadOnlyMemory<byte> body, JsonTypeInfo<T> lenientType)
     {
         if (body.Length == 0)
             throw ApiProblemFactory.CreateInvalidRequest("The request body is empty; expected JSON.");
-        var type = (JsonTypeInfo<T>)StrictOptions.GetTypeInfo(typeof(T));
+        var options = StrictOptions.GetOrAdd(lenientType.Options, lenient =>
+            new(lenient) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow }
+        );
+        var type = (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
         try
         {
             var read = JsonSerializer.Deserialize(body.Span, type);

@@ -51,8 +51,6 @@ public static class EventType
     public const string VolumeStale = "volume.stale";
     public const string VolumeRemoved = "volume.removed";
     public const string VolumeRestored = "volume.restored";
-    public const string RegistryLogin = "registry.login";
-    public const string RegistryRemoved = "registry.removed";
     public const string RequestRefused = "request.refused";
 
     public const string SecretSet = "secret.set";

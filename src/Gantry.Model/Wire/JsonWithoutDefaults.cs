@@ -12,11 +12,11 @@ namespace Gantry.Model.Wire;
 /// </remarks>
 public static class JsonWithoutDefaults
 {
-    public static JsonSerializerOptions Options { get; } =
-        new(ModelJsonContext.Default.Options)
-        {
-            TypeInfoResolver = ((IJsonTypeInfoResolver)ModelJsonContext.Default).WithAddedModifier(SkipDefaults),
-        };
+    public static JsonSerializerOptions Options { get; } = CreateOptions(ModelJsonContext.Default);
+
+    /// <summary>Creates the options of this format for the types of any JSON context.</summary>
+    public static JsonSerializerOptions CreateOptions(IJsonTypeInfoResolver types) =>
+        new(ModelJsonContext.Default.Options) { TypeInfoResolver = types.WithAddedModifier(SkipDefaults) };
 
     public static JsonTypeInfo<T> GetTypeInfo<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
 

@@ -6,7 +6,6 @@ using Gantry.Model.Ingress;
 using Gantry.Model.Jobs;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
-using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
@@ -42,7 +41,6 @@ namespace Gantry.Model.Wire;
 [JsonSerializable(typeof(JobRun))]
 [JsonSerializable(typeof(EventBatch))]
 [JsonSerializable(typeof(EventSeal))]
-[JsonSerializable(typeof(StoredRegistryLogin))]
 [JsonSerializable(typeof(ClusterSettings))]
 [JsonSerializable(typeof(RegistryLogin))]
 [JsonSerializable(typeof(ManagerToWorkerMessage))]

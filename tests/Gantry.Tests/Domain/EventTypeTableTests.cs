@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
+using Gantry.Manager.Hosting;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Jobs;
@@ -14,8 +15,11 @@ public sealed partial class EventTypeTableTests
     [Fact]
     public void Every_type_of_the_source_is_in_the_table_and_the_other_way_round()
     {
-        var named = typeof(EventType)
-            .GetFields(BindingFlags.Public | BindingFlags.Static)
+        var named = typeof(FeatureRegistration)
+            .Assembly.GetTypes()
+            .Where(type => type.IsClass && type.Name.EndsWith(nameof(EventType), StringComparison.Ordinal))
+            .Append(typeof(EventType))
+            .SelectMany(type => type.GetFields(BindingFlags.Public | BindingFlags.Static))
             .Select(f => (string)f.GetRawConstantValue()!);
         DeploymentState[] ends = [DeploymentState.Succeeded, DeploymentState.Failed, DeploymentState.Superseded];
         JobRunState[] runEnds = [JobRunState.Succeeded, JobRunState.Failed, JobRunState.Cancelled, JobRunState.Skipped];

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using Gantry.Manager.State.Tables;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
@@ -60,16 +61,16 @@ public sealed class JsonWithoutDefaultsTests
     {
         var context = new NullabilityInfoContext();
         var offenders =
+            from options in ObjectTypeRegistry.All.Select(kind => kind.JsonOptions).Distinct()
             from type in SampleObjects()
-            where
-                JsonWithoutDefaults.Options.TypeInfoResolver?.GetTypeInfo(type, JsonWithoutDefaults.Options) is not null
+            where options.TypeInfoResolver?.GetTypeInfo(type, options) is not null
             let members = type.GetConstructors()[0]
                 .GetParameters()
                 .Where(p => !p.HasDefaultValue)
                 .Select(p => p.Name)
                 .ToHashSet()
-            let full = JsonSerializer.SerializeToNode(Instance(type), JsonWithoutDefaults.Options.GetTypeInfo(type))
-            let read = JsonSerializer.Deserialize(full, JsonWithoutDefaults.Options.GetTypeInfo(type))
+            let full = JsonSerializer.SerializeToNode(Instance(type), options.GetTypeInfo(type))
+            let read = JsonSerializer.Deserialize(full, options.GetTypeInfo(type))
             from property in type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
             where property.SetMethod is not null && !members.Contains(property.Name)
             where context.Create(property).ReadState == NullabilityState.NotNull && property.GetValue(read) is null

@@ -38,9 +38,9 @@ internal static class RegistryCommands
                     ApiRequest.Put(
                         context.BuildChangePath("registries", context.Get(host)),
                         new RegistryLoginRequest(name, password),
-                        ApiJsonContext.Default.RegistryLoginRequest
+                        RegistryJsonContext.Default.RegistryLoginRequest
                     ),
-                    ApiJsonContext.Default.RegistryItem,
+                    RegistryJsonContext.Default.RegistryItem,
                     ct
                 );
                 context.Printer.WriteLine(
@@ -63,8 +63,8 @@ internal static class RegistryCommands
                     static () =>
                         new ListCommandDefinition<RegistryItem>(
                             RegistryTableDefinition.Create(),
-                            ApiJsonContext.Default.ListResponseRegistryItem,
-                            ApiJsonContext.Default.WatchEventRegistryItem
+                            RegistryJsonContext.Default.ListResponseRegistryItem,
+                            RegistryJsonContext.Default.WatchEventRegistryItem
                         ),
                     ct
                 )
@@ -73,7 +73,13 @@ internal static class RegistryCommands
 
     private static Command CreateRm(SharedArguments shared)
     {
-        var hosts = SharedArguments.ToVariadic(shared.CreateNameArgument("HOST", "Registry as HOST[:PORT], for example ghcr.io", new CompletionSource("registries", "host")));
+        var hosts = SharedArguments.ToVariadic(
+            shared.CreateNameArgument(
+                "HOST",
+                "Registry as HOST[:PORT], for example ghcr.io",
+                new CompletionSource("registries", "host")
+            )
+        );
         var command = new Command("rm", "Remove the stored logins for one or more registries").With(
             hosts,
             shared.Common.DryRun

@@ -8,7 +8,7 @@ internal static class RegistryTableDefinition
 {
     public static TableDefinition<RegistryItem> Create() =>
         new(
-            ApiJsonContext.Default.RegistryItem,
+            RegistryJsonContext.Default.RegistryItem,
             registry => registry.Host,
             registry => registry.Host,
             [

@@ -41,7 +41,7 @@ internal sealed class CaRoutes(ControlApiDependencies api, RotateCaOperation rot
     {
         var settings = ChangeResponseMapper.GetResultOrThrow(
             await rotateCa.RunAsync(
-                request.Read<CaRotateRequest>(),
+                request.Read(ApiJsonContext.Default.CaRotateRequest),
                 request.ClusterCondition,
                 request.Actor,
                 request.IsDryRun,

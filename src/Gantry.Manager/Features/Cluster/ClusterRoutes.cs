@@ -42,7 +42,7 @@ internal sealed class ClusterRoutes(ControlApiDependencies api, UpdateClusterSet
     {
         var settings = ChangeResponseMapper.GetResultOrThrow(
             await updateCluster.RunAsync(
-                request.Read<ClusterUpdateRequest>(),
+                request.Read(ApiJsonContext.Default.ClusterUpdateRequest),
                 request.ClusterCondition,
                 request.Actor,
                 request.IsDryRun,

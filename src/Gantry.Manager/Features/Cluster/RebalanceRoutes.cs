@@ -29,7 +29,7 @@ internal sealed class RebalanceRoutes(ControlApiDependencies api, RebalanceTasks
     {
         var plan = ChangeResponseMapper.GetResultOrThrow(
             await rebalance.RunAsync(
-                request.Read<RebalanceRequest>(),
+                request.Read(ApiJsonContext.Default.RebalanceRequest),
                 request.ClusterCondition,
                 request.Actor,
                 request.IsDryRun,

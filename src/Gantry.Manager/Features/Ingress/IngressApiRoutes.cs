@@ -51,7 +51,7 @@ internal sealed class IngressApiRoutes(
                 return ToResponse(
                     await storeCertificate.RunAsync(
                         request.Http.GetRouteText("name"),
-                        request.Read<PutCertificateRequest>(),
+                        request.Read(ApiJsonContext.Default.PutCertificateRequest),
                         request.ExistenceCondition,
                         request.Actor,
                         request.IsDryRun,

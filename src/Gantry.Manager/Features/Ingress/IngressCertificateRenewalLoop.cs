@@ -315,7 +315,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
                 tx =>
                 {
                     foreach (var name in unneeded)
-                        tx.Remove(StoredObjectKey.FromCertificate(name));
+                        tx.Remove(StoredObjectKey.FromName<StoredIngressCertificate>(name));
                 },
                 ct
             );

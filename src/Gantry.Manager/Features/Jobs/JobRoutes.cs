@@ -58,7 +58,7 @@ internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, 
                 ToResponse(
                     await jobs.CancelAsync(
                         ResolveServiceId(request),
-                        request.Read<CancelJobRunsRequest>().Run,
+                        request.Read(ApiJsonContext.Default.CancelJobRunsRequest).Run,
                         request.ServiceCondition,
                         request.Actor,
                         request.IsDryRun,
@@ -82,7 +82,7 @@ internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, 
                     ChangeResponseMapper.GetResultOrThrow(
                         await runOnce.RunAsync(
                             ResolveServiceId(request),
-                            request.Read<OneOffCommandRequest>(),
+                            request.Read(ApiJsonContext.Default.OneOffCommandRequest),
                             request.ServiceCondition,
                             request.Caller,
                             request.IsDryRun,

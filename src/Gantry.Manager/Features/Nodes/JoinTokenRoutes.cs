@@ -43,7 +43,7 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
 
     private async Task<ApiResponse> CreateAsync(MutatingApiRequest request)
     {
-        var body = request.Read<CreateJoinTokenRequest>();
+        var body = request.Read(ApiJsonContext.Default.CreateJoinTokenRequest);
         var (token, text) = ChangeResponseMapper.GetResultOrThrow(
             await joinTokens.CreateAsync(
                 body.Role,
@@ -67,13 +67,7 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
     {
         var id = api.Store.Current.ResolveJoinToken(request.Http.GetRouteText("joinToken")).Id;
         var token = ChangeResponseMapper.GetResultOrThrow(
-            await joinTokens.RevokeAsync(
-                id,
-                GetPrecondition(request),
-                request.Actor,
-                request.IsDryRun,
-                request.Aborted
-            )
+            await joinTokens.RevokeAsync(id, GetPrecondition(request), request.Actor, request.IsDryRun, request.Aborted)
         );
         return new ApiResponse(
             200,
@@ -84,5 +78,6 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
         );
     }
 
-    private static JoinTokenEtagPrecondition GetPrecondition(MutatingApiRequest request) => new(request.GetExpectedRevision("join token"));
+    private static JoinTokenEtagPrecondition GetPrecondition(MutatingApiRequest request) =>
+        new(request.GetExpectedRevision("join token"));
 }

@@ -109,7 +109,7 @@ internal sealed class NodeRoutes(
             ChangeResponseMapper.GetResultOrThrow(
                 await updateNode.RunAsync(
                     ResolveNodeId(request),
-                    request.Read<NodeUpdateRequest>(),
+                    request.Read(ApiJsonContext.Default.NodeUpdateRequest),
                     GetPrecondition(request),
                     request.Actor,
                     request.IsDryRun,

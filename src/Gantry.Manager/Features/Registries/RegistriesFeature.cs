@@ -1,4 +1,6 @@
 using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Registries;
@@ -8,6 +10,7 @@ internal static class RegistriesFeature
 {
     public static IServiceCollection AddRegistries(this IServiceCollection services) =>
         services
+            .AddOpenApiSchemas(RegistryJsonContext.Default)
             .AddSingleton<EncryptedRegistryLoginWriter>()
             .AddSingleton<RemoveRegistryLoginOperation>()
             .AddSingleton<StoreRegistryLoginOperation>()

@@ -1,6 +1,7 @@
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Registries;
 
 namespace Gantry.Manager.Features.Registries;
 
@@ -13,10 +14,8 @@ internal static class RegistryLists
             item => item.Host,
             (state, host) => RegistryItemMapper.GetAll(state).FirstOrDefault(r => r.Host == host),
             (_, change) =>
-                change is ObjectChange.Of<Model.Registries.StoredRegistryLogin> { Latest: var registry }
-                    ? [registry.Host]
-                    : [],
-            ApiJsonContext.Default.ListResponseRegistryItem,
-            ApiJsonContext.Default.WatchEventRegistryItem
+                change is ObjectChange.Of<StoredRegistryLogin> { Latest: var registry } ? [registry.Host] : [],
+            RegistryJsonContext.Default.ListResponseRegistryItem,
+            RegistryJsonContext.Default.WatchEventRegistryItem
         );
 }

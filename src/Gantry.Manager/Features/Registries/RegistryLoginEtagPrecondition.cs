@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Registries;
 
 namespace Gantry.Manager.Features.Registries;
 
@@ -13,7 +14,7 @@ internal sealed record RegistryLoginEtagPrecondition(ClusterRevision? Seen, bool
     /// <returns>How it differs, for display; null when the precondition is met.</returns>
     public string? Check(Snapshot state, string host)
     {
-        var current = state.GetModifiedRevision(StoredObjectKey.FromRegistry(host));
+        var current = state.GetModifiedRevision(StoredObjectKey.FromName<StoredRegistryLogin>(host));
         if (MustBeNew && current is not null)
             return $"A login for registry '{host}' already exists. Retry without If-None-Match to replace it.";
         if (Seen is not { } seenRevision || current == seenRevision)

@@ -24,7 +24,7 @@ internal sealed class RegistryRoutes(
             "/v1/registries/{host}",
             "Returns the login for a registry, without its password.",
             Read,
-            ApiJsonContext.Default.RegistryItem
+            RegistryJsonContext.Default.RegistryItem
         );
         routes.MapMutation(
             HttpMethods.Put,
@@ -56,12 +56,12 @@ internal sealed class RegistryRoutes(
             ?? throw ApiProblemFactory.CreateNotFound(
                 $"No login for registry '{host}' found. List logins with 'gantry registry ls'."
             );
-        return (item, $"\"{state.GetModifiedRevision(StoredObjectKey.FromRegistry(host))}\"");
+        return (item, $"\"{state.GetModifiedRevision(StoredObjectKey.FromName<StoredRegistryLogin>(host))}\"");
     }
 
     private async Task<ApiResponse> LogInAsync(MutatingApiRequest request)
     {
-        var body = request.Read<RegistryLoginRequest>();
+        var body = request.Read(RegistryJsonContext.Default.RegistryLoginRequest);
         var login = new RegistryLogin(request.Http.GetRouteText("host"), body.Username, body.Password);
         return ToResponse(
             await loginRegistry.RunAsync(
@@ -89,8 +89,12 @@ internal sealed class RegistryRoutes(
     {
         var registry = ChangeResponseMapper.GetResultOrThrow(outcome);
         var item = new RegistryItem(registry.Host, registry.Username, registry.UpdatedAt);
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.RegistryItem));
+        return new ApiResponse(
+            200,
+            JsonSerializer.SerializeToUtf8Bytes(item, RegistryJsonContext.Default.RegistryItem)
+        );
     }
 
-    private static RegistryLoginEtagPrecondition GetPrecondition(MutatingApiRequest request) => new(request.GetExpectedRevision("registry"), request.MustBeNew);
+    private static RegistryLoginEtagPrecondition GetPrecondition(MutatingApiRequest request) =>
+        new(request.GetExpectedRevision("registry"), request.MustBeNew);
 }

@@ -34,7 +34,7 @@ internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvide
 
         tx.Remove(registry);
         tx.AddEvent(
-            new ClusterEvent(now, EventType.RegistryRemoved, $"{actor} removed the login for registry {host}.")
+            new ClusterEvent(now, RegistryEventType.Removed, $"{actor} removed the login for registry {host}.")
             {
                 Actor = actor.Name,
                 Address = actor.Address,

@@ -72,7 +72,7 @@ internal sealed class StoreRegistryLoginOperation(
         tx.AddEvent(
             new ClusterEvent(
                 registry.UpdatedAt,
-                EventType.RegistryLogin,
+                RegistryEventType.Login,
                 $"{actor} logged in to registry {registry.Host} as {registry.Username}."
             )
             {

@@ -44,7 +44,7 @@ internal sealed class SecretRoutes(
                 JsonSerializer.SerializeToUtf8Bytes(
                     ChangeResponseMapper.GetResultOrThrow(
                         await unlockSecrets.RunAsync(
-                            request.Read<UnlockSecretsRequest>(),
+                            request.Read(ApiJsonContext.Default.UnlockSecretsRequest),
                             request.ClusterCondition,
                             request.Actor,
                             request.IsDryRun
@@ -109,7 +109,7 @@ internal sealed class SecretRoutes(
                     await setSecret.RunAsync(
                         kind,
                         request.Http.GetRouteText("name"),
-                        request.Read<PutSecretRequest>().Value,
+                        request.Read(ApiJsonContext.Default.PutSecretRequest).Value,
                         GetPrecondition(request),
                         request.Caller,
                         request.IsDryRun,
@@ -170,7 +170,7 @@ internal sealed class SecretRoutes(
                     await rollbackSecret.RunAsync(
                         kind,
                         request.Http.GetRouteText("name"),
-                        request.Read<SecretRollbackRequest>().Version,
+                        request.Read(ApiJsonContext.Default.SecretRollbackRequest).Version,
                         GetPrecondition(request),
                         request.Caller,
                         request.IsDryRun,
@@ -196,7 +196,7 @@ internal sealed class SecretRoutes(
                         await pruneSecret.RunAsync(
                             kind,
                             request.Http.GetRouteText("name"),
-                            request.Read<SecretPruneRequest>().All,
+                            request.Read(ApiJsonContext.Default.SecretPruneRequest).All,
                             GetPrecondition(request),
                             request.Actor,
                             request.IsDryRun,
@@ -236,5 +236,6 @@ internal sealed class SecretRoutes(
         return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.SecretItem));
     }
 
-    private static SecretEtagPrecondition GetPrecondition(MutatingApiRequest request) => new(request.IfMatch, request.MustBeNew);
+    private static SecretEtagPrecondition GetPrecondition(MutatingApiRequest request) =>
+        new(request.IfMatch, request.MustBeNew);
 }

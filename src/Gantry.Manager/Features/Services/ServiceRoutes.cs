@@ -37,7 +37,7 @@ internal sealed class ServiceRoutes(
             request =>
                 scaleService.RunAsync(
                     ResolveServiceId(request),
-                    request.Read<ScaleRequest>().Replicas,
+                    request.Read(ApiJsonContext.Default.ScaleRequest).Replicas,
                     request.ServiceCondition,
                     request.Actor,
                     request.IsDryRun,
@@ -51,7 +51,7 @@ internal sealed class ServiceRoutes(
             request =>
                 updateService.RunAsync(
                     ResolveServiceId(request),
-                    request.Read<ServiceUpdateRequest>(),
+                    request.Read(ApiJsonContext.Default.ServiceUpdateRequest),
                     request.ServiceCondition,
                     request.Caller,
                     request.IsDryRun,

@@ -51,7 +51,7 @@ internal sealed class StackRoutes(
             request =>
                 deployStack.RunAsync(
                     request.Http.GetRouteText("name"),
-                    request.Read<DeployRequest>(),
+                    request.Read(ApiJsonContext.Default.DeployRequest),
                     request.StackCondition,
                     request.Caller,
                     request.IsDryRun,

@@ -108,7 +108,7 @@ internal sealed class CredentialRoutes(
             async request =>
             {
                 request.RejectPrecondition("A token");
-                var body = request.Read<CreateCredentialRequest>();
+                var body = request.Read(ApiJsonContext.Default.CreateCredentialRequest);
                 RejectLimitedCaller(request.Caller);
                 if (body.User is { } other && other != request.Caller.Name && request.Caller.Access < AccessLevel.Admin)
                     throw ApiProblemFactory.CreateForbidden(

@@ -23,7 +23,7 @@ internal sealed class LoginEndpoint(
 
     public async Task LogInAsync(HttpContext http, CancellationToken ct)
     {
-        var request = RequestParser.Read<LoginRequest>((await MutatingApiRequest.ReadAsync(http)).Body);
+        var request = (await MutatingApiRequest.ReadAsync(http)).Read(ApiJsonContext.Default.LoginRequest);
         var address = Begin(http, request.User);
         if (request.Code is { } code)
             await CreateFirstAsync(request, code, address, ct);
@@ -56,7 +56,7 @@ internal sealed class LoginEndpoint(
     {
         request.RejectPrecondition("A password");
         var (body, name, address) = (
-            request.Read<ChangePasswordRequest>(),
+            request.Read(ApiJsonContext.Default.ChangePasswordRequest),
             request.Caller.Name,
             request.Http.Connection.RemoteIpAddress
         );

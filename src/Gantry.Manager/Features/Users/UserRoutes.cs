@@ -43,7 +43,7 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
                     () =>
                         userOperations.StoreAsync(
                             GetName(request, "user"),
-                            request.Read<PutUserRequest>(),
+                            request.Read(ApiJsonContext.Default.PutUserRequest),
                             request.ExistenceCondition,
                             request.Actor,
                             request.IsDryRun,
@@ -124,7 +124,7 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
                     () =>
                         userOperations.StoreGroupAsync(
                             GetName(request, "group"),
-                            request.Read<PutUserGroupRequest>(),
+                            request.Read(ApiJsonContext.Default.PutUserGroupRequest),
                             request.ExistenceCondition,
                             request.Actor,
                             request.IsDryRun,

@@ -26,7 +26,7 @@ internal sealed class VolumeHomeRoutes(
                 typeof(VolumeMoveRequest)
             ),
             request =>
-                ChangeAsync(request, request.Read<VolumeMoveRequest>, (context, name, body) =>
+                ChangeAsync(request, () => request.Read(ApiJsonContext.Default.VolumeMoveRequest), (context, name, body) =>
                     VolumeHomeOperations.Move(
                         context,
                         name,
@@ -54,7 +54,7 @@ internal sealed class VolumeHomeRoutes(
                 typeof(VolumeUseRequest)
             ),
             request =>
-                ChangeAsync(request, request.Read<VolumeUseRequest>, (context, name, body) =>
+                ChangeAsync(request, () => request.Read(ApiJsonContext.Default.VolumeUseRequest), (context, name, body) =>
                     VolumeHomeOperations.Use(
                         context,
                         name,
@@ -71,7 +71,7 @@ internal sealed class VolumeHomeRoutes(
                 typeof(VolumeResetRequest)
             ),
             request =>
-                ChangeAsync(request, request.Read<VolumeResetRequest>, (context, name, body) =>
+                ChangeAsync(request, () => request.Read(ApiJsonContext.Default.VolumeResetRequest), (context, name, body) =>
                     VolumeHomeOperations.Reset(context, name, FindNode(context, body.Node))
                 )
         );

@@ -21,9 +21,9 @@ internal sealed class MemoryBackend(CommitSizeLimits? limits = null) : IStateBac
         lock (_lock)
         {
             var objects =
-                from kind in Enum.GetValues<StoredObjectKind>()
-                from row in _state.Tables.GetTable(kind).Rows
-                select new StoredObject(kind, row.ModifiedAt, ObjectTypeRegistry.GetDescriptor(kind).Write(row.Value));
+                from type in ObjectTypeRegistry.All
+                from row in type.GetTable(_state.Tables).Rows
+                select new StoredObject(type.Kind, row.ModifiedAt, type.Write(row.Value));
             return Task.FromResult(new StoredState(_state.Revision, [.. objects]));
         }
     }

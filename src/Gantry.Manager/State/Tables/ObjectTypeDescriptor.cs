@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
 
@@ -12,6 +14,9 @@ internal abstract class ObjectTypeDescriptor(StoredObjectKind kind, string name)
     public string Name => name;
 
     public abstract Type Type { get; }
+
+    /// <summary>Must be able to serialize <see cref="Type"/>.</summary>
+    public JsonSerializerOptions JsonOptions { get; init; } = JsonWithoutDefaults.Options;
 
     public abstract StoredObjectKey GetKey(object value);
 
@@ -34,7 +39,7 @@ internal abstract class ObjectTypeDescriptor(StoredObjectKind kind, string name)
     /// <summary>Serializes an object for backends.</summary>
     public abstract byte[] Write(object value);
 
-    /// <exception cref="System.Text.Json.JsonException">The bytes are not an object of this kind.</exception>
+    /// <exception cref="JsonException">The bytes are not an object of this kind.</exception>
     public abstract object Read(ReadOnlySpan<byte> utf8);
 }
 
@@ -53,6 +58,8 @@ internal sealed class ObjectTypeDescriptor<T>(
 {
     /// <summary>Returns the unique claims of an object. Null: only its key is unique.</summary>
     public Func<T, IReadOnlyList<ExclusiveResourceClaim>>? Unique { get; init; }
+
+    private JsonTypeInfo<T> JsonType => field ??= (JsonTypeInfo<T>)JsonOptions.GetTypeInfo(typeof(T));
 
     public override Type Type => typeof(T);
 
@@ -74,9 +81,10 @@ internal sealed class ObjectTypeDescriptor<T>(
     public override ObjectChange CreateChange(object? old, object? value) =>
         new ObjectChange.Of<T>(GetKey(value ?? old!), (T?)old, (T?)value);
 
-    public override byte[] Write(object value) => JsonWithoutDefaults.WriteBytes((T)value);
+    public override byte[] Write(object value) => JsonSerializer.SerializeToUtf8Bytes((T)value, JsonType);
 
-    public override object Read(ReadOnlySpan<byte> utf8) => JsonWithoutDefaults.Read<T>(utf8);
+    public override object Read(ReadOnlySpan<byte> utf8) =>
+        JsonSerializer.Deserialize(utf8, JsonType) ?? throw new JsonException($"Expected a {Name}, found null.");
 }
 
 /// <summary>A change to one row of a table.</summary>

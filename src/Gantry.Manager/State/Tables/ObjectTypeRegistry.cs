@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -13,13 +15,15 @@ using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Users;
 using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.State.Tables;
 
 /// <summary>All kinds of objects in the store, each with its key, its indexes and its unique claims.</summary>
 internal static class ObjectTypeRegistry
 {
-    private static readonly ObjectTypeDescriptor[] All =
+    /// <summary>In the order of their numbers.</summary>
+    public static readonly IReadOnlyList<ObjectTypeDescriptor> All =
     [
         new ObjectTypeDescriptor<ClusterSettings>(
             StoredObjectKind.Settings,
@@ -148,7 +152,7 @@ internal static class ObjectTypeRegistry
                     ),
                 }
         ),
-        DescribeNamed<StoredRegistryLogin>(StoredObjectKind.Registry, "registry", login => login.Host),
+        DescribeNamed<StoredRegistryLogin>(11, "registry", RegistryJsonContext.Default, login => login.Host),
         new ObjectTypeDescriptor<JoinToken>(
             StoredObjectKind.JoinToken,
             "join token",
@@ -177,11 +181,11 @@ internal static class ObjectTypeRegistry
             t => t.JobRuns,
             (t, change) => t with { JobRuns = change.GetTable<NumberedRevisionTable<RandomId, JobRun>>() }
         ),
-        DescribeNamed<StoredIngressCertificate>(StoredObjectKind.Certificate, "certificate", certificate =>
+        DescribeNamed<StoredIngressCertificate>(16, "certificate", ModelJsonContext.Default, certificate =>
             certificate.Name
         ),
-        DescribeNamed<User>(StoredObjectKind.User, "user", user => user.Name),
-        DescribeNamed<UserGroup>(StoredObjectKind.UserGroup, "group", group => group.Name),
+        DescribeNamed<User>(17, "user", ModelJsonContext.Default, user => user.Name),
+        DescribeNamed<UserGroup>(18, "group", ModelJsonContext.Default, group => group.Name),
         new ObjectTypeDescriptor<Credential>(
             StoredObjectKind.Credential,
             "credential",
@@ -202,7 +206,7 @@ internal static class ObjectTypeRegistry
     [
         .. Enumerable
             .Range(0, All.Max(n => (int)n.Kind) + 1)
-            .Select(kind => All.FirstOrDefault(n => (int)n.Kind == kind)),
+            .Select(kind => All.SingleOrDefault(n => (int)n.Kind == kind)),
     ];
 
     private static readonly Dictionary<Type, ObjectTypeDescriptor> ByType = All.ToDictionary(n => n.Type);
@@ -222,20 +226,29 @@ internal static class ObjectTypeRegistry
     /// <param name="value">A record from the store.</param>
     public static ObjectTypeDescriptor GetDescriptor(object value) => ByType[value.GetType()];
 
+    public static ObjectTypeDescriptor GetDescriptor<T>() => ByType[typeof(T)];
+
     /// <summary>
     /// Describes a kind that is identified by its name and has no index. It needs no other code in the store.
     /// </summary>
+    /// <param name="number">Written to disk: never change or reuse one.</param>
+    /// <param name="json">The JSON context that lists <typeparamref name="T"/>.</param>
     private static ObjectTypeDescriptor<T> DescribeNamed<T>(
-        StoredObjectKind kind,
+        int number,
         string displayName,
+        JsonSerializerContext json,
         Func<T, string> getName
     )
         where T : class =>
         new(
-            kind,
+            (StoredObjectKind)number,
             displayName,
-            value => StoredObjectKey.FromName(kind, getName(value)),
+            value => StoredObjectKey.FromName((StoredObjectKind)number, getName(value)),
             tables => tables.GetNameTable<T>(),
             (tables, change) => tables with { NameTables = tables.NameTables.SetItem(typeof(T), change.Table) }
-        );
+        )
+        {
+            JsonOptions =
+                json is ModelJsonContext ? JsonWithoutDefaults.Options : JsonWithoutDefaults.CreateOptions(json),
+        };
 }

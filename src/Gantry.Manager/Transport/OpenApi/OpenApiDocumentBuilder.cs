@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -18,9 +19,7 @@ internal static class OpenApiDocumentBuilder
     /// <summary>Registers the services that build the document.</summary>
     public static IServiceCollection AddOpenApiDocument(this IServiceCollection services)
     {
-        services.ConfigureHttpJsonOptions(options =>
-            options.SerializerOptions.TypeInfoResolverChain.Insert(0, ApiJsonContext.Default)
-        );
+        services.AddOpenApiSchemas(ApiJsonContext.Default);
         services.AddOpenApi(Name, options =>
         {
             options.AddSchemaTransformer(new SchemaDescriptionTransformer());
@@ -56,6 +55,10 @@ internal static class OpenApiDocumentBuilder
         });
         return services;
     }
+
+    /// <summary>Makes the types of a JSON context available as schemas for requests and responses.</summary>
+    public static IServiceCollection AddOpenApiSchemas(this IServiceCollection services, JsonSerializerContext types) =>
+        services.ConfigureHttpJsonOptions(options => options.SerializerOptions.TypeInfoResolverChain.Insert(0, types));
 
     public static async Task<byte[]> WriteAsync(IServiceProvider services, CancellationToken ct)
     {

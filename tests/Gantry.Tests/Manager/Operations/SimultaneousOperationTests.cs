@@ -100,7 +100,7 @@ public sealed class SimultaneousOperationTests : IDisposable
         await using var store = await OpenAsync(disk);
         disk.Flush = flush.Task;
 
-        var removal = store.UpdateAsync(tx => tx.Remove(StoredObjectKey.FromUser("ann")), Ct).AsTask();
+        var removal = store.UpdateAsync(tx => tx.Remove(StoredObjectKey.FromName<User>("ann")), Ct).AsTask();
         var lookup = store.UpdateAsync(tx => tx.State.FindUser("ann"), Ct);
         flush.SetException(new StoreUnavailableException(StoreFailureReason.Full, "The disk is full."));
 

@@ -185,7 +185,7 @@ public sealed partial class DryRunTests
             """{"username":"ann","password":"new"}"""
         );
 
-        Assert.Equal("ann", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.RegistryItem)).Username);
+        Assert.Equal("ann", (await ApiRig.ReadAsync(response, RegistryJsonContext.Default.RegistryItem)).Username);
         Assert.Equal(HttpStatusCode.UnprocessableEntity, invalid.StatusCode);
         Assert.Equal(0, tries);
     }
