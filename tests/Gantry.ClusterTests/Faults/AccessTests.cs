@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Gantry.Cli.Client;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
@@ -75,16 +77,26 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
     [Fact]
     public async Task A_body_of_100_MiB_is_refused()
     {
-        var status = await HostTool.RunAsync(
-            TestContext.Current.CancellationToken,
-            "sh",
-            "-c",
-            $"""
-            head -c 100M /dev/zero | tr '\0' ' ' | curl -s -o /dev/null -w '%{"{http_code}"}' --unix-socket {_server.SocketPath} -T - -H 'Content-Type: application/json' http://localhost/v1/stacks/large || true
-            """
-        );
+        var ct = TestContext.Current.CancellationToken;
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(_server.SocketPath), ct);
+        await using var stream = new NetworkStream(socket);
+        using var response = new StreamReader(stream);
+        const string Head =
+            "PUT /v1/stacks/large HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+            + "Transfer-Encoding: chunked\r\n\r\n";
+        var chunk = Encoding.ASCII.GetBytes($"100000\r\n{new string(' ', 0x100000)}\r\n");
 
-        Assert.Equal("413", status);
+        // The server answers and disconnects during the upload. curl and HttpClient may then report only the broken
+        // pipe, so the test reads the socket itself.
+        await stream.WriteAsync(Encoding.ASCII.GetBytes(Head), ct);
+        await Assert.ThrowsAsync<IOException>(async () =>
+        {
+            for (var mebibytes = 0; mebibytes < 100; mebibytes++)
+                await stream.WriteAsync(chunk, ct);
+        });
+
+        Assert.StartsWith("HTTP/1.1 413 ", await response.ReadLineAsync(ct), StringComparison.Ordinal);
     }
 
     /// <summary>S41.</summary>
