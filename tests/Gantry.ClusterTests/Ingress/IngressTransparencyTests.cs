@@ -6,6 +6,7 @@ namespace Gantry.ClusterTests.Ingress;
 public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<ProxyPair>
 {
     private const int Exchanges = 3_000;
+    private const int MaxCaddyAttempts = 5;
 
     private static readonly Exchange Put = new(IsHttp2: false, ProxyPair.PlainHost, "PUT", "/")
     {
@@ -92,10 +93,21 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
     )
     {
         var gantry = await send(proxies.Gantry);
-        var differences = FindDifferences(exchange, await send(proxies.Caddy), gantry).ToList();
 
-        // On a busy machine Caddy has been seen to drop a response body. Only the reference gets a second try.
-        return differences.All(IsKnown) ? differences : FindDifferences(exchange, await send(proxies.Caddy), gantry);
+        // On a busy machine, Caddy cuts off about one response in a few thousand. Only the reference is retried.
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                var differences = FindDifferences(exchange, await send(proxies.Caddy), gantry).ToList();
+                if (differences.All(IsKnown) || attempt == MaxCaddyAttempts)
+                    return differences;
+            }
+            catch (IOException ex) when (attempt < MaxCaddyAttempts)
+            {
+                TestContext.Current.TestOutputHelper?.WriteLine(ex.Message);
+            }
+        }
     }
 
     private static bool IsKnown(Difference difference) =>

@@ -101,6 +101,7 @@ public sealed class ProxyPair : IAsyncLifetime
     }
 
     /// <returns>See <see cref="ExchangeRun.Seen"/>.</returns>
+    /// <exception cref="IOException">The exchange did not complete.</exception>
     internal async Task<IReadOnlyDictionary<string, string>> SendAsync((int Http, int Https) proxy, Exchange exchange)
     {
         var run = _service.Run = new ExchangeRun(exchange);
@@ -110,8 +111,9 @@ public sealed class ProxyPair : IAsyncLifetime
         }
         catch (Exception ex) when (ex is HttpRequestException or IOException or TimeoutException)
         {
-            Assert.Fail(
-                $"{(proxy == Caddy ? "Caddy" : "Gantry")}: {ex.Message} {ex.InnerException?.Message} {exchange}"
+            throw new IOException(
+                $"{(proxy == Caddy ? "Caddy" : "Gantry")}: {ex.Message} {ex.InnerException?.Message} {exchange}",
+                ex
             );
         }
 
