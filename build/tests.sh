@@ -17,7 +17,7 @@ test_all() {
     # mostly waits for the engine, so they run in parallel. The compiler runs at low priority, because some tests have
     # deadlines.
     background "publish" nice ./dev publish "$packages"
-    background Gantry.Tests test_project Gantry.Tests 10m
+    background Gantry.Tests test_project Gantry.Tests 25m
     run_tier Gantry.DockerTests 20m
     finish_tier Gantry.Tests
     if finish "publish"; then

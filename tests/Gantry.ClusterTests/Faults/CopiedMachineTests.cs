@@ -10,8 +10,6 @@ namespace Gantry.ClusterTests.Faults;
 /// </summary>
 public sealed class CopiedMachineTests
 {
-    private static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task The_copy_is_refused_says_what_to_do_and_is_a_node_of_its_own_after_that()
     {
@@ -27,7 +25,7 @@ public sealed class CopiedMachineTests
         var rejection = $"{first.Machine.Address} is connected, so {copy.Machine.Address} was rejected";
         await Eventually.HoldsAsync(
             _ => Task.FromResult(copy.Log.Contains(rejection, StringComparison.Ordinal)),
-            Within,
+            Eventually.WaitTimeout,
             () => cluster.StoryAsync("the copy is refused"),
             ct
         );
@@ -42,7 +40,7 @@ public sealed class CopiedMachineTests
                 await cluster.NodesAsync(token) is { } nodes
                 && nodes.GetValueOrDefault($"{copy.Machine.Name}-2") == NodeState.Ready
                 && nodes[first.Machine.Name] == NodeState.Ready,
-            Within,
+            Eventually.WaitTimeout,
             () => cluster.StoryAsync("both are nodes"),
             ct
         );

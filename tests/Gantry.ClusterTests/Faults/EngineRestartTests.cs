@@ -6,8 +6,6 @@ namespace Gantry.ClusterTests.Faults;
 /// <summary>Tests restarts of a real dockerd while the server keeps running.</summary>
 public sealed class EngineRestartTests
 {
-    private static readonly TimeSpan BackTimeout = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task An_engine_that_is_restarted_has_every_service_back_and_nothing_twice()
     {
@@ -24,7 +22,7 @@ public sealed class EngineRestartTests
         await engine.StopAsync(ct);
         await server.UntilAsync(
             async token => (await server.Api.NodesAsync(token)).Items.Single().State == NodeState.EngineDown,
-            BackTimeout,
+            Eventually.WaitTimeout,
             "the engine is missed",
             ct
         );
@@ -34,7 +32,7 @@ public sealed class EngineRestartTests
             async token =>
                 await server.IsInServiceAsync(stack, token)
                 && (await server.Cluster.RunningAsync(stack, token)).Count == 4,
-            BackTimeout,
+            Eventually.WaitTimeout,
             "all four run again",
             ct
         );

@@ -39,7 +39,7 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
                     "\"succeeded\":3",
                     StringComparison.Ordinal
                 ),
-            TimeSpan.FromSeconds(30),
+            Eventually.WaitTimeout,
             "the job has completed",
             ct
         );

@@ -5,8 +5,6 @@ namespace Gantry.ClusterTests.Hosts;
 /// <summary>A server alone on a machine of a lab.</summary>
 public sealed class LabClusterTests
 {
-    private static readonly TimeSpan BackTimeout = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task A_machine_that_loses_its_power_has_all_that_was_deployed_when_it_is_back()
     {
@@ -30,7 +28,7 @@ public sealed class LabClusterTests
 
         await cluster.Server.UntilAsync(
             async token => cluster.Running() is { Count: 3 } && await cluster.Server.IsInServiceAsync(stack, token),
-            BackTimeout,
+            Eventually.WaitTimeout,
             "all three run again",
             ct
         );

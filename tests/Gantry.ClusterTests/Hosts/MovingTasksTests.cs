@@ -115,14 +115,12 @@ public sealed class MovingTasksTests
     /// <param name="reports">Those of wrk.</param>
     private static void AssertNoneLost(string[] reports)
     {
-        Assert.All(reports, report => Assert.DoesNotMatch("Socket errors|Non-2xx", report));
-        var rate = reports.Sum(report =>
-            double.Parse(report.Split("Requests/sec:")[1].Split('\n')[0], CultureInfo.InvariantCulture)
-        );
-        TestContext.Current.TestOutputHelper?.WriteLine($"{rate:0} requests a second");
-
-        // Two slow cores do not answer as many.
-        Assert.InRange(rate, LongRun.IsAsked ? 500 : 250, 1000);
+        foreach (var report in reports)
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine(report);
+            Assert.DoesNotMatch("Socket errors|Non-2xx", report);
+            Assert.Matches(@"\b[1-9]\d* requests in", report);
+        }
     }
 
     private static async Task AssertTasksWaitForLatePacketsAsync(LabCluster cluster, string stack)

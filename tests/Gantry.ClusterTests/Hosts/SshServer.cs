@@ -17,8 +17,6 @@ internal sealed class SshServer : IAsyncDisposable
         "for folder in /var/lib /var/log /usr/local/bin /run; do mount -t tmpfs tmpfs $folder; done; mkdir /run/sshd; touch /run/docker.sock; "
         + "mount --bind \"$1\" /run/docker.sock; shift; exec \"$@\"";
 
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
-
     private readonly LabMachine _machine;
     private readonly Process _process;
 
@@ -88,7 +86,7 @@ internal sealed class SshServer : IAsyncDisposable
         var server = new SshServer(machine, home, hostKey) { Fingerprint = fingerprint };
         await Eventually.HoldsAsync(
             _ => Task.FromResult(server.Listens()),
-            WaitTimeout,
+            Eventually.WaitTimeout,
             () => Task.FromResult("sshd listens"),
             ct
         );

@@ -9,8 +9,6 @@ namespace Gantry.ClusterTests.Hosts;
 /// </summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
-
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-worker-");
     private readonly GantryProcess _process;
     private readonly string[] _first;
@@ -66,7 +64,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     public Task<(int ExitCode, TimeSpan After)> TerminateAsync(CancellationToken ct) => _process.TerminateAsync(ct);
 
     /// <returns>The exit code of one that ends by itself.</returns>
-    public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(WaitTimeout, ct);
+    public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(Eventually.WaitTimeout, ct);
 
     public Task FreezeAsync(CancellationToken ct) => _process.FreezeAsync(ct);
 

@@ -11,7 +11,6 @@ namespace Gantry.ClusterTests.Operations;
 public sealed class CaRotationTests
 {
     private const string SessionLost = "Connection to the manager lost";
-    private static readonly TimeSpan FollowsTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_node_that_was_cut_off_follows_when_it_is_back_and_no_container_is_touched()
@@ -40,7 +39,7 @@ public sealed class CaRotationTests
 
         Assert.Equal(containers, Ids(cluster));
         Assert.Equal(lost, cluster.Workers.Skip(1).Select(Losses));
-        await cluster.UntilReadyAsync(FollowsTimeout, ct);
+        await cluster.UntilReadyAsync(Eventually.WaitTimeout, ct);
 
         // The token of the first start stays in unit files, and names a CA that was removed.
         await cluster.Workers[1].KillAsync(ct);
@@ -48,11 +47,11 @@ public sealed class CaRotationTests
         var reported = Losses(cluster.Workers[1]);
         await Eventually.HoldsAsync(
             _ => Task.FromResult(cluster.Workers[1].Log.Split(" connected to ").Length == 3),
-            FollowsTimeout,
+            Eventually.WaitTimeout,
             () => cluster.StoryAsync("the worker is back"),
             ct
         );
-        await cluster.UntilReadyAsync(FollowsTimeout, ct);
+        await cluster.UntilReadyAsync(Eventually.WaitTimeout, ct);
         Assert.Equal(containers, Ids(cluster));
         Assert.False(cluster.Workers[1].HasExited, cluster.Workers[1].Log);
         Assert.Equal(reported, Losses(cluster.Workers[1]));
@@ -86,7 +85,7 @@ public sealed class CaRotationTests
                 async token =>
                     cluster.Server.HasExited
                     || (await GantryAsync(cluster, token, "ca", "rotate", "--detach")).ExitCode == 0,
-                FollowsTimeout,
+                Eventually.WaitTimeout,
                 () => cluster.StoryAsync($"{step}: the rotation begins"),
                 ct
             );
@@ -96,7 +95,7 @@ public sealed class CaRotationTests
             await UntilOverAsync(cluster, ct);
 
             Assert.True(before != (await CaAsync(cluster, ct)).Fingerprint, step);
-            await cluster.UntilReadyAsync(FollowsTimeout, ct);
+            await cluster.UntilReadyAsync(Eventually.WaitTimeout, ct);
         }
 
         Assert.Equal(containers, Ids(cluster));
@@ -108,7 +107,7 @@ public sealed class CaRotationTests
     private static Task<TimeSpan> UntilOverAsync(LabCluster cluster, CancellationToken ct) =>
         Eventually.HoldsAsync(
             async token => (await CaAsync(cluster, token)).Rotation is null,
-            FollowsTimeout,
+            Eventually.WaitTimeout,
             () => cluster.StoryAsync("the rotation is over"),
             ct
         );

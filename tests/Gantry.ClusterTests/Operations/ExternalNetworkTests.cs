@@ -67,7 +67,7 @@ public sealed class ExternalNetworkTests(LocalEngine engine) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeoutCts = new CancellationTokenSource(Eventually.WaitTimeout);
         await HostTool.TryRunAsync(timeoutCts.Token, "docker", "network", "rm", _network);
     }
 

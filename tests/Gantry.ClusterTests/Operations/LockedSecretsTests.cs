@@ -46,7 +46,7 @@ public sealed class LockedSecretsTests(LocalEngine engine)
                 (await server.Api.TasksAsync(stack, all: false, token)).Any(t =>
                     t.Observed.Message?.Contains("gantry unlock", StringComparison.Ordinal) is true
                 ),
-            TimeSpan.FromSeconds(30),
+            Eventually.WaitTimeout,
             "the new task waits for the passphrase",
             ct
         );
@@ -60,7 +60,7 @@ public sealed class LockedSecretsTests(LocalEngine engine)
         (await RunAsync(server, "open sesame", "unlock", "--passphrase-stdin")).Expect(0);
         await server.UntilAsync(
             async token => await server.Cluster.StartsAsync(stack, token) is [var now] && now != before[0],
-            TimeSpan.FromSeconds(40),
+            Eventually.WaitTimeout,
             "the new task runs",
             ct
         );

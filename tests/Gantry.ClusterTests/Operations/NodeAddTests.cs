@@ -8,8 +8,6 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary><c>gantry node add</c> from the server's machine to another one, through ssh and a real sshd.</summary>
 public sealed class NodeAddTests
 {
-    private static readonly TimeSpan RunsTimeout = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task A_machine_that_is_added_runs_tasks_and_is_not_added_twice()
     {
@@ -53,7 +51,7 @@ public sealed class NodeAddTests
         );
         await cluster.Server.UntilAsync(
             _ => Task.FromResult(machine.Engine.Running().Count == 1),
-            RunsTimeout,
+            Eventually.WaitTimeout,
             "its task runs there",
             ct
         );

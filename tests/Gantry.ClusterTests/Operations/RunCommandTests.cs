@@ -89,7 +89,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
 
         await shared.Process.UntilAsync(
             async _ => (await RunAsync("job", "logs", name)).Output.Contains("finished", StringComparison.Ordinal),
-            TimeSpan.FromSeconds(30),
+            Eventually.WaitTimeout,
             "the command has finished",
             Ct
         );

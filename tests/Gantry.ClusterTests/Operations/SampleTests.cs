@@ -86,7 +86,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
 
         await shared.Process.UntilAsync(
             async ct => (await shared.Process.Cluster.RunningAsync(_stack, ct)).Count == 6,
-            TimeSpan.FromSeconds(30),
+            Eventually.WaitTimeout,
             "three pairs run",
             Ct
         );
@@ -105,7 +105,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
         await shared.Process.UntilAsync(
             async _ =>
                 (authority = (await RunAsync([], "certificate", "inspect", "internal-ca", "--pem")).Output).Length > 0,
-            TimeSpan.FromSeconds(30),
+            Eventually.WaitTimeout,
             "the cluster has a CA for websites",
             Ct
         );
@@ -114,7 +114,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
         {
             await shared.Process.UntilAsync(
                 async _ => await SecureClient.GetAsync(shared.Process, "shop.test", path, authority, Ct) == expected,
-                TimeSpan.FromSeconds(30),
+                Eventually.WaitTimeout,
                 $"{path} answers",
                 Ct
             );
@@ -125,7 +125,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
         await shared.Process.UntilAsync(
             async _ =>
                 (await RunAsync([], "logs", $"{_stack}_{service}")).Output.Contains(text, StringComparison.Ordinal),
-            TimeSpan.FromSeconds(30),
+            Eventually.WaitTimeout,
             text,
             Ct
         );

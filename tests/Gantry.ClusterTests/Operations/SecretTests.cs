@@ -269,7 +269,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
                 await shared.Process.Cluster.RunningAsync(_stack, token) is [var next]
                 && next.Id != first.Id
                 && (await ExecAsync(next.Id, "cat /run/secrets/key")).Length == 20,
-            TimeSpan.FromSeconds(30),
+            Eventually.WaitTimeout,
             "the new value is there",
             Ct
         );
@@ -286,7 +286,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
                 await shared.Process.Cluster.RunningAsync(_stack, token) is [var next]
                 && next.Id != second.Id
                 && await ExecAsync(next.Id, "cat /run/secrets/key") == "canary-one",
-            TimeSpan.FromSeconds(30),
+            Eventually.WaitTimeout,
             "the old value is back",
             Ct
         );
@@ -300,7 +300,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
                 (await RunAsync("secret", "prune", name, "--yes"))
                     .Expect(0)
                     .Output.Contains("Removed versions 1, 2", StringComparison.Ordinal),
-            TimeSpan.FromSeconds(30),
+            Eventually.WaitTimeout,
             "the update is done and needs the old versions no more",
             Ct
         );
@@ -338,7 +338,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
                 (await RunAsync("deployment", "ls", _stack))
                     .Expect(0)
                     .Output.Contains("The health check failed", StringComparison.Ordinal),
-            TimeSpan.FromSeconds(30),
+            Eventually.WaitTimeout,
             "the update has failed",
             Ct
         );

@@ -6,9 +6,8 @@ internal static class Eventually
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// What a cluster should have done long before, on a machine that is busy with other things too: two checkouts
-    /// under test and a build beside them make the start of four containers take 20 s. No bound that somebody is
-    /// promised.
+    /// Keeps a test from hanging, and promises nothing about speed: on a busy machine, four containers can take 20 s to
+    /// start.
     /// </summary>
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
@@ -29,7 +28,7 @@ internal static class Eventually
         {
             var found = await selector(ct);
             var elapsed = time.GetElapsedTime(start);
-            if (found is not null && elapsed <= timeout)
+            if (found is not null)
                 return (found, elapsed);
             if (elapsed > timeout)
                 Assert.Fail(

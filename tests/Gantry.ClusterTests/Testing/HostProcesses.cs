@@ -15,8 +15,6 @@ internal static class HostProcesses
         ? "/sys/fs/cgroup/pids"
         : "/sys/fs/cgroup";
 
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
-
     /// <param name="kind"><c>net</c> or <c>mnt</c>.</param>
     /// <param name="id">As the link has it; null: nobody is meant.</param>
     /// <returns>Never a process of the namespace that the tests themselves live in.</returns>
@@ -59,7 +57,7 @@ internal static class HostProcesses
                 Signal(Kill, pids);
                 return Task.FromResult(pids.Count == 0);
             },
-            WaitTimeout,
+            Eventually.WaitTimeout,
             () => Task.FromResult($"processes {string.Join(", ", who())} are gone"),
             ct
         );

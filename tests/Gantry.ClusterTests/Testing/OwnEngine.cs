@@ -22,8 +22,6 @@ internal sealed class OwnEngine : IAsyncDisposable
     /// </summary>
     private const string OwnMounts = "mkdir -p /run/containerd && mount -t tmpfs tmpfs /run/containerd && exec \"$@\"";
 
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
-
     private readonly DirectoryInfo _folder;
     private readonly string _dataRoot;
     private readonly HostNamespace? _host;
@@ -140,7 +138,7 @@ internal sealed class OwnEngine : IAsyncDisposable
                 ]
             )
         ) ?? throw new InvalidOperationException("dockerd did not start.");
-        await Eventually.HoldsAsync(AnswersAsync, WaitTimeout, () => File.ReadAllTextAsync(LogPath, ct), ct);
+        await Eventually.HoldsAsync(AnswersAsync, Eventually.WaitTimeout, () => File.ReadAllTextAsync(LogPath, ct), ct);
         if (_host is not null)
             _mounts = HeldNamespace.FromMounts(_process.Id);
     }
@@ -205,7 +203,7 @@ internal sealed class OwnEngine : IAsyncDisposable
                     "goroutine stacks written",
                     StringComparison.Ordinal
                 ),
-            WaitTimeout,
+            Eventually.WaitTimeout,
             () => Task.FromResult("dockerd has written its stacks"),
             ct
         );

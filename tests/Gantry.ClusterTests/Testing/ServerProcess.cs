@@ -13,8 +13,6 @@ namespace Gantry.ClusterTests.Testing;
 /// </summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
-
     private readonly ServerPlace _place;
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-");
     private readonly GantryProcess _process;
@@ -90,7 +88,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         Launch(failpoint: null);
         var (system, after) = await Eventually.FindAsync(
             TrySystemAsync,
-            WaitTimeout,
+            Eventually.WaitTimeout,
             () => Task.FromResult($"the server answers. {Log}"),
             ct
         );
@@ -109,7 +107,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     public Task<(int ExitCode, TimeSpan After)> TerminateAsync(CancellationToken ct) => _process.TerminateAsync(ct);
 
     /// <returns>The exit code.</returns>
-    public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(WaitTimeout, ct);
+    public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(Eventually.WaitTimeout, ct);
 
     /// <summary>Creates the user ci with the role deployer.</summary>
     /// <returns>Their command line, which speaks HTTPS to this server.</returns>

@@ -75,7 +75,7 @@ public sealed class DockerEventsTests(LocalEngine local) : IAsyncDisposable
         await local.Engine.PingAsync(Ct);
         await giveUp.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(TimeSpan.FromSeconds(5), Ct));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(TimeSpan.FromSeconds(30), Ct));
     }
 
     public ValueTask DisposeAsync() => _scope.DisposeAsync();

@@ -143,7 +143,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
 
         await giveUp.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(TimeSpan.FromSeconds(5), Ct));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(TimeSpan.FromSeconds(30), Ct));
     }
 
     [Fact]

@@ -88,7 +88,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
         Assert.False(reading.IsCompleted);
         await giveUp.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(TimeSpan.FromSeconds(5), Ct));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => reading.WaitAsync(TimeSpan.FromSeconds(30), Ct));
     }
 
     [Fact]

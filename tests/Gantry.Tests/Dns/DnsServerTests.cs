@@ -232,7 +232,7 @@ public sealed class DnsServerTests : IAsyncDisposable
         while (!condition())
         {
             Assert.True(
-                TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromSeconds(10),
+                TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromSeconds(30),
                 "The server did not get there in 10 s."
             );
             await Task.Delay(TimeSpan.FromMilliseconds(5), TimeProvider.System, Ct);

@@ -30,7 +30,7 @@ public sealed class CopiedNodeTests
         await using var after = rig.Sessions.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         await after.MoveNextAsync();
 
-        Assert.Equal(0, await reading.WaitAsync(TimeSpan.FromSeconds(10), Ct));
+        Assert.Equal(0, await reading.WaitAsync(TimeSpan.FromSeconds(30), Ct));
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class ApiFuzzTests
         CultureInfo.InvariantCulture
     );
 
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly string[] Words =
     [

@@ -341,7 +341,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         await _worker.ReachesAsync(task, TaskState.Running);
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Remove });
-        await _worker.RunnersEndedAsync().WaitAsync(TimeSpan.FromSeconds(10), TimeProvider.System, Ct);
+        await _worker.RunnersEndedAsync().WaitAsync(TimeSpan.FromSeconds(30), TimeProvider.System, Ct);
 
         Assert.True(runner.IsFinished);
         Assert.Empty(await _worker.ContainersAsync());
@@ -371,7 +371,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         await _worker.ReachesAsync(task, TaskState.Running);
 
         _worker.StopRunners();
-        await _worker.RunnersEndedAsync().WaitAsync(TimeSpan.FromSeconds(10), TimeProvider.System, Ct);
+        await _worker.RunnersEndedAsync().WaitAsync(TimeSpan.FromSeconds(30), TimeProvider.System, Ct);
 
         Assert.Equal("running", Assert.Single(await _worker.ContainersAsync()).State);
     }

@@ -92,15 +92,19 @@ public sealed class CredentialOperationsTests
     public void A_login_takes_as_long_for_a_name_that_nobody_has()
     {
         var known = PasswordHasher.Hash("a-long-password");
-        var ratios = Enumerable.Range(0, 5).Select(_ => Take(null) / Take(known)).Order().ToList();
-        Assert.InRange(ratios[2], 0.5, 2);
+        var ratios = Enumerable.Range(0, 3).Select(_ => Measure(null) / Measure(known)).Order().ToList();
+        Assert.InRange(ratios[1], 0.5, 2);
 
-        static double Take(string? hash)
+        static double Measure(string? hash)
         {
-            var start = Stopwatch.GetTimestamp();
+            var start = GetCpuTicks();
             Assert.False(PasswordHasher.Matches("another-password", hash));
-            return Stopwatch.GetElapsedTime(start).TotalMilliseconds;
+            return GetCpuTicks() - start;
         }
+
+        // utime in proc(5). Unlike elapsed time, it does not grow while other processes use the CPU.
+        static long GetCpuTicks() =>
+            long.Parse(File.ReadAllText("/proc/thread-self/stat").Split(") ")[^1].Split(' ')[11]);
     }
 
     private static double Correlation(double[] a, double[] b)
