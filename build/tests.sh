@@ -39,6 +39,13 @@ test_all() {
   exit $code
 }
 
+test_long() {
+  export GANTRY_LONG=1
+  tier Gantry.Tests --filter-class '*StackChangePlannerTests' '*PlacerPropertyTests'
+  tier Gantry.ClusterTests --filter-class '*KillLoopTests' '*JobKillTests' '*FaultTests' '*MovingTasksTests' '*ShopTests' \
+    '*WellKnownStacksTests' "$@"
+}
+
 csharpier() { dotnet tool restore >/dev/null && dotnet csharpier "$@"; }
 
 # Formats the files that differ from the last commit, then builds and runs the fast tier.

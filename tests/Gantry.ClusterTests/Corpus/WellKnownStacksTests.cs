@@ -7,6 +7,7 @@ using Gantry.Manager.State.Sqlite;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Tests.Compose;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Corpus;
 
@@ -16,19 +17,26 @@ namespace Gantry.ClusterTests.Corpus;
 /// </summary>
 public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
 {
+    private static readonly string[] AllPaths =
+    [
+        "n8n-io/n8n-hosting/docker-compose/withPostgresAndWorker/docker-compose.yml",
+        "fastapi/full-stack-fastapi-template/compose.yml",
+        "Dokploy/templates/blueprints/authelia/docker-compose.yml",
+        "invoiceninja/dockerfiles/debian/docker-compose.yml",
+        "grafana/intro-to-mltp/docker-compose.yml",
+        "Dokploy/templates/blueprints/dify/docker-compose.yml",
+        "Dokploy/templates/blueprints/discourse/docker-compose.yml",
+        "Dokploy/templates/blueprints/hoppscotch/docker-compose.yml",
+        "Dokploy/templates/blueprints/plane/docker-compose.yml",
+        "Dokploy/templates/blueprints/taiga/docker-compose.yml",
+    ];
+
+    public static TheoryData<string> Paths => [.. LongRun.IsAsked ? AllPaths : AllPaths[..3]];
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("n8n-io/n8n-hosting/docker-compose/withPostgresAndWorker/docker-compose.yml")]
-    [InlineData("invoiceninja/dockerfiles/debian/docker-compose.yml")]
-    [InlineData("grafana/intro-to-mltp/docker-compose.yml")]
-    [InlineData("fastapi/full-stack-fastapi-template/compose.yml")]
-    [InlineData("Dokploy/templates/blueprints/authelia/docker-compose.yml")]
-    [InlineData("Dokploy/templates/blueprints/dify/docker-compose.yml")]
-    [InlineData("Dokploy/templates/blueprints/discourse/docker-compose.yml")]
-    [InlineData("Dokploy/templates/blueprints/hoppscotch/docker-compose.yml")]
-    [InlineData("Dokploy/templates/blueprints/plane/docker-compose.yml")]
-    [InlineData("Dokploy/templates/blueprints/taiga/docker-compose.yml")]
+    [MemberData(nameof(Paths))]
     public async Task A_stack_is_deployed_in_its_order_and_removed_without_a_trace(string path)
     {
         var corpus = CorpusRoot.Find();

@@ -1,4 +1,5 @@
 using Gantry.ClusterTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 

@@ -1,5 +1,6 @@
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 

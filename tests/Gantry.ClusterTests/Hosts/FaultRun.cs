@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Nodes;
+using Gantry.Tests.Testing;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gantry.ClusterTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Shop;
 

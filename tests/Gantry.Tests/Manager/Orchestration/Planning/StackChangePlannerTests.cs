@@ -7,12 +7,13 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 
 public sealed class StackChangePlannerTests
 {
-    private const int Clusters = 1_000;
+    private static readonly int Clusters = LongRun.IsAsked ? 1_000 : 150;
 
     [Theory]
     [InlineData(SchedulingStrategy.Spread)]
@@ -36,10 +37,10 @@ public sealed class StackChangePlannerTests
     public async Task Late_workers_seldom_prove_a_plan_wrong()
     {
         List<string> invalid = [];
-        for (var seed = 0; seed < Clusters / 5; seed++)
+        for (var seed = 0; seed < 200; seed++)
             invalid.AddRange(await DifferencesAsync(seed, SchedulingStrategy.Spread, late: true));
 
-        Assert.True(invalid.Count <= Clusters / 100, string.Join('\n', invalid));
+        Assert.True(invalid.Count <= 10, string.Join('\n', invalid));
     }
 
     private static async Task<IReadOnlyList<string>> DifferencesAsync(int seed, SchedulingStrategy strategy, bool late)

@@ -1,11 +1,12 @@
 using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
 /// <summary>Clusters made at random, one a seed: what must hold in all of them.</summary>
 public sealed class PlacerPropertyTests
 {
-    private const int Clusters = 1_200;
+    private static readonly int Clusters = LongRun.IsAsked ? 1_200 : 400;
 
     [Fact]
     public void Chooses_the_nodes_that_a_plain_scan_chooses()

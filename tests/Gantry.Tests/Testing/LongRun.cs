@@ -1,4 +1,4 @@
-namespace Gantry.ClusterTests.Testing;
+namespace Gantry.Tests.Testing;
 
 /// <summary>
 /// The mode of <c>./dev test-long</c>, which repeats the scenarios of <c>./dev test</c> with every seed and count.
