@@ -7,6 +7,8 @@ test_all() {
   rm -rf "$results"
   mkdir -p "$results"
   trap stop_background EXIT
+  # dockerd runs itself again for each container, and spends a third of that start in Go's garbage collector.
+  export GOGC=800
   step "install" ./dev install test || true
   step "workflow check" check_workflows || true
   background "format check" csharpier check .
