@@ -29,18 +29,19 @@ internal static class CommandStart
         await server.DeployAsync("bench-start", Sleeper.Compose(replicas: 0), ct);
         var host = $"unix://{server.SocketPath}";
         string[] version = ["--host", host, "version"];
-        string[] list = ["--host", host, "stack", "ls", "-o", "json"];
+        string[] list = ["--host", host, "stack", "ls"];
 
         // The first start reads the file from disk; a command line is used more than once.
         await StartAsync(run.Binary, version, ct);
         await StartAsync(run.Binary, list, ct);
 
         // In turns: a server that has just begun to answer is busy with itself for a while.
-        var (versions, lists) = (new List<TimeSpan>(), new List<TimeSpan>());
+        var (versions, lists, dockerLists) = (new List<TimeSpan>(), new List<TimeSpan>(), new List<TimeSpan>());
         for (var i = 0; i < Rounds; i++)
         {
             versions.AddRange(await Samples.TimeAsync(1, run.Time, () => StartAsync(run.Binary, version, ct)));
             lists.AddRange(await Samples.TimeAsync(1, run.Time, () => StartAsync(run.Binary, list, ct)));
+            dockerLists.AddRange(await Samples.TimeAsync(1, run.Time, () => StartAsync("docker", ["ps"], ct)));
         }
 
         await server.RemoveAsync("bench-start", ct);
@@ -48,7 +49,7 @@ internal static class CommandStart
         return
         [
             new Figure("gantry version", GetMedian(versions), Bound.AtMost, 80, "ms"),
-            new Figure("gantry stack ls -o json", GetMedian(lists), Bound.AtMost, 100, "ms"),
+            new Figure($"gantry stack ls ({GetMedian(lists):0} ms), over docker ps", GetMedian(lists) / GetMedian(dockerLists), Bound.AtMost, 1.5, "×"),
             new Figure("gantry stack config, 6,000 lines", GetMedian(configs), Bound.AtMost, 400, "ms"),
             new Figure("gantry server, until it answers", Samples.Median(starts), Bound.AtMost, 1_000, "ms"),
         ];

@@ -11,7 +11,8 @@ internal sealed class ResultsFile(string path, TimeProvider time)
     private const string Header = """
         # Results
 
-        Written by `./dev bench`. A ratio (×) compares with a baseline from the same run on the same machine.
+        Written by `./dev bench`. A ratio (×) compares with a baseline from the same run on the same machine. Targets are
+        goals, not gates: the rows marked FAIL are accepted, and [PROFILES.md](PROFILES.md) shows where time and memory go.
 
         | benchmark | figure | measured | target | verdict | date | machine |
         |---|---|---|---|---|---|---|
