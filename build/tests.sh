@@ -127,7 +127,7 @@ finish_tier() {
 
 test_project() {
   dotnet test --project "tests/$1" -c Release --no-build --no-progress --results-directory "$results" --timeout "$2" \
-    --report-xunit --report-xunit-filename "$1.xml"
+    --report-xunit-xml --report-xunit-xml-filename "$1.xml"
 }
 
 count_tier() {

@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using Gantry.ClusterTests.Testing;
+using Xunit.v3;
 
 [assembly: SupportedOSPlatform("linux")]
 [assembly: TestFramework(typeof(FaultsFirst))]
-[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+[assembly: Parallelization(MaxThreads = 3)]

@@ -21,7 +21,7 @@ public sealed class TestCountingTests : IDisposable
           case "$1" in
             --project) project="${2#tests/}" ;;
             --results-directory) results="$2" ;;
-            --report-xunit-filename) report="$2" ;;
+            --report-xunit-xml-filename) report="$2" ;;
           esac
           shift
         done
