@@ -223,6 +223,12 @@ public sealed class PageTests
         await Heading("still to leave").WaitForAsync();
         await State("drained").WaitForAsync();
 
+        // The database has no ready task now, and the nightly report has never run.
+        await browser.OpenAsync("services/shop_db");
+        await State("down").First.WaitForAsync();
+        await browser.OpenAsync("services/shop_report");
+        await page.GetByText("No data yet").First.WaitForAsync();
+
         await browser.OpenAsync("stacks/shop");
         foreach (var name in (string[])["shop_default", "shop_data"])
             await page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).ScrollIntoViewIfNeededAsync();
