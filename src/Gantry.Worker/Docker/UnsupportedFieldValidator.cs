@@ -61,7 +61,6 @@ internal static class UnsupportedFieldValidator
             new("BindOptions.ReadOnlyNonRecursive", new(1, 44), mount.BindOptions?.ReadOnlyNonRecursive is true),
             new("BindOptions.ReadOnlyForceRecursive", new(1, 44), mount.BindOptions?.ReadOnlyForceRecursive is true),
             new("VolumeOptions.Subpath", new(1, 45), mount.VolumeOptions?.Subpath is not null),
-            new("TmpfsOptions.Options", new(1, 46), mount.TmpfsOptions?.Options is { Count: > 0 }),
             new("a mount of type image", new(1, 48), mount.Type == "image"),
         ];
 

@@ -218,12 +218,6 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
                 [
                     new Mount
                     {
-                        Type = "tmpfs",
-                        Target = "/t",
-                        TmpfsOptions = new TmpfsMountOptions { SizeBytes = 1 << 20, Mode = 0x3FF },
-                    },
-                    new Mount
-                    {
                         Type = "bind",
                         Source = "/etc",
                         Target = "/b",

@@ -33,12 +33,15 @@ internal static class ContainerMountBuilder
             {
                 MountType.Bind => "bind",
                 MountType.Volume => "volume",
-                MountType.Tmpfs => "tmpfs",
                 MountType.Image => "image",
                 MountType.Unrecognized => throw new NotSupportedException(
                     $"The worker on this node does not support the type of the mount at '{mount.Target}'. Upgrade Gantry on the node."
                 ),
-                _ => throw new ArgumentOutOfRangeException(nameof(mount), mount.Type, "Unexpected mount type."),
+                MountType.Tmpfs or _ => throw new ArgumentOutOfRangeException(
+                    nameof(mount),
+                    mount.Type,
+                    "Unexpected mount type."
+                ),
             },
             Source = mount.Source,
             Target = mount.Target,

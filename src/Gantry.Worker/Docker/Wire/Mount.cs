@@ -21,8 +21,6 @@ internal sealed record Mount
 
     public VolumeMountOptions? VolumeOptions { get; init; }
 
-    public TmpfsMountOptions? TmpfsOptions { get; init; }
-
     /// <summary>API 1.48.</summary>
     public ImageMountOptions? ImageOptions { get; init; }
 }
@@ -46,18 +44,6 @@ internal sealed record BindMountOptions
 
 /// <summary>The options of an image mount.</summary>
 internal sealed record ImageMountOptions(string? Subpath);
-
-/// <summary>The options of a tmpfs mount.</summary>
-internal sealed record TmpfsMountOptions
-{
-    public long? SizeBytes { get; init; }
-
-    /// <summary>Permission bits as a decimal number: 0o1777 is 1023.</summary>
-    public int? Mode { get; init; }
-
-    /// <summary>API 1.46: key, or key and value.</summary>
-    public IReadOnlyList<IReadOnlyList<string>>? Options { get; init; }
-}
 
 /// <summary>The options of a volume mount.</summary>
 internal sealed record VolumeMountOptions
