@@ -229,11 +229,11 @@ internal static class DeploymentProgressRecorder
             {
                 Blocked = leaving > 0 ? $"stopping {leaving} {(leaving == 1 ? "task" : "tasks")}" : null,
             };
-        if (HasHaltFailed(service))
+        if (HasFailedUpdate(service))
             return progress with { State = DeploymentState.Failed, Blocked = service.HaltReason };
         if (RolloutProgressLimit.GetWaitReason(service) is { } stage)
             return progress with { Blocked = stage, NeedsUser = RolloutProgressLimit.NeedsUser(service) };
-        return progress.Done >= progress.Wanted && leaving == 0 && IsThrough(context, service)
+        return progress.Done >= progress.Wanted && leaving == 0 && IsRolloutComplete(context, service)
             ? progress with
             {
                 State = DeploymentState.Succeeded,
@@ -242,10 +242,10 @@ internal static class DeploymentProgressRecorder
     }
 
     // A service that is stopped or scaled to zero has nothing left to update.
-    private static bool HasHaltFailed(Service service) =>
+    private static bool HasFailedUpdate(Service service) =>
         service is { IsHalted: true, IsStopped: false } && (service.Spec.Mode.IsGlobal || service.WantedReplicas > 0);
 
-    private static bool IsThrough(ReconcileContext context, Service service) =>
+    private static bool IsRolloutComplete(ReconcileContext context, Service service) =>
         HasItsPorts(context, service)
         && (service.WantedReplicas == 0 || !RolloutProgressLimit.HasStepsLeft(service, service.Rollout));
 
