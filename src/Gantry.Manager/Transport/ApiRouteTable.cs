@@ -66,19 +66,19 @@ internal sealed class ApiRouteTable(
     /// <summary>Maps a list that can be watched.</summary>
     /// <param name="getList">Creates the feed from the query.</param>
     /// <param name="problems">Statuses for errors in the query or the URL.</param>
-    public void List<T>(
+    public void MapList<T>(
         string pattern,
         string summary,
         Func<HttpContext, WatchableList<T>> getList,
         int[] problems,
         params (string, string)[] query
     )
-        where T : class => List(AccessLevel.Read, pattern, summary, getList, problems, query);
+        where T : class => MapList(AccessLevel.Read, pattern, summary, getList, problems, query);
 
     /// <param name="access">
     /// Below <see cref="AccessLevel.Read"/>, the feed itself must contain only what the caller may see.
     /// </param>
-    public void List<T>(
+    public void MapList<T>(
         AccessLevel access,
         string pattern,
         string summary,
@@ -87,7 +87,7 @@ internal sealed class ApiRouteTable(
         params (string, string)[] query
     )
         where T : class =>
-        MapStream(pattern, ListRule<T>(summary, problems, query) with { Access = access }, (http, ct) =>
+        MapStream(pattern, CreateListMetadata<T>(summary, problems, query) with { Access = access }, (http, ct) =>
         {
             var requested = access == AccessLevel.Read ? getList(http).FilterForCaller(http.Caller) : getList(http);
             if (http.WantsEvents)
@@ -100,8 +100,8 @@ internal sealed class ApiRouteTable(
             );
         });
 
-    public void List<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> getList)
-        where T : class => List(pattern, summary, getList, []);
+    public void MapList<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> getList)
+        where T : class => MapList(pattern, summary, getList, []);
 
     /// <param name="read">
     /// Returns the item and its ETag; a null ETag is omitted. The ETag is only for conditional changes (If-Match):
@@ -133,7 +133,7 @@ internal sealed class ApiRouteTable(
             }
         );
 
-    /// <summary>Like <c>One</c>, for responses that are cached in serialized form.</summary>
+    /// <summary>Like <c>MapItem</c>, for responses that are cached in serialized form.</summary>
     public void MapCached(
         string pattern,
         string summary,
@@ -156,15 +156,15 @@ internal sealed class ApiRouteTable(
             }
         );
 
-    public void Read<T>(
+    public void MapRead<T>(
         string pattern,
         string summary,
         Func<HttpContext, CancellationToken, Task<T>> read,
         JsonTypeInfo<T> type,
         params (string, string)[] query
-    ) => Read(AccessLevel.Read, StackScopedRoleAccess.None, pattern, summary, read, type, query);
+    ) => MapRead(AccessLevel.Read, StackScopedRoleAccess.None, pattern, summary, read, type, query);
 
-    public void Read<T>(
+    public void MapRead<T>(
         AccessLevel access,
         StackScopedRoleAccess use,
         string pattern,
@@ -187,7 +187,7 @@ internal sealed class ApiRouteTable(
         );
 
     /// <summary>Maps a response whose query names nothing, so that only the path can be wrong about a name.</summary>
-    public void Read<T>(
+    public void MapRead<T>(
         string pattern,
         string summary,
         Func<HttpContext, T> read,
@@ -208,7 +208,7 @@ internal sealed class ApiRouteTable(
 
     /// <summary>Maps a change that creates a deployment.</summary>
     /// <param name="headers">In addition to those that every change reads.</param>
-    public void Change<TRequest>(
+    public void MapChange<TRequest>(
         string method,
         string pattern,
         string summary,
@@ -296,7 +296,7 @@ internal sealed class ApiRouteTable(
         await JsonSerializer.SerializeAsync(http.Response.BodyWriter, value, type, http.RequestAborted);
     }
 
-    private static RouteMetadata ListRule<T>(string summary, int[] problems, (string, string)[] query) =>
+    private static RouteMetadata CreateListMetadata<T>(string summary, int[] problems, (string, string)[] query) =>
         new(AccessLevel.Read, summary)
         {
             Query = [.. query, .. WatchQuery],

@@ -8,7 +8,7 @@ namespace Gantry.Manager.Features.Cluster;
 internal sealed class ServerStatusRoutes(ControlApiDependencies api, DecryptionCheck decryption) : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
-        routes.Read(
+        routes.MapRead(
             "/v1/system",
             "Returns the version and health of the server.",
             (_, ct) => ReadAsync(ct),

@@ -23,7 +23,7 @@ internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutContro
 
     public void Map(ApiRouteTable routes)
     {
-        routes.List(
+        routes.MapList(
             "/v1/deployments",
             "Returns deployments, newest first.",
             http => DeploymentLists.Create(http.GetQueryText("stack"), http.GetQueryFlag("brief")),

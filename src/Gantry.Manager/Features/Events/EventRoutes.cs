@@ -15,7 +15,7 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
 
     public void Map(ApiRouteTable routes)
     {
-        routes.Read(
+        routes.MapRead(
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
             "/v1/events/verification",

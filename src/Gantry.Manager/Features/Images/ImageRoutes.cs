@@ -12,7 +12,7 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/images", "Returns all images that services use or that are on a node.", _ =>
+        routes.MapList("/v1/images", "Returns all images that services use or that are on a node.", _ =>
             ImageLists.Create()
         );
         routes.MapMutation(
@@ -38,7 +38,7 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
 
         // A node asks the registry, which can be any address that it reaches: this is for those who may let nodes pull
         // from it.
-        routes.Read(
+        routes.MapRead(
             AccessLevel.Write,
             StackScopedRoleAccess.Any,
             "/v1/images/digest",

@@ -21,12 +21,14 @@ internal sealed class IngressApiRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List(
+        routes.MapList(
             "/v1/ingress-routes",
             "Returns the hosts and paths of the ingress, with the services that receive their requests.",
             _ => CreateRouteList()
         );
-        routes.List("/v1/certificates", "Returns the TLS certificates of the ingress.", _ => CreateCertificateList());
+        routes.MapList("/v1/certificates", "Returns the TLS certificates of the ingress.", _ =>
+            CreateCertificateList()
+        );
         routes.MapItem(
             "/v1/certificates/{name}",
             "Returns a certificate, without its private key.",

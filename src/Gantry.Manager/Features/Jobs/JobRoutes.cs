@@ -15,7 +15,7 @@ internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, 
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List(
+        routes.MapList(
             "/v1/jobs",
             "Returns all jobs, with their schedules and last runs.",
             http => JobLists.Create(api.Store.Current.GetStackFilter(http), http.GetQueryFlag("scheduled"), api.Time),
@@ -23,7 +23,7 @@ internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, 
             ("stack", "Only return jobs of this stack."),
             ("scheduled", "If true, only return jobs with a schedule.")
         );
-        routes.List(
+        routes.MapList(
             "/v1/services/{service}/runs",
             "Returns the runs of a job, oldest first.",
             http => JobLists.CreateRunList(api.Store.Current.ResolveService(http.GetRouteText("service")).Id),

@@ -9,14 +9,14 @@ internal sealed class NetworkRoutes(ControlApiDependencies api) : IApiRoutes
     public void Map(ApiRouteTable routes)
     {
         var networks = NetworkLists.Create();
-        routes.Read(
+        routes.MapRead(
             "/v1/network-status",
             "Returns the current network status of each node: its connections to other nodes, and the container addresses to which it routes the traffic for each service.",
             (http, ct) => new NodeConnectivityCollector(api).ReadAsync(http.GetQueryText("service"), ct),
             ApiJsonContext.Default.ClusterNetworkStatus,
             ("service", "Only report problems of this service (full name), and problems that affect whole nodes.")
         );
-        routes.List("/v1/networks", "Returns the networks of the cluster.", _ => networks);
+        routes.MapList("/v1/networks", "Returns the networks of the cluster.", _ => networks);
         routes.MapItem(
             "/v1/networks/{network}",
             "Returns the network with this full name, for example shop_default.",

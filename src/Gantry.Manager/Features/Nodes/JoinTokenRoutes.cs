@@ -11,7 +11,7 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/join-tokens", "Returns all join tokens, without the text that machines need to join.", _ =>
+        routes.MapList("/v1/join-tokens", "Returns all join tokens, without the text that machines need to join.", _ =>
             NodeLists.CreateJoinTokenList(api.Time)
         );
         routes.MapMutation(

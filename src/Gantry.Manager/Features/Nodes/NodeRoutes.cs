@@ -19,14 +19,14 @@ internal sealed class NodeRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/nodes", "Returns all nodes.", _ => NodeLists.Create(api.System.NodeId, api.Usages));
+        routes.MapList("/v1/nodes", "Returns all nodes.", _ => NodeLists.Create(api.System.NodeId, api.Usages));
         routes.MapItem(
             "/v1/nodes/{node}",
             "Returns a node. The ETag changes when the availability or labels of the node change.",
             (http, state) => ToItemWithETag(state, state.ResolveNode(http.GetRouteText("node"))),
             ApiJsonContext.Default.NodeItem
         );
-        routes.List(
+        routes.MapList(
             "/v1/nodes/{node}/leaving",
             "Returns the tasks that still have to move off a draining node, and why they have not moved yet. Empty when all of them have been replaced and the node can be removed.",
             http => NodeLists.CreateDrainList(api.Store.Current.ResolveNode(http.GetRouteText("node")).Id),

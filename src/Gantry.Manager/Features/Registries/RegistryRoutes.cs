@@ -17,7 +17,7 @@ internal sealed class RegistryRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/registries", "Returns the registries for which a login is stored.", _ =>
+        routes.MapList("/v1/registries", "Returns the registries for which a login is stored.", _ =>
             RegistryLists.Create()
         );
         routes.MapItem(

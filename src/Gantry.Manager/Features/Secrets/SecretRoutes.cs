@@ -85,7 +85,7 @@ internal sealed class SecretRoutes(
     private void MapKind(ApiRouteTable routes, SecretKind kind, string path)
     {
         var word = SecretKindNames.Format(kind);
-        routes.List(path, $"All {word}s, without their values.", _ => SecretLists.Create(kind));
+        routes.MapList(path, $"All {word}s, without their values.", _ => SecretLists.Create(kind));
         routes.MapItem(
             $"{path}/{{name}}",
             kind == SecretKind.Config ? "A config with its content." : "A secret, without its value.",
@@ -142,13 +142,13 @@ internal sealed class SecretRoutes(
     private void MapHistory(ApiRouteTable routes, SecretKind kind, string path)
     {
         var word = SecretKindNames.Format(kind);
-        routes.List(
+        routes.MapList(
             $"{path}/{{name}}/versions",
             $"The stored versions of a {word}, newest first.",
             http => SecretLists.CreateVersionList(kind, ResolveName(http)),
             [404]
         );
-        routes.List(
+        routes.MapList(
             $"{path}/{{name}}/uses",
             $"The services and tasks that use a {word}.",
             http => SecretLists.CreateConsumerList(kind, ResolveName(http)),

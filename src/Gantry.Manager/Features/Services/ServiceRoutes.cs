@@ -19,7 +19,7 @@ internal sealed class ServiceRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List(
+        routes.MapList(
             "/v1/services",
             "Returns all services.",
             http => ServiceLists.Create(api.Store.Current.GetStackFilter(http)),
@@ -30,7 +30,7 @@ internal sealed class ServiceRoutes(
         routes.MapCached("/v1/services/{service}", "Returns a service.", typeof(ServiceItem), (http, state) =>
             Read(http, state, pages)
         );
-        routes.Change<ScaleRequest>(
+        routes.MapChange<ScaleRequest>(
             HttpMethods.Post,
             "/v1/services/{service}/scale",
             "Sets the number of replicas of a service. The next deploy resets it to the value in the compose file.",
@@ -44,7 +44,7 @@ internal sealed class ServiceRoutes(
                     request.Aborted
                 )
         );
-        routes.Change<ServiceUpdateRequest>(
+        routes.MapChange<ServiceUpdateRequest>(
             HttpMethods.Post,
             "/v1/services/{service}/update",
             "Changes the image, environment or number of replicas of a service. The next deploy resets them to the values in the compose file.",
@@ -58,7 +58,7 @@ internal sealed class ServiceRoutes(
                     request.Aborted
                 )
         );
-        routes.Change<EmptyRequestBody>(
+        routes.MapChange<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/services/{service}/restart",
             "Restarts a service by replacing its tasks, one at a time unless update_config.parallelism is set.",
@@ -71,7 +71,7 @@ internal sealed class ServiceRoutes(
                     request.Aborted
                 )
         );
-        routes.Change<EmptyRequestBody>(
+        routes.MapChange<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/services/{service}/rollback",
             "Rolls a service back to the last version that worked. The next deploy uses the compose file again.",
@@ -84,7 +84,7 @@ internal sealed class ServiceRoutes(
                     request.Aborted
                 )
         );
-        routes.Change<EmptyRequestBody>(
+        routes.MapChange<EmptyRequestBody>(
             HttpMethods.Delete,
             "/v1/services/{service}",
             "Removes a service. The next deploy creates it again if it is still in the compose file.",
@@ -98,7 +98,7 @@ internal sealed class ServiceRoutes(
                 )
         );
 
-        routes.Read(
+        routes.MapRead(
             "/v1/services/{service}/explanation",
             "Explains why a service is pending, restarting or unhealthy, and how to fix it.",
             new ExplanationBuilder(api).ExplainServiceAsync,

@@ -23,14 +23,14 @@ internal sealed class StackRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List("/v1/stacks", "Returns all stacks.", _ => StackLists.Create());
+        routes.MapList("/v1/stacks", "Returns all stacks.", _ => StackLists.Create());
         routes.MapItem(
             "/v1/stacks/{name}",
             "Returns a stack. The ETag changes when the stack is deployed, stopped, started or removed.",
             (http, state) => ToItemWithETag(state, state.ResolveStack(http.GetRouteText("name"))),
             ApiJsonContext.Default.StackItem
         );
-        routes.List(
+        routes.MapList(
             "/v1/stacks/{name}/services",
             "Returns the services of a stack.",
             http => ServiceLists.Create(api.Store.Current.ResolveStack(http.GetRouteText("name")).Name),
@@ -44,7 +44,7 @@ internal sealed class StackRoutes(
             },
             new TaskLogResponseWriter(api).WriteStackLogsAsync
         );
-        routes.Change<DeployRequest>(
+        routes.MapChange<DeployRequest>(
             HttpMethods.Put,
             "/v1/stacks/{name}",
             "Deploys a stack from compose files. Deploying the same files again changes nothing.",
@@ -59,7 +59,7 @@ internal sealed class StackRoutes(
                 ),
             ApiRouteTable.CreationHeaders
         );
-        routes.Change<EmptyRequestBody>(
+        routes.MapChange<EmptyRequestBody>(
             HttpMethods.Delete,
             "/v1/stacks/{name}",
             "Removes a stack and all its services, containers and networks.",
@@ -75,7 +75,7 @@ internal sealed class StackRoutes(
             ApiRouteTable.CreationHeaders,
             ("volumes", "If true, also removes the volumes of the stack and their data.")
         );
-        routes.Change<EmptyRequestBody>(
+        routes.MapChange<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/stacks/{name}/stop",
             "Stops all tasks of a stack without removing the stack.",
@@ -90,7 +90,7 @@ internal sealed class StackRoutes(
                 ),
             ApiRouteTable.CreationHeaders
         );
-        routes.Change<EmptyRequestBody>(
+        routes.MapChange<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/stacks/{name}/start",
             "Starts a stopped stack.",
@@ -105,7 +105,7 @@ internal sealed class StackRoutes(
                 ),
             ApiRouteTable.CreationHeaders
         );
-        routes.Change<EmptyRequestBody>(
+        routes.MapChange<EmptyRequestBody>(
             HttpMethods.Post,
             WebhookAuthenticator.Route,
             "Deploys a stack again, with the newest image that the registry has for each tag. Webhooks that are signed with an access key can use this path too.",
@@ -123,7 +123,7 @@ internal sealed class StackRoutes(
                 "For webhooks: ID of the access key. Set the text of this key as the secret of the webhook. Gantry checks the signature in X-Hub-Signature-256 and ignores the content of the body."
             )
         );
-        routes.Change<EmptyRequestBody>(
+        routes.MapChange<EmptyRequestBody>(
             HttpMethods.Post,
             "/v1/stacks/{name}/rollback",
             "Rolls a stack back to an earlier revision, which becomes a new revision. Canary steps and one-time jobs are skipped.",
@@ -144,7 +144,7 @@ internal sealed class StackRoutes(
             ),
             ("runJobs", "If true, also runs the pre_deploy commands and other one-time jobs of that revision.")
         );
-        routes.List(
+        routes.MapList(
             "/v1/stacks/{name}/revisions",
             "Returns the stored revisions of a stack, newest first.",
             http => StackLists.CreateRevisionList(api.Store.Current.ResolveStack(http.GetRouteText("name")).Name),
@@ -152,7 +152,7 @@ internal sealed class StackRoutes(
         );
 
         // The files often contain passwords, which viewers do not need.
-        routes.Read(
+        routes.MapRead(
             AccessLevel.Write,
             StackScopedRoleAccess.None,
             "/v1/stacks/{name}/files",
@@ -168,7 +168,7 @@ internal sealed class StackRoutes(
             },
             ApiJsonContext.Default.StackFiles
         );
-        routes.Read(
+        routes.MapRead(
             "/v1/stacks/{name}/diff",
             "Returns the differences between two revisions of a stack.",
             (http, _) => Task.FromResult(CompareRevisions(http, api.Store.Current)),

@@ -11,7 +11,7 @@ internal sealed class TaskRoutes(ControlApiDependencies api, ExecBridge exec) : 
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List(
+        routes.MapList(
             "/v1/tasks",
             "Returns the current task of each replica and, on request, the stopped and failed ones.",
             http => TaskLists.Create(ParseFilter(http)),
@@ -30,7 +30,7 @@ internal sealed class TaskRoutes(ControlApiDependencies api, ExecBridge exec) : 
         );
 
         var logs = new TaskLogResponseWriter(api);
-        routes.Read(
+        routes.MapRead(
             "/v1/tasks/{task}/explanation",
             "Explains why a task is pending, restarting or unhealthy, and how to fix it.",
             new ExplanationBuilder(api).ExplainTaskAsync,

@@ -24,14 +24,14 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
     public void Map(ApiRouteTable routes)
     {
         var history = api.Usages.History;
-        routes.Read(
+        routes.MapRead(
             "/v1/usage",
             "Returns the resource usage of the cluster over time: the sum of its nodes.",
             http => history.GetClusterHistory(GetRequestedWindow(http)),
             ApiJsonContext.Default.ResourceUsageHistory,
             WindowParameter
         );
-        routes.Read(
+        routes.MapRead(
             "/v1/nodes/{node}/usage",
             "Returns the resource usage of a node over time, including processes that do not belong to its tasks.",
             http =>
@@ -42,7 +42,7 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
             ApiJsonContext.Default.ResourceUsageHistory,
             WindowParameter
         );
-        routes.Read(
+        routes.MapRead(
             "/v1/services/{service}/usage",
             "Returns the resource usage of a service over time: the sum of its tasks.",
             http =>
@@ -53,7 +53,7 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
             ApiJsonContext.Default.ResourceUsageHistory,
             WindowParameter
         );
-        routes.Read(
+        routes.MapRead(
             AccessLevel.Read,
             StackScopedRoleAccess.Filtered,
             "/v1/usage/services",
@@ -61,7 +61,7 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
             (http, _) => Task.FromResult(GetServiceUsage(http.Caller)),
             ApiJsonContext.Default.ListResponseServiceResourceUsage
         );
-        routes.Read(
+        routes.MapRead(
             AccessLevel.Read,
             StackScopedRoleAccess.Filtered,
             "/v1/usage/tasks",

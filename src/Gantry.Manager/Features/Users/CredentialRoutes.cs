@@ -54,7 +54,7 @@ internal sealed class CredentialRoutes(
                 )
             )
         );
-        routes.Read(
+        routes.MapRead(
             AccessLevel.Self,
             StackScopedRoleAccess.None,
             "/v1/me",
@@ -87,7 +87,7 @@ internal sealed class CredentialRoutes(
             }
         );
 
-        routes.List(
+        routes.MapList(
             AccessLevel.Self,
             "/v1/credentials",
             "Returns your sessions, tokens and access keys. Administrators get those of all users.",

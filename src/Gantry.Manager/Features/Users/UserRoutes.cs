@@ -16,7 +16,7 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.List(AccessLevel.Admin, "/v1/users", "Returns users, with their roles.", _ => CreateUserList(), []);
+        routes.MapList(AccessLevel.Admin, "/v1/users", "Returns users, with their roles.", _ => CreateUserList(), []);
         routes.MapItem(
             AccessLevel.Admin,
             "/v1/users/{user}",
@@ -75,7 +75,7 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
                     ApiJsonContext.Default.UserItem
                 )
         );
-        routes.Read(
+        routes.MapRead(
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
             "/v1/roles",
@@ -98,7 +98,7 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
                 ),
             ApiJsonContext.Default.UserRoleItem
         );
-        routes.List(
+        routes.MapList(
             AccessLevel.Admin,
             "/v1/groups",
             "Returns user groups, and the roles that they give their members.",

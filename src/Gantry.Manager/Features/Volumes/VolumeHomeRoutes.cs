@@ -26,13 +26,16 @@ internal sealed class VolumeHomeRoutes(
                 typeof(VolumeMoveRequest)
             ),
             request =>
-                ChangeAsync(request, () => request.Read(ApiJsonContext.Default.VolumeMoveRequest), (context, name, body) =>
-                    VolumeHomeOperations.Move(
-                        context,
-                        name,
-                        FindNode(context, body.From),
-                        context.Tx.State.ResolveNode(body.To)
-                    )
+                ChangeAsync(
+                    request,
+                    () => request.Read(ApiJsonContext.Default.VolumeMoveRequest),
+                    (context, name, body) =>
+                        VolumeHomeOperations.Move(
+                            context,
+                            name,
+                            FindNode(context, body.From),
+                            context.Tx.State.ResolveNode(body.To)
+                        )
                 )
         );
         routes.MapMutation(
@@ -54,13 +57,16 @@ internal sealed class VolumeHomeRoutes(
                 typeof(VolumeUseRequest)
             ),
             request =>
-                ChangeAsync(request, () => request.Read(ApiJsonContext.Default.VolumeUseRequest), (context, name, body) =>
-                    VolumeHomeOperations.Use(
-                        context,
-                        name,
-                        context.Tx.State.ResolveNode(body.Node),
-                        FindNode(context, body.From)
-                    )
+                ChangeAsync(
+                    request,
+                    () => request.Read(ApiJsonContext.Default.VolumeUseRequest),
+                    (context, name, body) =>
+                        VolumeHomeOperations.Use(
+                            context,
+                            name,
+                            context.Tx.State.ResolveNode(body.Node),
+                            FindNode(context, body.From)
+                        )
                 )
         );
         routes.MapMutation(
@@ -71,11 +77,13 @@ internal sealed class VolumeHomeRoutes(
                 typeof(VolumeResetRequest)
             ),
             request =>
-                ChangeAsync(request, () => request.Read(ApiJsonContext.Default.VolumeResetRequest), (context, name, body) =>
-                    VolumeHomeOperations.Reset(context, name, FindNode(context, body.Node))
+                ChangeAsync(
+                    request,
+                    () => request.Read(ApiJsonContext.Default.VolumeResetRequest),
+                    (context, name, body) => VolumeHomeOperations.Reset(context, name, FindNode(context, body.Node))
                 )
         );
-        routes.Read(
+        routes.MapRead(
             "/v1/nodes/{node}/drain-plan",
             "Returns the volumes and tasks that cannot leave a node by themselves if it is drained.",
             http =>

@@ -17,7 +17,7 @@ internal sealed class VolumeRoutes(
     public void Map(ApiRouteTable routes)
     {
         var volumes = VolumeLists.Create();
-        routes.List("/v1/volumes", "Returns the volumes of the cluster.", _ => volumes);
+        routes.MapList("/v1/volumes", "Returns the volumes of the cluster.", _ => volumes);
         routes.MapItem(
             "/v1/volumes/{volume}",
             "Returns the volume with this full name, for example shop_data.",
@@ -62,7 +62,7 @@ internal sealed class VolumeRoutes(
                 );
             }
         );
-        routes.Read(
+        routes.MapRead(
             "/v1/volume-uses",
             "How many containers mount each volume on each node and, with size=true, the size of each volume.",
             (http, ct) => new VolumeDiskUsageCollector(api).ReadAsync(http.GetQueryFlag("size"), ct),
