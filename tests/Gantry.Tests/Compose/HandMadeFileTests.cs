@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gantry.Compose;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose;
 
@@ -33,9 +34,7 @@ public sealed class HandMadeFileTests
                 + ComposeFileWriter.Write(accepted.Stack, ComposeOutputFormat.Yaml)
             : ComposeProblemFormatter.Write(ComposeReader.Read(null, bundle).Problems(), bundle);
 
-        if (Environment.GetEnvironmentVariable("UPDATE") == "1")
-            File.WriteAllText(path, input + Separator + reported);
-        Assert.Equal(input + Separator + reported, File.ReadAllText(path));
+        GeneratedFile.AssertIsCurrent(path, input + Separator + reported);
     }
 
     private static string Folder([CallerFilePath] string here = "") =>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gantry.Compose.Mapping;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose;
 
@@ -33,12 +34,8 @@ public sealed class KeyDocumentTests
     [Fact]
     public void The_document_is_what_the_tests_know()
     {
-        var path = Path.Combine(GetSiblingPath(".."), "..", "..", "docs", "compose.md");
         var document = new KeyDocument(Texts).ToString();
-        if (Environment.GetEnvironmentVariable("UPDATE") == "1")
-            File.WriteAllText(path, document);
-
-        Assert.Equal(document, File.ReadAllText(path));
+        GeneratedFile.AssertIsCurrent("docs/compose.md", document);
     }
 
     private static string GetSiblingPath(string name, [CallerFilePath] string here = "") =>

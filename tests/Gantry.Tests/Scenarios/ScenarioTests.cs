@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Gantry.Manager.State;
 using Gantry.Tests.Manager.State;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Scenarios;
 
@@ -32,10 +33,7 @@ public sealed class ScenarioTests
 
         var seen = await PlayAsync(text, TestContext.Current.CancellationToken);
 
-        if (Environment.GetEnvironmentVariable("UPDATE") == "1")
-            await File.WriteAllTextAsync(path, seen, TestContext.Current.CancellationToken);
-        else
-            Assert.Equal(text, seen);
+        GeneratedFile.AssertIsCurrent(path, seen);
     }
 
     // As few operations as etcd takes at once: what does not fit goes on in the next transaction, and nothing else is

@@ -5,7 +5,7 @@ namespace Gantry.Tests.Testing;
 /// <summary>A file in the repository that a test generates. <c>UPDATE=1</c> rewrites it.</summary>
 internal static class GeneratedFile
 {
-    /// <param name="path">From the root of the repository.</param>
+    /// <param name="path">An absolute path, or a path relative to the root of the repository.</param>
     public static void AssertIsCurrent(string path, string text)
     {
         var file = Path.Combine(SourceTreeTests.Root(), path);

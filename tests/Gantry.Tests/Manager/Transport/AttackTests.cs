@@ -10,8 +10,8 @@ using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Users;
 using Gantry.Model.Wire;
-using Gantry.Tests.Architecture;
 using Gantry.Tests.Manager.Features.Users;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Manager.Transport;
 
@@ -106,10 +106,7 @@ public sealed class AttackTests
             table.Append('\n');
         }
 
-        var path = Path.Combine(SourceTreeTests.Root(), "docs", "routes.md");
-        if (Environment.GetEnvironmentVariable("UPDATE") == "1")
-            await File.WriteAllTextAsync(path, $"{table}", Ct);
-        Assert.Equal(await File.ReadAllTextAsync(path, Ct), $"{table}");
+        GeneratedFile.AssertIsCurrent("docs/routes.md", table.ToString());
     }
 
     /// <summary>S03: asks every route for what belongs to a stack in which the caller has no role.</summary>
