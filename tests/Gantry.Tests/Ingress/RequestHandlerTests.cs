@@ -5,9 +5,6 @@ using Gantry.Ingress.Forwarding;
 using Gantry.Ingress.Routing;
 using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.DependencyInjection;
-using Yarp.ReverseProxy.Forwarder;
 
 namespace Gantry.Tests.Ingress;
 
@@ -24,16 +21,8 @@ public sealed class RequestHandlerTests : IAsyncLifetime
 
     public RequestHandlerTests()
     {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddLogging().AddHttpForwarder();
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        _app = builder.Build();
-        _handler = new RequestHandler(
-            new RequestForwarder(_app.Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System),
-            new ServiceRequestCounters(),
-            new AccessLog("/dev/null", TimeProvider.System),
-            TimeProvider.System
-        );
+        _app = IngressTestHost.CreateServer(IPAddress.Loopback);
+        _handler = IngressTestHost.CreateHandler(_app);
         _app.Run(_handler.HandleAsync);
     }
 

@@ -6,11 +6,8 @@ using Gantry.Ingress.Forwarding;
 using Gantry.Ingress.Routing;
 using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.DependencyInjection;
-using Yarp.ReverseProxy.Forwarder;
 
 namespace Gantry.Tests.Ingress;
 
@@ -44,12 +41,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _ingress = await ListenAsync(IPAddress.Loopback, HttpProtocols.Http1, http => _handler.HandleAsync(http));
-        _handler = new RequestHandler(
-            new RequestForwarder(_apps[0].Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System),
-            new ServiceRequestCounters(),
-            new AccessLog("/dev/null", TimeProvider.System),
-            TimeProvider.System
-        );
+        _handler = IngressTestHost.CreateHandler(_apps[0]);
         var port = (await ListenAsync(IPAddress.Parse(First), HttpProtocols.Http1, TaskAsync)).Port;
         await ListenAsync(IPAddress.Parse(Second), HttpProtocols.Http1, TaskAsync, port);
         _route = new IngressRoute(port);
@@ -429,12 +421,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
         int port = 0
     )
     {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddLogging().AddHttpForwarder();
-        builder
-            .WebHost.UseKestrelCore()
-            .ConfigureKestrel(kestrel => kestrel.Listen(address, port, listen => listen.Protocols = protocols));
-        var app = builder.Build();
+        var app = IngressTestHost.CreateServer(address, protocols, port);
         _apps.Add(app);
         if (!address.Equals(IPAddress.Loopback))
             app.UseWebSockets();
