@@ -43,7 +43,7 @@ internal sealed class DeployStackOperation(
             return CreateRejectionReport(new StackChangeOutcome.Rejected(unusable), dryRun);
         var retained = FindBaseRevision(name, request);
         if (retained is not null)
-            request = request with { Bundle = MergeBundles(request.Bundle, DecryptBundle(retained)) };
+            request = request with { Bundle = MergeBundles(request.Bundle, retained.Bundle) };
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
@@ -62,7 +62,7 @@ internal sealed class DeployStackOperation(
             { } forbidden
         )
             return CreateRejectionReport(forbidden, dryRun);
-        request = WithoutRenamedImages(retained, read.Stack, request);
+        request = WithoutRenamedImages(retained?.Revision, read.Stack, request);
         var problems = new List<string>();
         var values = new ComposeBundleSecretReader(cipher).Read(
             read.Stack,
@@ -365,13 +365,13 @@ internal sealed class DeployStackOperation(
 
     /// <summary>Leaves out what the server kept of the last deploy, if somebody has set a newer value since.</summary>
     private IReadOnlyList<EncryptedSecretValue> WithoutReplaced(
-        StackRevision? deployed,
+        BaseRevision? baseRevision,
         IReadOnlyList<EncryptedSecretValue> values
     )
     {
-        if (deployed is null)
+        if (baseRevision is null)
             return values;
-        var bundle = DecryptBundle(deployed);
+        var (deployed, bundle) = baseRevision;
         var retained = UploadedComposeReader.Read(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
             ? new ComposeBundleSecretReader(cipher).Read(read.Stack, bundle with { Variables = read.Variables }, [])
             : [];
@@ -386,9 +386,11 @@ internal sealed class DeployStackOperation(
     }
 
     /// <returns>The revision whose files complete those of the request; null if it keeps none.</returns>
-    private StackRevision? FindBaseRevision(string name, DeployRequest request) =>
-        request.KeepsFiles && executor.State.FindStack(name) is { } stack
-            ? executor.State.FindStackRevision(name, stack.Revision)
+    private BaseRevision? FindBaseRevision(string name, DeployRequest request) =>
+        request.KeepsFiles
+        && executor.State.FindStack(name) is { } stack
+        && executor.State.FindStackRevision(name, stack.Revision) is { } revision
+            ? new BaseRevision(revision, DecryptBundle(revision))
             : null;
 
     // The images that a client sent stood for the names in the files of that time, and only until a registry had the
@@ -456,6 +458,9 @@ internal sealed class DeployStackOperation(
             zip.Write(JsonWithoutDefaults.WriteBytes(bundle with { RegistryLogins = [] }));
         return cipher.Seal(compressed.ToArray());
     }
+
+    /// <summary>The deployed revision of a stack, with its decrypted files.</summary>
+    private sealed record BaseRevision(StackRevision Revision, Bundle Bundle);
 }
 
 /// <summary>The result of reading the compose files of a deploy. A closed set: the constructor is private.</summary>
