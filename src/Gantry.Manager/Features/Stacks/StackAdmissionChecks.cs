@@ -89,7 +89,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
     {
         foreach (var (service, port) in stack.Services.SelectMany(s => s.Ports.Select(p => (s, p))))
         {
-            if (port.HostIp?.Contains(':', StringComparison.Ordinal) is true)
+            if (port.HostIp is { } hostIp && NetworkSubnetCalculator.IsIpv6(hostIp))
                 yield return $"Service '{service.Name}' cannot publish {port}: ports in ingress mode are only published on IPv4. Use an IPv4 address, or publish the port with 'mode: host'.";
         }
 
