@@ -49,27 +49,16 @@ public sealed class TableRows<T>(Func<T, IComparable> getKey, Func<T, string> ge
         if (unplaced.Count > 0 || _sorted.Count != present.Length)
             await InsertRowsAsync(unplaced, slicer);
 
-        var words = query.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        if (words.Length == 0)
+        var search = new SearchQuery(query);
+        if (search.IsEmpty)
             return _sorted;
         var matching = new List<TableRow<T>>();
         await slicer.ForEachAsync(_sorted, row =>
         {
-            if (HasAll(row.Text ??= getText(row.Item), words))
+            if (search.Matches(row.Text ??= getText(row.Item)))
                 matching.Add(row);
         });
         return matching;
-    }
-
-    private static bool HasAll(string text, string[] words)
-    {
-        foreach (var word in words)
-        {
-            if (!text.Contains(word, StringComparison.OrdinalIgnoreCase))
-                return false;
-        }
-
-        return true;
     }
 
     /// <summary>The row of an item that has changed stays the same row: a button in it keeps the focus.</summary>
