@@ -7,30 +7,32 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Stacks;
 
-/// <summary>Decides which digests the image names in a deploy's files stand for from now on. Pure.</summary>
+/// <summary>
+/// Pins the image of each service in a deploy to a registry digest or to the ID of an uploaded image. Pure.
+/// </summary>
 internal static class ImageDigestPinner
 {
     /// <summary>
-    /// Whether a registry may be asked for the image. False when the name already identifies a single image, no
-    /// registry has it, or the file forbids it.
+    /// Whether the image may be looked up in a registry. False if its name contains a digest, if the client builds it,
+    /// or if <c>pull_policy</c> forbids pulling.
     /// </summary>
-    /// <param name="built">Images that the client built for this deploy, by service.</param>
-    public static bool CanQueryRegistry(ServiceSpec service, IReadOnlyDictionary<string, string> built) =>
+    /// <param name="builtImages">Images that the client built for this deploy, by service.</param>
+    public static bool CanQueryRegistry(ServiceSpec service, IReadOnlyDictionary<string, string> builtImages) =>
         !ImageReferenceParser.HasDigest(service.Container.Image)
         && service.Container.PullPolicy is not (PullPolicy.Never or PullPolicy.Build)
         && service.Build is not { IsOnlySource: true }
-        && !built.ContainsKey(service.Name);
+        && !builtImages.ContainsKey(service.Name);
 
     /// <summary>
-    /// Whether a deploy must resolve the image again. As <c>docker compose up</c> pulls images with <c>pull_policy:
-    /// always</c> at each start, a deploy always resolves them again.
+    /// Whether the deploy must look up the current digest of the image. The mode <c>changed</c> does so only for
+    /// <c>pull_policy: always</c>, because <c>docker compose up</c> pulls such images at every start.
     /// </summary>
     public static bool NeedsLookup(
         ServiceSpec service,
         ImageTagResolutionMode resolution,
-        IReadOnlyDictionary<string, string> built
+        IReadOnlyDictionary<string, string> builtImages
     ) =>
-        CanQueryRegistry(service, built)
+        CanQueryRegistry(service, builtImages)
         && (
             resolution == ImageTagResolutionMode.Always
             || (resolution == ImageTagResolutionMode.Changed && service.Container.PullPolicy == PullPolicy.Always)
@@ -43,34 +45,35 @@ internal static class ImageDigestPinner
         var deployed = state.FindStack(stack.Name) is { } existing
             ? state.FindStackRevision(stack.Name, existing.Revision)
             : null;
-        var before = (deployed?.Services ?? []).ToDictionary(s => s.Name);
+        var deployedSpecs = (deployed?.Services ?? []).ToDictionary(s => s.Name);
         return stack with { Services = [.. stack.Services.Select(PinService)] };
 
         ServiceSpec PinService(ServiceSpec spec)
         {
-            // A service that an earlier deploy kept although its files no longer name it is in no revision of the
-            // stack.
+            // A service that was removed from the files but not pruned is missing from the deployed revision, so its
+            // previous spec comes from the service itself.
             var service = state.FindService(stack.Name, spec.Name);
-            var earlier = before.GetValueOrDefault(spec.Name) ?? service?.FileSpec;
+            var previousSpec = deployedSpecs.GetValueOrDefault(spec.Name) ?? service?.FileSpec;
 
-            // A new user of an image that a client sent runs it too: its name may mean nothing on the nodes.
-            if (earlier?.Container.Image != spec.Container.Image)
-                earlier = before.Values.FirstOrDefault(s =>
+            // If the service starts to use an image that a client uploaded for another service, reuse that upload. The
+            // nodes may not have the image under its name.
+            if (previousSpec?.Container.Image != spec.Container.Image)
+                previousSpec = deployedSpecs.Values.FirstOrDefault(s =>
                     s.Container.Image == spec.Container.Image && s.Container.BuiltImage is not null && s.Build is null
-                ) ?? earlier;
-            return Pin(state, service, earlier, spec, request);
+                ) ?? previousSpec;
+            return Pin(state, service, previousSpec, spec, request);
         }
     }
 
     private static ServiceSpec Pin(
         Snapshot state,
         Service? service,
-        ServiceSpec? before,
+        ServiceSpec? previousSpec,
         ServiceSpec spec,
         PreparedStackDeployment request
     )
     {
-        var retained = ReuseDigest(state, service, before, spec, request);
+        var retained = ReuseDigest(state, service, previousSpec, spec, request);
         if (
             retained.Container.BuiltImage is not null
             || !NeedsLookup(spec, request.ResolveImage, request.BuiltImages)
@@ -78,45 +81,53 @@ internal static class ImageDigestPinner
         )
             return retained;
 
-        // Without pinning, nodes may have run any image under this name, so the pinned digest is meaningless.
-        var isThatOne = before is { ImageByName: false } && FindRunningDigest(state, service, retained) == digest;
-        return isThatOne ? retained : retained with { Container = retained.Container with { ImageDigest = digest } };
+        // Keep the spec if the service already runs this digest, so that its tasks are not replaced. If the previous
+        // deploy did not pin the image, each node may run a different one, so the digest is always set.
+        var isAlreadyRunning =
+            previousSpec is { ImageByName: false } && FindRunningDigest(state, service, retained) == digest;
+        return isAlreadyRunning
+            ? retained
+            : retained with
+            {
+                Container = retained.Container with { ImageDigest = digest },
+            };
     }
 
-    // A resolved digest stays valid until the name changes: deploying the same file again changes nothing. A built
-    // image stays valid until it is built again, or until a registry must be asked in any case.
+    // A resolved digest is kept until the image name changes, so deploying the same file again changes nothing. An
+    // uploaded image is kept until the client sends a new one or CanKeepBuiltImage returns false.
     private static ServiceSpec ReuseDigest(
         Snapshot state,
         Service? service,
-        ServiceSpec? before,
+        ServiceSpec? previousSpec,
         ServiceSpec spec,
         PreparedStackDeployment request
     )
     {
-        var known = before?.Container.Image == spec.Container.Image ? before.Container : null;
-        var built = request.BuiltImages.GetValueOrDefault(spec.Name)
-            ?? FindNewLocalImage(state, service, known, spec, request)
-            ?? (CanKeepDigest(state, before, spec, request) ? known?.BuiltImage : null);
+        var previousContainer = previousSpec?.Container.Image == spec.Container.Image ? previousSpec.Container : null;
+        var builtImage = request.BuiltImages.GetValueOrDefault(spec.Name)
+            ?? FindNewLocalImage(state, service, previousContainer, spec, request)
+            ?? (CanKeepBuiltImage(state, previousSpec, spec, request) ? previousContainer?.BuiltImage : null);
         return spec with
         {
-            ImageByName = request.ResolveImage == ImageTagResolutionMode.Never && built is null,
+            ImageByName = request.ResolveImage == ImageTagResolutionMode.Never && builtImage is null,
             Container = spec.Container with
             {
-                ImageDigest = built is null ? known?.ImageDigest : null,
-                BuiltImage = built,
+                ImageDigest = builtImage is null ? previousContainer?.ImageDigest : null,
+                BuiltImage = builtImage,
             },
         };
     }
 
-    // The name of a deployer's image means nothing on the nodes, or something else: only a registry's image can take
-    // its place.
-    private static bool CanKeepDigest(
+    // An uploaded image is dropped when `build` is removed from the service, or when the deploy resolves all images
+    // again and finds the name in a registry. For operators, an image of that name on a node counts too. It does not
+    // for deployers: their uploads are stored without a name, so that image may be unrelated.
+    private static bool CanKeepBuiltImage(
         Snapshot state,
-        ServiceSpec? before,
+        ServiceSpec? previousSpec,
         ServiceSpec spec,
         PreparedStackDeployment request
     ) =>
-        (spec.Build is not null || before?.Build is null)
+        (spec.Build is not null || previousSpec?.Build is null)
         && (
             request.ResolveImage != ImageTagResolutionMode.Always
             || !(
@@ -131,32 +142,40 @@ internal static class ImageDigestPinner
     private static bool IsInRegistry(ServiceSpec spec, PreparedStackDeployment request) =>
         request.Images.Digests.ContainsKey(spec.Container.Image);
 
-    /// <returns>The id of the client's own image, unless the name stands for it on the nodes anyway.</returns>
+    /// <returns>
+    /// The ID of the client's local image if the service must be pinned to it. Null if the client has no such image, a
+    /// registry has the name, or the name already selects that image on the nodes.
+    /// </returns>
     private static string? FindNewLocalImage(
         Snapshot state,
         Service? service,
-        ContainerSpec? known,
+        ContainerSpec? previousContainer,
         ServiceSpec spec,
         PreparedStackDeployment request
     )
     {
-        if (request.LocalImages.GetValueOrDefault(spec.Name) is not { } id || IsInRegistry(spec, request))
+        if (request.LocalImages.GetValueOrDefault(spec.Name) is not { } localId || IsInRegistry(spec, request))
             return null;
-        var runs =
-            service is null || known is null ? null : state.FindRevision(service.Id, service.Revision)?.ImageIdentity;
-        if (runs is not null)
-            return runs == id ? known?.BuiltImage : id;
+        var runningImage =
+            service is null || previousContainer is null
+                ? null
+                : state.FindRevision(service.Id, service.Revision)?.ImageIdentity;
+        if (runningImage is not null)
+            return runningImage == localId ? previousContainer?.BuiltImage : localId;
 
-        // A deployer's image is on a node without its name. One that is on no node is only planned.
-        var named = state.Images.Select(i => i.Find(spec.Container.Image)?.Id).OfType<string>().ToList();
-        return (named.Count > 0 ? named.TrueForAll(other => other == id) : state.Images.All(i => i.Find(id) is null))
-            ? null
-            : id;
+        // A deployer's upload is stored without its name, so it must be pinned by ID. An image that no node has yet
+        // occurs only in a plan, and is not pinned.
+        var idsOnNodes = state.Images.Select(i => i.Find(spec.Container.Image)?.Id).OfType<string>().ToList();
+        var isNameSufficient =
+            idsOnNodes.Count > 0
+                ? idsOnNodes.TrueForAll(id => id == localId)
+                : state.Images.All(i => i.Find(localId) is null);
+        return isNameSufficient ? null : localId;
     }
 
     /// <returns>
-    /// The digest that its containers already run, if none of them would be replaced; otherwise, or if it is unknown,
-    /// null.
+    /// The digest recorded for the service's newest revision with the same container spec. Null if there is no such
+    /// revision or its digest is unknown.
     /// </returns>
     private static string? FindRunningDigest(Snapshot state, Service? service, ServiceSpec spec)
     {
