@@ -3,12 +3,12 @@ using Gantry.Model.Ingress;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary>The route of <c>ingress.host</c> and Gantry's other labels.</summary>
+/// <summary>Maps the <c>ingress.*</c> labels of a service to an ingress route, and reports invalid labels.</summary>
 internal sealed class IngressLabelMapper(ServiceDeclaration service, IReadOnlyDictionary<string, string> labels)
 {
     private const string LabelPrefix = "ingress.";
 
-    private static readonly string[] OwnLabels =
+    private static readonly string[] SupportedLabels =
     [
         "ingress.host",
         "ingress.path",
@@ -17,32 +17,37 @@ internal sealed class IngressLabelMapper(ServiceDeclaration service, IReadOnlyDi
         "ingress.lb",
     ];
 
-    /// <summary>Swarm's users write them on the service, compose's on the container.</summary>
+    /// <summary>
+    /// Merges container labels and service labels; service labels take precedence. Swarm files set routing labels under
+    /// <c>deploy.labels</c>, and Compose files under <c>labels</c>.
+    /// </summary>
     public static IReadOnlyDictionary<string, string> MergeLabels(
-        IReadOnlyDictionary<string, string> container,
-        IReadOnlyDictionary<string, string> service
+        IReadOnlyDictionary<string, string> containerLabels,
+        IReadOnlyDictionary<string, string> serviceLabels
     ) =>
-        container
-            .Concat(service)
+        containerLabels
+            .Concat(serviceLabels)
             .GroupBy(l => l.Key, StringComparer.Ordinal)
             .ToDictionary(g => g.Key, g => g.Last().Value, StringComparer.Ordinal);
 
     public IEnumerable<IngressRoute> ReadRoutes() =>
-        labels.Keys.Any(k => k.StartsWith(LabelPrefix, StringComparison.Ordinal)) ? ReadLabels() : [];
+        labels.Keys.Any(k => k.StartsWith(LabelPrefix, StringComparison.Ordinal)) ? ReadRoute() : [];
 
-    private IEnumerable<IngressRoute> ReadLabels()
+    private IEnumerable<IngressRoute> ReadRoute()
     {
         var hosts = ReadList("ingress.host").Select(IngressHostNameNormalizer.Normalize).ToList();
         var paths = ReadList("ingress.path").ToList();
-        var (policy, tls) = (LoadBalancingPolicy.RoundRobin, labels.GetValueOrDefault("ingress.tls"));
-        if (hosts.Find(h => !IngressHostNameNormalizer.IsValid(h)) is { } host)
-            ReportInvalidLabel("ingress.host", host);
-        else if (paths.Find(p => !IngressRouteMapper.IsPath(p)) is { } path)
-            ReportInvalidLabel("ingress.path", path);
+        var policy = LoadBalancingPolicy.RoundRobin;
+        var tls = labels.GetValueOrDefault("ingress.tls");
+        if (hosts.Find(h => !IngressHostNameNormalizer.IsValid(h)) is { } invalidHost)
+            ReportInvalidLabel("ingress.host", invalidHost);
+        else if (paths.Find(p => !IngressRouteMapper.IsPath(p)) is { } invalidPath)
+            ReportInvalidLabel("ingress.path", invalidPath);
         else if (
-            labels.TryGetValue("ingress.lb", out var lb) && !IngressRouteMapper.Policies.TryGetValue(lb, out policy)
+            labels.TryGetValue("ingress.lb", out var policyName)
+            && !IngressRouteMapper.Policies.TryGetValue(policyName, out policy)
         )
-            ReportInvalidLabel("ingress.lb", lb);
+            ReportInvalidLabel("ingress.lb", policyName);
         else if (ReadPort("ingress.port") is { } port)
             yield return new IngressRoute(port)
             {
@@ -56,18 +61,18 @@ internal sealed class IngressLabelMapper(ServiceDeclaration service, IReadOnlyDi
             };
 
         foreach (
-            var unknown in labels.Keys.Where(k =>
-                k.StartsWith(LabelPrefix, StringComparison.Ordinal) && !OwnLabels.Contains(k)
+            var unknownLabel in labels.Keys.Where(k =>
+                k.StartsWith(LabelPrefix, StringComparison.Ordinal) && !SupportedLabels.Contains(k)
             )
         )
             service.Value.ReportError(
                 "unknown_key",
-                $"{service.Value.Path} has the unknown label {ComposeProblemCollector.Quote(unknown)}.",
-                $"Use one of {string.Join(", ", OwnLabels)}."
+                $"{service.Value.Path} has the unknown label {ComposeProblemCollector.Quote(unknownLabel)}.",
+                $"Use one of {string.Join(", ", SupportedLabels)}."
             );
     }
 
-    /// <returns>0 if the label is missing; null if it is wrong.</returns>
+    /// <returns>The port; 0 if the label is missing; null if its value is invalid.</returns>
     private int? ReadPort(string label)
     {
         if (labels.GetValueOrDefault(label) is not { } text)
