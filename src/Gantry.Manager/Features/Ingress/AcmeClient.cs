@@ -34,7 +34,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(GetPublicJwk().ToJsonString())))}";
 
     /// <summary>Obtains a certificate for one host.</summary>
-    /// <param name="way"><see cref="HttpChallenge"/> or <see cref="TlsAlpnChallenge"/>.</param>
+    /// <param name="challengeType"><see cref="HttpChallenge"/> or <see cref="TlsAlpnChallenge"/>.</param>
     /// <param name="publishChallenge">Makes the answer to a token available at the host.</param>
     /// <param name="request">The signing request, DER.</param>
     /// <returns>The certificate and its intermediates, PEM.</returns>
@@ -43,7 +43,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     public async Task<string> ObtainAsync(
         string host,
         string? email,
-        string way,
+        string challengeType,
         Func<string, Task> publishChallenge,
         byte[] request,
         CancellationToken ct
@@ -56,7 +56,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
             ct
         );
         foreach (var authorization in GetStrings(order["authorizations"]))
-            await AuthorizeAsync(authorization, way, publishChallenge, ct);
+            await AuthorizeAsync(authorization, challengeType, publishChallenge, ct);
         await PostAsync(
             GetRequiredString(order, "finalize"),
             new JsonObject { ["csr"] = Base64Url.EncodeToString(request) },
@@ -84,7 +84,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
 
     private async Task AuthorizeAsync(
         string address,
-        string way,
+        string challengeType,
         Func<string, Task> publishChallenge,
         CancellationToken ct
     )
@@ -92,8 +92,10 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         var (authorization, _) = await PostAsync(address, null, ct);
         if (GetRequiredString(authorization, "status") == "valid")
             return;
-        var challenge = authorization["challenges"]?.AsArray().FirstOrDefault(c => c?["type"]?.ToString() == way)
-            ?? throw new AcmeException($"The ACME server does not offer the challenge {way} for this host.")
+        var challenge = authorization["challenges"]
+            ?.AsArray()
+            .FirstOrDefault(c => c?["type"]?.ToString() == challengeType)
+            ?? throw new AcmeException($"The ACME server does not offer the challenge {challengeType} for this host.")
             {
                 IsUnproven = true,
             };

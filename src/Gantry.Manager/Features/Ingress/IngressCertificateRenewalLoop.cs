@@ -41,8 +41,9 @@ internal sealed partial class IngressCertificateRenewalLoop(
 
     protected override async Task WatchAsync(CancellationToken leadership)
     {
-        // An ACME server may take minutes. Meanwhile other hosts get certificates of the cluster's own.
-        var obtaining = Task.CompletedTask;
+        // An ACME order can take minutes, so it runs in the background, one at a time. Meanwhile the loop keeps signing
+        // certificates with the cluster's CA.
+        var acmeOrder = Task.CompletedTask;
         try
         {
             while (!leadership.IsCancellationRequested)
@@ -51,39 +52,38 @@ internal sealed partial class IngressCertificateRenewalLoop(
                 if (!cipher.IsLocked)
                 {
                     var due = RequiredIngressCertificateFinder.FindDue(state, _time.GetUtcNow());
-                    foreach (var required in due.Where(n => n.Source == IngressCertificateSource.Internal))
+                    foreach (var required in due.Where(c => c.Source == IngressCertificateSource.Internal))
                         await SignAsync(required, leadership);
-                    if (obtaining.IsCompleted)
+                    if (acmeOrder.IsCompleted)
                     {
-                        await obtaining;
-                        obtaining = due.FirstOrDefault(n => n.Source == IngressCertificateSource.Acme) is { } next
+                        await acmeOrder;
+                        acmeOrder = due.FirstOrDefault(c => c.Source == IngressCertificateSource.Acme) is { } next
                             ? ObtainAsync(next, leadership)
                             : Task.CompletedTask;
                     }
 
-                    await DropUnneededAsync(state, leadership);
+                    await RemoveUnneededAsync(state, leadership);
                 }
 
                 await Task.Delay(MinInterval, _time, leadership);
-                await WaitForChangeAsync(state, obtaining, leadership);
+                await WaitForChangeAsync(state, acmeOrder, leadership);
             }
         }
         finally
         {
-            await obtaining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await acmeOrder.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     /// <summary>
-    /// Waits for a change of the store, for the end of an attempt that runs, and no longer than
-    /// <see cref="MaxInterval"/>.
+    /// Waits until the store changes, the running ACME order ends, or <see cref="MaxInterval"/> has passed.
     /// </summary>
-    private async Task WaitForChangeAsync(Snapshot state, Task obtaining, CancellationToken ct)
+    private async Task WaitForChangeAsync(Snapshot state, Task acmeOrder, CancellationToken ct)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeoutCts.CancelAfter(MaxInterval);
         var changed = store.WaitForChangeAsync(state.Revision, timeoutCts.Token);
-        await (obtaining.IsCompleted ? changed : Task.WhenAny(changed, obtaining)).ConfigureAwait(
+        await (acmeOrder.IsCompleted ? changed : Task.WhenAny(changed, acmeOrder)).ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing
         );
         await timeoutCts.CancelAsync();
@@ -121,16 +121,16 @@ internal sealed partial class IngressCertificateRenewalLoop(
     {
         try
         {
-            using var account = await GetOrCreateAccountKeyAsync(ct);
+            using var accountKey = await GetOrCreateAccountKeyAsync(ct);
             using var http = CreateHttpClient(acme);
             using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var chain = await ObtainAsync(
+            var chain = await OrderCertificateAsync(
                 required,
-                new AcmeClient(http, acme.Directory, account, _time),
+                new AcmeClient(http, acme.Directory, accountKey, _time),
                 IngressCertificateFactory.CreateRequest(required.Host, keyPair).CreateSigningRequest(),
                 ct
             );
-            await ChangeAsync(
+            await UpdateCertificateAsync(
                 required,
                 existing => IngressCertificateFactory.Read(existing, chain, keyPair.ExportPkcs8PrivateKeyPem(), cipher),
                 EventType.CertificateIssued,
@@ -141,11 +141,11 @@ internal sealed partial class IngressCertificateRenewalLoop(
         }
         catch (Exception ex) when (ex is not StoreUnavailableException && !ct.IsCancellationRequested)
         {
-            // Whatever the server responded: without a pause it would be asked again every second.
-            var (reason, requested) = (DescribeFailure(ex), (ex as AcmeException)?.RetryAfter ?? TimeSpan.Zero);
-            await ChangeAsync(
+            // Record every failure with a retry time. Otherwise the loop would repeat the order every second.
+            var (reason, retryAfter) = (DescribeFailure(ex), (ex as AcmeException)?.RetryAfter ?? TimeSpan.Zero);
+            await UpdateCertificateAsync(
                 required,
-                existing => WithFailure(existing, reason, requested),
+                existing => WithFailure(existing, reason, retryAfter),
                 EventType.CertificateFailed,
                 existing =>
                     $"Could not get a certificate for {required.Host}: {reason} The next attempt is at {existing.RetryAt:u}.",
@@ -156,24 +156,29 @@ internal sealed partial class IngressCertificateRenewalLoop(
     }
 
     /// <summary>
-    /// Lets the server check the host over HTTP, and if that fails over TLS: one of the ports may be closed.
+    /// Orders a certificate with the HTTP-01 challenge, and falls back to TLS-ALPN-01, because port 80 may be closed.
+    /// Returns the certificate chain.
     /// </summary>
-    private async Task<string> ObtainAsync(
+    private async Task<string> OrderCertificateAsync(
         RequiredIngressCertificate required,
         AcmeClient client,
-        byte[] request,
+        byte[] signingRequest,
         CancellationToken ct
     )
     {
         var failures = new List<string>();
         foreach (
-            var (way, port) in new[] { (AcmeClient.HttpChallenge, HttpPort), (AcmeClient.TlsAlpnChallenge, HttpsPort) }
+            var (challengeType, port) in new[]
+            {
+                (AcmeClient.HttpChallenge, HttpPort),
+                (AcmeClient.TlsAlpnChallenge, HttpsPort),
+            }
         )
         {
-            if (RequiredIngressCertificateFinder.FindPublisher(store.Current, port) is { } other)
+            if (RequiredIngressCertificateFinder.FindPublisher(store.Current, port) is { } publisher)
             {
                 failures.Add(
-                    $"Port {port} is published by service {other}, so the ACME server cannot reach the ingress."
+                    $"Port {port} is published by service {publisher}, so the ACME server cannot reach the ingress."
                 );
                 continue;
             }
@@ -183,17 +188,17 @@ internal sealed partial class IngressCertificateRenewalLoop(
                 return await client.ObtainAsync(
                     required.Host,
                     acme.Email,
-                    way,
+                    challengeType,
                     token =>
                         PublishChallengeAsync(
                             required,
                             new AcmeChallenge(token, client.GetKeyAuthorization(token))
                             {
-                                TlsHost = way == AcmeClient.TlsAlpnChallenge ? required.Host : null,
+                                TlsHost = challengeType == AcmeClient.TlsAlpnChallenge ? required.Host : null,
                             },
                             ct
                         ),
-                    request,
+                    signingRequest,
                     ct
                 );
             }
@@ -219,7 +224,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
         await Task.Delay(PropagationDelay, _time, ct);
     }
 
-    /// <returns>A sentence.</returns>
+    /// <returns>The reason for the failure, ending with a period.</returns>
     private static string DescribeFailure(Exception failure)
     {
         var reason = failure switch
@@ -237,24 +242,24 @@ internal sealed partial class IngressCertificateRenewalLoop(
         return reason.EndsWith('.') ? reason : $"{reason}.";
     }
 
-    private StoredIngressCertificate WithFailure(StoredIngressCertificate existing, string reason, TimeSpan requested)
+    private StoredIngressCertificate WithFailure(StoredIngressCertificate existing, string reason, TimeSpan retryAfter)
     {
-        var wait = InitialRetryDelay * Math.Pow(2, Math.Min(existing.Failures, 10));
-        wait = wait > MaxRetryDelay ? MaxRetryDelay : wait;
+        var backoff = InitialRetryDelay * Math.Pow(2, Math.Min(existing.Failures, 10));
+        backoff = backoff > MaxRetryDelay ? MaxRetryDelay : backoff;
         return existing with
         {
             Problem = reason,
             Failures = existing.Failures + 1,
-            RetryAt = _time.GetUtcNow() + (requested > wait ? requested : wait),
+            RetryAt = _time.GetUtcNow() + (retryAfter > backoff ? retryAfter : backoff),
             Challenges = [],
         };
     }
 
-    private async Task ChangeAsync(
+    private async Task UpdateCertificateAsync(
         RequiredIngressCertificate required,
         Func<StoredIngressCertificate, StoredIngressCertificate> change,
-        string type,
-        Func<StoredIngressCertificate, string> message,
+        string eventType,
+        Func<StoredIngressCertificate, string> formatMessage,
         CancellationToken ct
     ) =>
         await store.UpdateAsync(
@@ -263,7 +268,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
                 var now = _time.GetUtcNow();
                 var next = change(GetOrCreateCertificate(tx, required)) with { UpdatedAt = now };
                 tx.Put(next);
-                tx.AddEvent(new ClusterEvent(now, type, message(next)));
+                tx.AddEvent(new ClusterEvent(now, eventType, formatMessage(next)));
             },
             ct
         );
@@ -273,17 +278,18 @@ internal sealed partial class IngressCertificateRenewalLoop(
         ?? new StoredIngressCertificate(required.Name, required.Source, _time.GetUtcNow());
 
     /// <summary>
-    /// The key of the cluster's account: made once, so that limits and notices of the server stay in one place.
+    /// Returns the key of the cluster's ACME account. The key is created once for each ACME server, so that the
+    /// server's rate limits and notifications apply to a single account.
     /// </summary>
     private async Task<ECDsa> GetOrCreateAccountKeyAsync(CancellationToken ct)
     {
         var name = GeneratedIngressCertificateNames.GetAccountName(acme.Directory);
         if (store.Current.FindCertificate(name) is not { } account)
         {
-            using var made = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var pem = Encoding.ASCII.GetBytes(made.ExportPkcs8PrivateKeyPem());
+            using var newKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            var pem = Encoding.ASCII.GetBytes(newKey.ExportPkcs8PrivateKeyPem());
 
-            // Encrypted inside the update, so that a key rotation either finds it or comes before it.
+            // Encrypt inside the transaction, so that a concurrent rotation of the data key cannot miss this value.
             account = await store.UpdateAsync(
                 tx =>
                 {
@@ -307,7 +313,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
         return key;
     }
 
-    private async Task DropUnneededAsync(Snapshot state, CancellationToken ct)
+    private async Task RemoveUnneededAsync(Snapshot state, CancellationToken ct)
     {
         if (RequiredIngressCertificateFinder.FindUnneeded(state, _time.GetUtcNow()).ToList() is { Count: > 0 } unneeded)
         {
