@@ -36,7 +36,7 @@ public static class BundleFileClassifier
     /// <summary>
     /// Returns the paths of the files that compose files name, other than for secrets, and of the env file.
     /// </summary>
-    /// <param name="stack">As read from the bundle.</param>
+    /// <param name="stack">The stack that was read from the bundle.</param>
     /// <param name="yamlCache">Cache of parsed files.</param>
     public static IReadOnlyCollection<string> GetReferencedFiles(
         StackSpec stack,

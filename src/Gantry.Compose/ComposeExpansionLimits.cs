@@ -8,7 +8,7 @@ namespace Gantry.Compose;
 /// </summary>
 internal sealed class ComposeExpansionLimits
 {
-    // For all values together; each value also has its own limit.
+    // The limit for all values together. Each value also has its own limit.
     public const long MaxCharacters = 8L * 1024 * 1024;
     public const int MaxNodes = 500_000;
 

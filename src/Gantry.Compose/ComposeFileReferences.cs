@@ -19,7 +19,7 @@ namespace Gantry.Compose;
 /// <param name="Files">Env files, label files, seccomp profiles and the files of <c>extends</c>, in the order of the
 /// text. Files of <c>extends</c> have needs of their own: <see cref="CollectFromBase"/>.</param>
 /// <param name="Includes">
-/// In the order of the text. Each has needs of its own: <see cref="CollectFromInclude"/>.
+/// The includes, in file order. Use <see cref="CollectFromInclude"/> to find the references of each.
 /// </param>
 public sealed record ComposeFileReferences(
     IReadOnlyCollection<string> Variables,

@@ -2,8 +2,8 @@ namespace Gantry.Compose;
 
 /// <summary>An error, warning or note about the input.</summary>
 /// <param name="Code">Stable, for scripts: <c>unknown_key</c>, <c>bad_port</c>, …</param>
-/// <param name="Line">From 1; 0 if the line is unknown.</param>
-/// <param name="Column">From 1.</param>
+/// <param name="Line">The line number, starting at 1; 0 if the line is unknown.</param>
+/// <param name="Column">The column number, starting at 1.</param>
 /// <param name="Hint">The likely fix, as a sentence.</param>
 public sealed record ComposeProblem(
     ProblemSeverity Severity,

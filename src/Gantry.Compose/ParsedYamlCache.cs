@@ -4,8 +4,8 @@ using Gantry.Model.Stacks;
 namespace Gantry.Compose;
 
 /// <summary>
-/// Caches parsed YAML files: a client computes a bundle's needs twice and then reads it. Nodes are immutable, so
-/// sharing them is safe. Not thread-safe.
+/// Caches parsed YAML files, because a client scans the files twice for references before it reads them. Nodes are
+/// immutable, so sharing them is safe. Not thread-safe.
 /// </summary>
 public sealed class ParsedYamlCache
 {

@@ -48,7 +48,7 @@ internal static class BuildDependencyCheck
         if (left.Count == 0)
             return null;
 
-        // Each of these waits for another one of them, so following them leads to a cycle.
+        // Each remaining service depends on another remaining service, so following the dependencies finds a cycle.
         var waiting = left.ToDictionary(s => s.Name, s => GetDependencies(s).First(n => !built.Contains(n)));
         var path = new List<string>();
         for (var name = left[0].Name; ; name = waiting[name])

@@ -23,7 +23,7 @@ internal sealed class ComposeKeyTable<T>(
 
     public IEnumerable<string> Refused => later.Order(StringComparer.Ordinal);
 
-    /// <summary>Also true for unsupported keys of the specification.</summary>
+    /// <summary>Whether the key is known, including keys of the specification that Gantry does not support.</summary>
     public bool IsKnown(string key) => keys.ContainsKey(key) || later.Contains(key);
 
     /// <summary>Reads the mapping's keys. Members with the value null are ignored.</summary>

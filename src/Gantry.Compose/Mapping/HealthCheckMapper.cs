@@ -30,7 +30,7 @@ internal static class HealthCheckMapper
         return builder.Value;
     }
 
-    // Zero means to the engine what null means in our model: inherit the image's value.
+    // The engine treats zero as "inherit the image's value", which the model stores as null.
     private static TimeSpan? ReadPositiveDuration(YamlValue value) =>
         value.ReadDuration() is { } duration && duration > TimeSpan.Zero ? duration : null;
 

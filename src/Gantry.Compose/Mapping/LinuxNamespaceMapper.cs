@@ -35,8 +35,8 @@ internal static class LinuxNamespaceMapper
     }
 
     /// <summary>
-    /// Reads a mode of which the Docker Engine only knows <c>host</c>. It accepts any other text, for example Podman's
-    /// <c>keep-id</c>, and then does what it does by default. So must we, or files that it runs could not be deployed.
+    /// Reads a namespace mode for which the Docker Engine supports only <c>host</c>. The engine treats any other value,
+    /// such as Podman's <c>keep-id</c>, as the default. Gantry does the same, so that these files can be deployed.
     /// </summary>
     public static string? ReadHostOrDefault(YamlValue value)
     {

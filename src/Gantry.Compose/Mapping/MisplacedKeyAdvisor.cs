@@ -18,7 +18,7 @@ internal static class MisplacedKeyAdvisor
 
     /// <param name="keyPath">The place of the mapping, as in <see cref="ComposeKeyTable{T}.Place"/>.</param>
     /// <param name="near">The keys that are valid there.</param>
-    /// <returns>A sentence; null if there is no similar key.</returns>
+    /// <returns>A hint for the user; null if there is no similar key.</returns>
     public static string? Suggest(string key, YamlNode value, string keyPath, IEnumerable<string> near)
     {
         if (

@@ -104,7 +104,9 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     public IReadOnlyList<string> Profiles { get; set; } = [];
 
-    /// <summary>A null value means the client's variable; it is omitted if unset there.</summary>
+    /// <summary>
+    /// A null value is taken from the client's environment. The variable is omitted if the client has not set it.
+    /// </summary>
     public SortedDictionary<string, string?> Environment { get; } = new(StringComparer.Ordinal);
 
     public SortedDictionary<string, string> FileEnvironment { get; } = new(StringComparer.Ordinal);

@@ -20,7 +20,7 @@ internal sealed class ServiceSpecBuilder(
 {
     private readonly ComposeProblemCollector _problems = declaration.Scope.Log;
 
-    // The service whose unnamed volumes it mounts: those exist only on the node of its task.
+    // The service whose anonymous volumes this service mounts. They exist only on the node of that service's task.
     private (string From, SourcePosition At)? _unnamedFrom;
 
     private ServiceMode Mode => JobPolicyMapper.ResolveMode(declaration);

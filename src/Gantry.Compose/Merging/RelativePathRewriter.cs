@@ -13,7 +13,7 @@ namespace Gantry.Compose.Merging;
 /// </summary>
 internal static class RelativePathRewriter
 {
-    /// <param name="document">In long forms.</param>
+    /// <param name="document">The document, already normalized to the long syntax.</param>
     /// <param name="folder">The folder to which its paths refer, relative to the project folder.</param>
     public static YamlNode.Mapping FromProject(YamlNode.Mapping document, string folder)
     {

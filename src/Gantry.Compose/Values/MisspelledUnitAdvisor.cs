@@ -18,13 +18,13 @@ internal static partial class MisspelledUnitAdvisor
         ("w", "w"),
     ];
 
-    /// <returns>A sentence; null if there is no good guess.</returns>
+    /// <returns>A hint with the likely duration; null if there is no good guess.</returns>
     public static string? SuggestDuration(string text) =>
         SuggestUnit(text, Durations) is { } suggestion && DurationParser.Parse(suggestion) is not null
             ? $"Did you mean {suggestion}?"
             : null;
 
-    /// <returns>A sentence; null if there is no good guess.</returns>
+    /// <returns>A hint with the likely size; null if there is no good guess.</returns>
     public static string? SuggestSize(string text) =>
         SuggestUnit(text, [("k", "k"), ("m", "m"), ("g", "g"), ("t", "t"), ("b", "b")]) is { } suggestion
         && ByteSizeParser.Parse(suggestion) is not null
@@ -41,7 +41,7 @@ internal static partial class MisspelledUnitAdvisor
         return unit is null ? null : match.Groups["number"].Value.Replace(',', '.') + unit;
     }
 
-    // Only short texts: anything longer is not an amount.
+    // The pattern limits every length, because a longer text cannot be an amount.
     [GeneratedRegex(@"\A\s{0,9}(?<number>[0-9]{1,18}(?:[.,][0-9]{1,9})?)\s{0,9}(?<unit>[A-Za-z]{1,12})\.?\s{0,9}\z")]
     private static partial Regex AmountRegex();
 }

@@ -104,7 +104,8 @@ internal static class TraefikRouteSelector
             router.Priority
         );
 
-    // Otherwise plain HTTP is redirected. What a router changes in headers is no reason for that.
+    // Plain HTTP is redirected to HTTPS unless this returns true. The two routes must be equal only if the HTTP router
+    // restricts access, so different headers alone do not cause a redirect.
     private static bool IsSameOverHttp(TraefikRouter secure, List<TraefikRouter> candidates) =>
         candidates.Find(router => router.ServesHttp) is { Problem: null, RedirectsToHttps: false } plain
         && (!plain.IsGuard || JsonWithoutDefaults.Write(plain.Route) == JsonWithoutDefaults.Write(secure.Route));
