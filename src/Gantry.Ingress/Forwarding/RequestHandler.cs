@@ -81,7 +81,7 @@ internal sealed class RequestHandler(
     // HttpRequest.Host would decode an international name, which routes have in its ASCII form.
     private static string GetHostName(HttpRequest request) => new HostString(request.Headers.Host.ToString()).Host;
 
-    // The task gets the path as it was sent, and must not take it for one that another route protects.
+    // The path is forwarded unchanged. Reject it if the task could interpret it as a path that another route protects.
     private DirectResponse? RejectAmbiguousPath(HttpContext http, ServiceRoute route) =>
         RequestTarget.FromRequest(http) is { IsAmbiguous: true } target
         && target

@@ -14,7 +14,9 @@ internal sealed class ResponseCompressor()
         Options.Create(CreateOptions())
     )
 {
-    /// <summary>As in Traefik: a smaller response fits into one packet anyway.</summary>
+    /// <summary>
+    /// Smaller responses are not compressed, because they fit into one packet. Traefik uses the same limit.
+    /// </summary>
     private const int MinBytes = 1024;
 
     /// <summary>Compresses what <paramref name="respond"/> writes, and returns its result.</summary>

@@ -9,9 +9,9 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Ingress.Hosting;
 
 /// <summary>
-/// HTTP/3 on the UDP port with the number of the HTTPS one, on nodes that have the library libmsquic. That cannot take
-/// over a socket, and two processes on one port would get each other's packets: so a new process waits for the old one,
-/// and clients use TCP meanwhile.
+/// Serves HTTP/3 on the UDP port with the same number as the HTTPS port, if libmsquic is installed. The library cannot
+/// inherit a socket, and two processes on one port would receive each other's packets. A new process therefore waits
+/// for the old one, and clients use TCP meanwhile.
 /// </summary>
 internal sealed partial class Http3Listener(
     IPEndPoint address,
@@ -29,7 +29,7 @@ internal sealed partial class Http3Listener(
     private volatile bool _isListening;
 
     /// <param name="https">The descriptor of the listening TCP socket.</param>
-    /// <returns>Null without one, or without the library.</returns>
+    /// <returns>Null if there is no HTTPS socket or libmsquic is missing.</returns>
     public static Http3Listener? CreateForSocket(
         ulong? https,
         IngressRuntimeFolder folder,

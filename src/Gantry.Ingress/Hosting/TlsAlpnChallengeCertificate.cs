@@ -19,7 +19,7 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
 
     private static readonly SslApplicationProtocol Protocol = new("acme-tls/1");
 
-    /// <summary>As long as a handshake may take.</summary>
+    /// <summary>The time to wait for the ClientHello, equal to the timeout of a TLS handshake.</summary>
     private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
@@ -61,7 +61,7 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
         if (isComplete && read.Buffer.ToArray().AsSpan().IndexOf(Protocol.Protocol.Span) >= 0)
             connection.Items[Protocol] = true;
 
-        // Nothing is consumed. What counts as examined is only returned again with more behind it.
+        // Consume nothing. Marking incomplete data as examined makes the next read wait for more bytes.
         connection.Transport.Input.AdvanceTo(read.Buffer.Start, isComplete ? read.Buffer.Start : read.Buffer.End);
         return isComplete;
     }

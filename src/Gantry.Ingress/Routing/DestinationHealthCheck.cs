@@ -8,7 +8,8 @@ internal sealed class DestinationHealthCheck : IDisposable
 {
     private readonly PeriodicTimer _timer;
 
-    // The task is ready, or it would not be here: waiting for a first answer would leave an update without any task.
+    // Start as healthy, because only ready tasks become destinations. Waiting for the first check could leave a route
+    // without tasks during an update.
     private volatile bool _isHealthy = true;
 
     public DestinationHealthCheck(Destination destination, HealthCheckRequest request, TimeProvider time)
@@ -50,7 +51,7 @@ internal sealed class DestinationHealthCheck : IDisposable
         }
         catch (Exception)
         {
-            // Loop boundary: however it failed, the task has not answered, and the next check must come.
+            // Loop boundary: any exception counts as a failed check, and the checks continue.
             return false;
         }
         finally

@@ -3,8 +3,8 @@ using Gantry.Model.Ingress;
 namespace Gantry.Ingress.Routing;
 
 /// <summary>
-/// Turns each new configuration into a table, and keeps what lives longer than one: connections to tasks, their health,
-/// and how many requests a client has left. For one caller at a time.
+/// Builds a route table from each new configuration. Connections to tasks, health checks and rate limits are carried
+/// over from the previous table. Not thread-safe.
 /// </summary>
 /// <param name="drain">How long requests to a destination that left the configuration may continue.</param>
 internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time) : IDisposable

@@ -4,7 +4,7 @@ using Gantry.Model.Ingress;
 
 namespace Gantry.Ingress.Routing;
 
-/// <summary>The tasks that answer a route, and which of them gets the next request.</summary>
+/// <summary>Balances the requests of a route across its tasks.</summary>
 /// <param name="service"><c>stack_service</c></param>
 internal sealed class Upstream(string service, IReadOnlyList<Destination> destinations)
 {
@@ -22,46 +22,46 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
 
     public LoadBalancingPolicy Policy { get; init; }
 
-    /// <summary>Requests wait.</summary>
+    /// <summary>Whether requests are held until the route is resumed.</summary>
     public bool IsPaused { get; init; }
 
-    /// <param name="client">Null: unknown.</param>
+    /// <param name="client">The client's address; null if it is unknown.</param>
     /// <param name="preferred">The <see cref="Destination.Id"/> that answered this client before; null: none.</param>
     /// <param name="tried">Destinations that failed for this request.</param>
     /// <returns>Null if there is none left.</returns>
     public Destination? Choose(IPAddress? client, string? preferred, IReadOnlyCollection<Destination> tried)
     {
-        var left = tried.Count == 0 ? Healthy : [.. Healthy.Except(tried)];
-        if (left.Any(d => d.IsFailing) && left.Where(d => !d.IsFailing).ToList() is { Count: > 0 } working)
-            left = working;
-        if (left.Count <= 1)
-            return left.Count == 0 ? null : left[0];
-        return preferred is not null && left.FirstOrDefault(d => d.Id == preferred) is { } before
-            ? before
-            : SelectByPolicy(left, client);
+        var candidates = tried.Count == 0 ? Healthy : [.. Healthy.Except(tried)];
+        if (candidates.Any(d => d.IsFailing) && candidates.Where(d => !d.IsFailing).ToList() is { Count: > 0 } working)
+            candidates = working;
+        if (candidates.Count <= 1)
+            return candidates.Count == 0 ? null : candidates[0];
+        return preferred is not null && candidates.FirstOrDefault(d => d.Id == preferred) is { } sticky
+            ? sticky
+            : SelectByPolicy(candidates, client);
     }
 
-    private Destination SelectByPolicy(IReadOnlyList<Destination> left, IPAddress? client) =>
+    private Destination SelectByPolicy(IReadOnlyList<Destination> candidates, IPAddress? client) =>
         Policy switch
         {
-            LoadBalancingPolicy.LeastRequests => SelectLeastRequests(left),
-            LoadBalancingPolicy.Random => left[RandomNumberGenerator.GetInt32(left.Count)],
+            LoadBalancingPolicy.LeastRequests => SelectLeastRequests(candidates),
+            LoadBalancingPolicy.Random => candidates[RandomNumberGenerator.GetInt32(candidates.Count)],
             LoadBalancingPolicy.PowerOfTwo => SelectLeastRequests([
-                left[RandomNumberGenerator.GetInt32(left.Count)],
-                left[RandomNumberGenerator.GetInt32(left.Count)],
+                candidates[RandomNumberGenerator.GetInt32(candidates.Count)],
+                candidates[RandomNumberGenerator.GetInt32(candidates.Count)],
             ]),
-            LoadBalancingPolicy.Hash => left[(int)(ComputeHash(client) % (uint)left.Count)],
-            LoadBalancingPolicy.RoundRobin or LoadBalancingPolicy.Unrecognized or _ => left[
-                (int)(Interlocked.Increment(ref _next) % (uint)left.Count)
+            LoadBalancingPolicy.Hash => candidates[(int)(ComputeHash(client) % (uint)candidates.Count)],
+            LoadBalancingPolicy.RoundRobin or LoadBalancingPolicy.Unrecognized or _ => candidates[
+                (int)(Interlocked.Increment(ref _next) % (uint)candidates.Count)
             ],
         };
 
     // Rotate the starting point, or the first destination would get all requests of an idle service.
-    private Destination SelectLeastRequests(IReadOnlyList<Destination> left)
+    private Destination SelectLeastRequests(IReadOnlyList<Destination> candidates)
     {
         var start = Interlocked.Increment(ref _next);
-        var least = left[(int)(start % (uint)left.Count)];
-        foreach (var destination in left)
+        var least = candidates[(int)(start % (uint)candidates.Count)];
+        foreach (var destination in candidates)
         {
             if (destination.Requests < least.Requests)
                 least = destination;
