@@ -9,7 +9,7 @@ namespace Gantry.Manager.Crypto;
 /// <summary>
 /// The CA that signs, and the previous one until every node has switched. Immutable: replaced only as a whole.
 /// </summary>
-/// <param name="Issuing">With its private key.</param>
+/// <param name="Issuing">The issuing CA certificate, including its private key.</param>
 /// <param name="Before">The CA that is being replaced, still accepted; its private key is already deleted.</param>
 /// <param name="CrossSigned">
 /// The public key of <paramref name="Issuing"/>, signed by the previous CA: clients that trust only the previous CA can

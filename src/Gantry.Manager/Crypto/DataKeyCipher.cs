@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace Gantry.Manager.Crypto;
 
 /// <summary>
-/// Encrypts what must not be readable in the store or in a backup: AES-256-GCM with the data key. While the data key is
-/// being replaced, it also opens what the previous ones encrypted.
+/// Encrypts sensitive values for the store and its backups, using AES-256-GCM with the data key. During a key rotation,
+/// it also decrypts values that were encrypted with previous keys.
 /// </summary>
 internal sealed class DataKeyCipher
 {
@@ -22,14 +22,14 @@ internal sealed class DataKeyCipher
     public DataKeyCipher(IReadOnlyList<byte[]> dataKeys, Action<IReadOnlyList<byte[]>> save) =>
         _ring = new KeyRing(dataKeys, save);
 
-    /// <summary>With a key that is never replaced.</summary>
+    /// <summary>Creates a cipher with a fixed key that cannot be rotated.</summary>
     public DataKeyCipher(byte[] key)
         : this([key], static _ => throw new InvalidOperationException("This encryption key cannot be rotated.")) { }
 
     private DataKeyCipher() { }
 
     /// <summary>
-    /// The keys are encrypted with a passphrase that nobody has given yet: all else throws
+    /// Whether the passphrase for the keys has not been entered yet. Until then, members that need a key throw
     /// <see cref="SecretsLockedException"/>.
     /// </summary>
     public bool IsLocked => _ring is null;
@@ -107,7 +107,8 @@ internal sealed class DataKeyCipher
     }
 
     /// <summary>
-    /// Forgets the previous keys on disk. In memory they stay: a reader may hold an older snapshot of the store.
+    /// Removes the previous keys from disk. They stay in memory, because a reader may hold an older snapshot of the
+    /// store.
     /// </summary>
     public void DropOldKeys() => Ring.Save([Keys[0]]);
 

@@ -84,6 +84,6 @@ internal abstract record NodeAuthenticationResult
     /// <param name="Authority">Fingerprint of the CA that issued the certificate.</param>
     public sealed record AuthenticatedNode(NodeId Node, string Authority) : NodeAuthenticationResult;
 
-    /// <param name="Reason">For the machine's operator.</param>
+    /// <param name="Reason">The message shown to the operator of the node.</param>
     public sealed record AuthenticationFailed(string Reason) : NodeAuthenticationResult;
 }

@@ -8,7 +8,7 @@ internal static class PasswordHasher
 {
     public const int MinPasswordLength = 10;
 
-    /// <summary>As OWASP recommends.</summary>
+    /// <summary>The number of PBKDF2 iterations that OWASP recommends.</summary>
     private const int Rounds = 600_000;
 
     private const int SaltBytes = 16;

@@ -126,7 +126,7 @@ internal sealed class AssignmentUpdateBuilder(
         return current with { Tasks = tasks };
     }
 
-    // When its turn comes, an update may be larger than what was reserved: later updates wait for the difference.
+    // An update may grow beyond its reservation while it waits. The difference delays later updates.
     private bool TryAcquireSendSlot(int replicas, CancellationToken ct)
     {
         if (NamesDue is { IsCompleted: false })

@@ -51,7 +51,8 @@ internal sealed class HeartbeatMonitor(NodeHeartbeatTracker heartbeats)
             ct
         );
 
-        // Only now: the transaction may run again, and would take the loss for one that is already recorded.
+        // Update this state only after the commit. A retried transaction would otherwise treat the loss as already
+        // recorded.
         var state = store.Current;
         if (IsOver(decision))
             heartbeats.CountAnew(

@@ -336,8 +336,8 @@ internal sealed record NodeAssignments(
             ? revision.Container.Image
             : revision.ImageIdentity ?? revision.Container.Image;
 
-    // A longer time to stop is usually set because the running tasks need it, and a shorter one because they hang: it
-    // would come too late if only their successors had it.
+    // A stopping task uses the service's current grace period. Users usually change the period because the running
+    // tasks need more time or hang, so it must apply to these tasks and not only to their replacements.
     private static ContainerSpec BuildContainerSpec(ServiceTask task, ServiceRevision revision, Service? service) =>
         task.Desired >= DesiredTaskState.Shutdown && service is not null
             ? revision.Container with

@@ -45,7 +45,8 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     }
 
     /// <summary>
-    /// Records a new session. Only this ends a stop: a report of the old process may arrive after its last heartbeat.
+    /// Records a new session. Only a new session clears the stopped flag, because a report from the old process may
+    /// arrive after its last heartbeat.
     /// </summary>
     public void RecordStart(NodeId node)
     {

@@ -174,7 +174,8 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             IngressProblem = report.IngressProblem,
         };
 
-    // NodeWatch handles the return of unreachable nodes: it knows since when they were unreachable, and how often.
+    // The heartbeat monitor handles the return of unreachable nodes, because it tracks how long and how often they were
+    // unreachable.
     private static NodeState DeriveState(Node node, NodeReport report) =>
         node.State is NodeState.Suspected or NodeState.Down ? node.State
         : report.EngineProblem is null ? NodeState.Ready

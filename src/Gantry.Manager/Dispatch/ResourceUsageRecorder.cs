@@ -18,7 +18,7 @@ internal sealed class ResourceUsageRecorder(
     {
         while (true)
         {
-            // From the clock each time: a timer with a period drifts, and would sometimes skip a step.
+            // Compute each delay from the clock. A periodic timer drifts and would sometimes skip a sample.
             var step = ResourceUsageSeries.SampleInterval.Ticks;
             await Task.Delay(TimeSpan.FromTicks(step - (_time.GetUtcNow().Ticks % step)), _time, leadership);
             usages.History.Record(store.Current, usages, _time.GetUtcNow());

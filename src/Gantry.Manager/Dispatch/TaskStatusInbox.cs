@@ -95,7 +95,7 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
         }
         catch (Exception ex) when (!ct.IsCancellationRequested)
         {
-            // Last resort of the loop: the reporting workers must be notified, or they would wait for ever.
+            // Loop boundary: notify the reporting workers of the failure, or they would wait forever.
             LogFailed(ex);
             batch.ForEach(p =>
                 p.Stored.TrySetException(

@@ -11,8 +11,8 @@ namespace Gantry.Manager.Dispatch;
 
 /// <summary>Starts queued volume moves, and ends those that cannot go on.</summary>
 /// <remarks>
-/// A move is never resumed: what its workers know of each other's copy is gone with their streams. Until its last
-/// transaction the source stays the home and is only read, so giving it up at any step is safe.
+/// An interrupted move is never resumed, because the workers lose the transfer state when their streams close. Aborting
+/// is safe at any step: until the last transaction, the source remains the volume's home and is only read.
 /// </remarks>
 /// <param name="open">Opens a stream to a worker.</param>
 internal sealed class VolumeMoveLoop(

@@ -319,8 +319,8 @@ internal sealed class WorkerSessions(
         return new WorkerConnectionException(rejection) { IsRefused = true, IsOnRecord = true };
     }
 
-    // A node keeps its rules while its worker reconnects or restarts. One that is down cannot be waited for: it may be
-    // gone for good.
+    // Wait for nodes whose worker is reconnecting or restarting, because their rules stay active. Do not wait for nodes
+    // that are down, because they may never return.
     private bool IsEverywhere(long revision)
     {
         var shared = GetSharedAssignments();

@@ -31,7 +31,7 @@ internal abstract partial class LeaderLoop(TimeProvider time, ILogger log)
             }
             catch (Exception ex)
             {
-                // Last resort of the loop: if it died silently, the cluster would appear to be managed when it is not.
+                // Loop boundary: log the failure and restart, or the cluster would silently stop being managed.
                 LogFailed(GetType().Name, ex);
                 await Task.Delay(RestartDelay, time, leadership).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -6,7 +6,7 @@ internal enum AccessLevel
     /// <summary>No authentication.</summary>
     Public,
 
-    /// <summary>Anybody who is authenticated, for what concerns only themselves.</summary>
+    /// <summary>Any authenticated caller, for requests about their own account.</summary>
     Self,
     Read,
 

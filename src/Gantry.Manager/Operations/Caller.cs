@@ -66,8 +66,8 @@ internal sealed record Caller(string Name, AccessLevel Access)
             : null;
 
     /// <summary>
-    /// Checks whether the caller may decide what runs in containers that somebody else gave access to the nodes: with a
-    /// shell in one, they would have that access too.
+    /// Checks whether the caller may run commands in, or change, containers that have host access. A shell in such a
+    /// container would give the caller the same access.
     /// </summary>
     /// <inheritdoc cref="CheckHostAccess"/>
     public StackChangeOutcome.Forbidden? CheckPrivilegedUse(IEnumerable<Privilege> privileges) =>

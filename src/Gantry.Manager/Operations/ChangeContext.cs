@@ -6,10 +6,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Operations;
 
-/// <summary>
-/// What a change works with. It contains all external input, so that a dry run and the real change have the same
-/// result.
-/// </summary>
+/// <summary>All external input of a change, so that a dry run and the real change have the same result.</summary>
 /// <param name="Actor">Who asked for it, as shown in events and deployments.</param>
 internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset Now, IdGenerator Ids)
 {

@@ -27,9 +27,7 @@ internal abstract record StackChangeOutcome
 
     public sealed record NotFound(string Reason) : StackChangeOutcome;
 
-    /// <summary>
-    /// The request is valid but conflicts with the cluster's state: something else holds what it needs.
-    /// </summary>
+    /// <summary>The request is valid, but a resource that it needs is already in use.</summary>
     public sealed record Conflict(string Reason) : StackChangeOutcome;
 
     /// <summary>The object has changed since the caller last read it.</summary>

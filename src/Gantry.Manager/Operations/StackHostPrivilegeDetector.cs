@@ -10,9 +10,9 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Operations;
 
 /// <summary>
-/// Finds what in a stack gives containers access to the node itself: anyone who can grant that to their own container
-/// can become root on the node, so it requires the role operator or an allow rule. Pure. It checks the model, so it
-/// does not matter how the file wrote it.
+/// Finds the settings of a stack that give containers access to their node. Such access lets a user become root on the
+/// node, so it requires the role operator or an allow rule. The checks read the model and do not depend on the file's
+/// syntax. Pure.
 /// </summary>
 internal static class StackHostPrivilegeDetector
 {
@@ -23,7 +23,8 @@ internal static class StackHostPrivilegeDetector
         [
             .. stack.Services.SelectMany(s => InspectContainer(state, s.Name, s.Container)),
             .. stack.Services.SelectMany(s => InspectCreation(state, s.Name, s.Container)),
-            // A file that takes root away from a service and its sidecar must not be refused for what it replaces.
+            // Ignore the root user of services that this file replaces, so that one deploy can switch a service and its
+            // sidecar to another user.
             .. FindNeighbours(state, stack)
                 .SelectMany(s =>
                     InspectTasks(state, s)
@@ -72,9 +73,9 @@ internal static class StackHostPrivilegeDetector
         Detect(state, service.Stack, service.Name, service.Container);
 
     /// <summary>
-    /// What the engine and the runtime, root processes on the node, do to create a container: they connect to its
-    /// registry and to what its log driver names, and follow its annotations. The container gains no access by that, so
-    /// a shell in it needs no rule.
+    /// Finds the privileges needed to create a container. The engine and the runtime run as root; they connect to the
+    /// registry and the log destination, and apply the annotations. The container itself gains no access, so a shell in
+    /// it needs no allow rule.
     /// </summary>
     public static IEnumerable<Privilege> InspectCreation(Snapshot state, string service, ContainerSpec container) =>
         [
@@ -116,8 +117,8 @@ internal static class StackHostPrivilegeDetector
     /// Root in a container is a privilege only where <see cref="ClusterSettings.RunAsNonRoot"/> is set.
     /// </summary>
     /// <param name="user">
-    /// As compose writes it, <c>USER[:GROUP]</c>. Only a number is known not to be root: the image decides what a name
-    /// means.
+    /// The user in the form <c>USER[:GROUP]</c>. Only a numeric ID can be checked, because the image may map any name
+    /// to root.
     /// </param>
     public static IEnumerable<Privilege> InspectUser(Snapshot state, string field, string? user) =>
         !state.Settings.RunAsNonRoot
@@ -196,8 +197,8 @@ internal static class StackHostPrivilegeDetector
         };
     }
 
-    // Services that run already and that those of the file reach into: as a sidecar, by shared processes, or by a
-    // volume.
+    // Finds running services that the file's services can access as a sidecar, through a shared PID namespace, or
+    // through a volume.
     private static IEnumerable<Service> FindNeighbours(Snapshot state, StackSpec stack)
     {
         var names = stack.Services.Select(s => s.Name).ToHashSet();
@@ -217,7 +218,7 @@ internal static class StackHostPrivilegeDetector
         return own.Concat(mounting).Where(s => !s.IsRemoved);
     }
 
-    // An update may return to the revision that its tasks still have.
+    // Include the revisions of live tasks, because an update may roll back to them.
     private static IEnumerable<Privilege> InspectTasks(Snapshot state, Service service) =>
         state
             .GetTasks(service.Id)
@@ -241,8 +242,8 @@ internal static class StackHostPrivilegeDetector
     private static bool SharesPidNamespace(Service service, string other) =>
         service.Container.Namespaces?.Pid == $"service:{other}";
 
-    // Like a volume, a network that a node has is used as it is. One that is down may have reported it long ago, and
-    // checks it itself.
+    // An existing network is used with its current options, so those are checked too. Nodes that are down are skipped:
+    // their reports may be outdated, and their workers check the network before using it.
     private static IEnumerable<Privilege> InspectNetwork(Snapshot state, NetworkSpec network) =>
         InspectNetworks(
                 state
@@ -264,8 +265,8 @@ internal static class StackHostPrivilegeDetector
             .Select(subnet => Privilege.Create($"networks.{network.Name}: subnet {subnet}", "networks.subnet", subnet));
     }
 
-    // A volume that exists is used as it is, whatever the file says of it: also one of another stack, or of one that is
-    // gone.
+    // An existing volume is mounted with its current options, regardless of the file. This includes volumes of other
+    // stacks and of removed stacks.
     private static IEnumerable<VolumeSpec> FindExistingVolumes(Snapshot state, string volume) =>
         state
             .Nodes.SelectMany(n => n.MadeVolumes ?? [])

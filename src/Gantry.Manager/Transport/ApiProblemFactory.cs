@@ -27,7 +27,7 @@ internal static class ApiProblemFactory
 
     public static ApiProblemException CreateForbidden(string detail) => Create(403, "Not allowed", "forbidden", detail);
 
-    /// <param name="rejection">What a check of <see cref="Caller"/> returned.</param>
+    /// <param name="rejection">The result of a <see cref="Caller"/> permission check.</param>
     /// <exception cref="ApiProblemException">It is not null.</exception>
     public static void ThrowIf(StackChangeOutcome.Forbidden? rejection)
     {

@@ -186,7 +186,9 @@ internal sealed class ApiRouteTable(
             async http => await WriteAsync(http, await read(http, http.RequestAborted), type)
         );
 
-    /// <summary>Maps a response whose query names nothing, so that only the path can be wrong about a name.</summary>
+    /// <summary>
+    /// Maps a read whose query parameters name no objects, so only the path can cause a lookup error.
+    /// </summary>
     public void MapRead<T>(
         string pattern,
         string summary,
@@ -207,7 +209,7 @@ internal sealed class ApiRouteTable(
         );
 
     /// <summary>Maps a change that creates a deployment.</summary>
-    /// <param name="headers">In addition to those that every change reads.</param>
+    /// <param name="headers">The headers that this route reads in addition to the standard headers of a change.</param>
     public void MapChange<TRequest>(
         string method,
         string pattern,
@@ -273,7 +275,7 @@ internal sealed class ApiRouteTable(
             }
             catch (OperationCanceledException) when (stopCts.IsCancellationRequested)
             {
-                // Aborted, not ended: the client notices that there is more, and reconnects.
+                // Abort the connection, so that the client sees an incomplete stream and reconnects.
                 http.Abort();
             }
         });

@@ -8,7 +8,7 @@ namespace Gantry.Manager.Transport;
 /// <summary>Maps the outcome of a change to an HTTP response.</summary>
 internal static class ChangeResponseMapper
 {
-    /// <param name="isMinimal">The client does not need to know what changes.</param>
+    /// <param name="isMinimal">Whether to omit the details of the plan from the response.</param>
     public static ApiResponse ToResponse(StackChangeReport report, bool isMinimal) =>
         report.Outcome switch
         {

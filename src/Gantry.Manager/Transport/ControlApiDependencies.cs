@@ -20,7 +20,7 @@ internal sealed record ControlApiDependencies(
     TimeProvider Time
 );
 
-/// <summary>What the server knows about itself.</summary>
+/// <summary>The version, identity and self-checks of the running server.</summary>
 /// <param name="NodeId">This server's own node; null until its worker has connected, and when it has none.</param>
 /// <param name="Checks">Health checks: the store, the worker's session, the engine.</param>
 internal sealed record ServerRuntimeStatus(

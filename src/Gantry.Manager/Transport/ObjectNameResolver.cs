@@ -137,7 +137,7 @@ internal static class ObjectNameResolver
         return null;
     }
 
-    // A slot has had many tasks: its name refers to the one that lists currently show.
+    // The name of a slot refers to the task that lists currently show for it, not to its earlier tasks.
     private static ServiceTask? FindTaskInSlot(Snapshot state, List<Service> services, string owner, string slot)
     {
         var named = services.FindAll(s => s.FullName == owner);

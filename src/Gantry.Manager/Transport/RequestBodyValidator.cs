@@ -74,7 +74,7 @@ internal static class RequestBodyValidator
         return $"'{AppendPath(path, missing.Name)}' is missing in the body. {members}";
     }
 
-    /// <returns>What is expected instead; null when the value is acceptable.</returns>
+    /// <returns>A description of the expected type; null if the value is valid.</returns>
     private static string? DescribeExpectedType(JsonElement value, JsonTypeInfo type) =>
         type switch
         {

@@ -3,9 +3,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Gantry.Manager.Transport;
 
-/// <summary>
-/// What every route declares: who may use it, and its OpenAPI summary. A route without a rule is not served.
-/// </summary>
+/// <summary>The access level and OpenAPI description of a route. A route without metadata is not served.</summary>
 internal sealed record RouteMetadata(AccessLevel Access, string Summary)
 {
     /// <summary>Query parameters: name and meaning.</summary>
@@ -29,7 +27,7 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// <summary>Used only between workers and managers: omitted from the OpenAPI document.</summary>
     public bool IsLink { get; init; }
 
-    /// <summary>For changes: no other change runs at the same time.</summary>
+    /// <summary>Whether this route's change must not run concurrently with any other change.</summary>
     public bool IsExclusive { get; init; }
 
     /// <summary>Null: no body.</summary>

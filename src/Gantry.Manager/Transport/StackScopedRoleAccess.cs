@@ -1,6 +1,6 @@
 namespace Gantry.Manager.Transport;
 
-/// <summary>What callers with roles in single stacks may do on a route about more than one.</summary>
+/// <summary>The access that callers with stack-scoped roles have to a route that covers several stacks.</summary>
 internal enum StackScopedRoleAccess
 {
     /// <summary>Nothing: it is about the whole cluster.</summary>

@@ -19,8 +19,8 @@ internal sealed record WatchableList<T>(
     where T : class
 {
     /// <summary>
-    /// Returns what a caller who has roles in single stacks may see of an item; null: nothing. Null: they may not use
-    /// the list.
+    /// Returns the part of an item that a caller with stack-scoped roles may see, or null to hide the item. If this
+    /// property is null, such callers may not use the list.
     /// </summary>
     public Func<Snapshot, T, Caller, T?>? PartFor { get; init; }
 

@@ -2,7 +2,9 @@ using System.Threading.RateLimiting;
 
 namespace Gantry.Manager.Transport;
 
-/// <summary>Lets changes run side by side, except for those that must be alone. In order of arrival.</summary>
+/// <summary>
+/// Admits changes in order of arrival. They run concurrently, except for exclusive changes, which run alone.
+/// </summary>
 internal sealed class WriteConcurrencyLimiter : IDisposable
 {
     // More than clients ever send at once: it only delays changes while an exclusive one waits or runs.

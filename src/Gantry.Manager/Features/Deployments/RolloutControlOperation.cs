@@ -51,7 +51,8 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
                 $"Deployment {id.Value.Shown} of {deployment.Stack} has no update to {Format(action)}{(action == RolloutAction.Promote ? ": only a canary that has reached a step is promoted" : "")}."
             );
 
-        // A database whose update is through is only still being watched. It is not what the user means to abort.
+        // If other services can be aborted, skip those that have already upgraded their data and are only being
+        // monitored.
         if (action == RolloutAction.Abort && changed.FindAll(s => !HasUpgradedItsData(tx, s)) is { Count: > 0 } others)
             changed = others;
         changed.ForEach(service => Change(tx, service, action, actor, now));

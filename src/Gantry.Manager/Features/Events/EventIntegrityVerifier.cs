@@ -16,7 +16,8 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner s
         EventSeal? last = null;
         foreach (var seal in state.EventSeals)
         {
-            // Retention removes a seal before its events: if it is still there, so were they when they were read.
+            // Retention removes a seal before its events. If the seal still exists after the read, retention has not
+            // removed any of the events.
             var rows = await store.ReadEventRowsAsync(seal.After, seal.Until, int.MaxValue, ct);
             var isStored = store.Current.GetModifiedRevision(StoredObjectKey.FromObject(seal)) is not null;
             if (isStored && signer.IsSound(seal))

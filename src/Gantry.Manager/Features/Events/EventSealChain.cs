@@ -66,7 +66,7 @@ internal static class EventSealChain
     /// <summary>
     /// Returns the oldest seal that is left. If all expired, an empty one, into which the next events go.
     /// </summary>
-    /// <param name="expired">At least 1.</param>
+    /// <param name="expired">The number of expired seals; at least 1.</param>
     public static EventSeal GetOldestRetained(IReadOnlyList<EventSeal> seals, int expired, EventSealSigner signer) =>
         signer.AsStart(
             expired < seals.Count
@@ -99,7 +99,7 @@ internal static class EventSealChain
         return last is null ? signer.AsStart(seal) : seal;
     }
 
-    /// <summary>Null when the newest seal in the store is the newest one that was ever made.</summary>
+    /// <summary>Returns the time of the newest seal if that seal is missing from the store; otherwise null.</summary>
     private static DateTimeOffset? FindTruncationTime(EventSeal? last, EventSealSigner signer) =>
         signer.Newest is { } newest && newest.Revision > (last?.Until ?? 0) ? newest.At : null;
 }

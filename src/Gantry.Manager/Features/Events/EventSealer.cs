@@ -11,8 +11,8 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
     : LeaderLoop(time, log)
 {
     /// <summary>
-    /// Events younger than this can be changed unnoticed by somebody who can write the store. Each seal is one more
-    /// commit, so it must not follow every event.
+    /// The time between seals. Tampering with an event cannot be detected until it is sealed, but each seal costs a
+    /// commit, so events are sealed in batches.
     /// </summary>
     private static readonly TimeSpan SealInterval = TimeSpan.FromSeconds(5);
 

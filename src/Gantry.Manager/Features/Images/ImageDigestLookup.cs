@@ -124,7 +124,7 @@ internal sealed class ImageDigestLookup(
         );
 }
 
-/// <summary>What registries reported about images.</summary>
+/// <summary>The digests and warnings from looking up images in their registries.</summary>
 /// <param name="Digests">
 /// Digests by image name as written in the files. Images that could not be resolved are missing.
 /// </param>

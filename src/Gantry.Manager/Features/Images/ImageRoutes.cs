@@ -36,8 +36,8 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
             }
         );
 
-        // A node asks the registry, which can be any address that it reaches: this is for those who may let nodes pull
-        // from it.
+        // This route requires write access, like a pull, because it makes a node connect to a registry address that the
+        // caller chooses.
         routes.MapRead(
             AccessLevel.Write,
             StackScopedRoleAccess.Any,

@@ -27,9 +27,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
     private string? _account;
     private string? _nonce;
 
-    /// <summary>
-    /// What a host must answer to a challenge with this token: it proves that the account controls the host.
-    /// </summary>
+    /// <summary>Returns the response to a challenge token, which proves that the account controls the host.</summary>
     public string GetKeyAuthorization(string token) =>
         $"{token}.{Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes(GetPublicJwk().ToJsonString())))}";
 
@@ -225,7 +223,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         }.ToJsonString();
     }
 
-    // In the order in which the key's hash is defined (RFC 7638).
+    // The members are in the order that RFC 7638 requires for the key's thumbprint.
     private JsonObject GetPublicJwk()
     {
         var point = key.ExportParameters(false).Q;

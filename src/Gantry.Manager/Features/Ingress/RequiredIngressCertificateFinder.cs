@@ -20,8 +20,8 @@ internal static class RequiredIngressCertificateFinder
         ];
 
     /// <returns>
-    /// Names of those that were made for routes which are gone. One from an ACME server is kept until it expires,
-    /// because servers limit how often they issue the same again.
+    /// The names of generated certificates that no route uses. ACME certificates are kept until they expire, because
+    /// ACME servers limit how often they reissue a certificate.
     /// </returns>
     public static IEnumerable<string> FindUnneeded(Snapshot state, DateTimeOffset now)
     {

@@ -7,9 +7,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Jobs;
 
-/// <summary>
-/// What users do with jobs and schedules besides deploying them. Safe to repeat, except for a new run.
-/// </summary>
+/// <summary>User operations on deployed jobs and schedules. All are idempotent, except for starting a run.</summary>
 internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvider time)
 {
     /// <summary>Starts another run of a job, with its current revision.</summary>

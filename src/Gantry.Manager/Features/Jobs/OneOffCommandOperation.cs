@@ -9,8 +9,9 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Features.Jobs;
 
 /// <summary>
-/// Runs a command once in a new container of a service: with its image, environment, secrets, volumes and networks, but
-/// without its names and ports, so that it gets no traffic. It is a job of its own, which goes an hour after its end.
+/// Runs a command once in a new container with a service's image, environment, secrets, volumes and networks. The
+/// container has none of the service's DNS names and ports, so it gets no traffic. It runs as a separate job, which is
+/// removed an hour after it ends.
 /// </summary>
 internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, TimeProvider time)
 {

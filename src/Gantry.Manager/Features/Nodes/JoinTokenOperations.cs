@@ -117,7 +117,7 @@ internal sealed class JoinTokenOperations(
         return uses is >= 1 and <= MaxUses ? null : $"A join token can be valid for 1 to {MaxUses} machines.";
     }
 
-    // A week after a token has expired, nobody needs to know any more why it does not work.
+    // Expired tokens are kept for a week, so that users can see why a token no longer works.
     private static void ForgetOld(Transaction tx, DateTimeOffset now)
     {
         foreach (var old in tx.State.JoinTokens.Where(t => now - t.ExpiresAt > TimeSpan.FromDays(7)).ToList())

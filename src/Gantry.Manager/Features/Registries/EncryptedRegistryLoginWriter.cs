@@ -13,7 +13,7 @@ namespace Gantry.Manager.Features.Registries;
 internal sealed class EncryptedRegistryLoginWriter(DataKeyCipher cipher, TimeProvider time)
 {
     /// <param name="caller">
-    /// All stacks pull with a login: whoever may change one of them adds logins, but replaces none.
+    /// Logins are shared by all stacks, so a caller who is limited to one stack may add logins but not replace them.
     /// </param>
     public IReadOnlyList<StoredRegistryLogin> Encrypt(
         Snapshot state,

@@ -7,7 +7,7 @@ namespace Gantry.Manager.Features.Secrets;
 /// <summary>Reads the values of a deploy's secrets and configs from its bundle.</summary>
 internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
 {
-    /// <summary>As in Swarm: larger files belong into an image or a volume.</summary>
+    /// <summary>The limit is the same as in Swarm. Larger files belong in an image or a volume.</summary>
     private const int MaxSecretBytes = 500 * 1024;
     private const int MaxConfigBytes = 1000 * 1024;
 

@@ -35,7 +35,7 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cip
         ct.ThrowIfCancellationRequested();
         cipher.AddKey();
 
-        // Not cancelled with the request: it would only leave the rest for later.
+        // Finish even if the request is cancelled, because cancelling would only postpone the remaining work.
         await FinishAsync(CancellationToken.None);
         await store.UpdateAsync(
             tx =>

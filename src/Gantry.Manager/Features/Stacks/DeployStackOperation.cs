@@ -39,8 +39,8 @@ internal sealed class DeployStackOperation(
         CancellationToken ct
     )
     {
-        if ((StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request)) is { } unusable)
-            return CreateRejectionReport(new StackChangeOutcome.Rejected(unusable), dryRun);
+        if ((StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request)) is { } problem)
+            return CreateRejectionReport(new StackChangeOutcome.Rejected(problem), dryRun);
         var retained = FindBaseRevision(name, request);
         if (retained is not null)
             request = request with { Bundle = MergeBundles(request.Bundle, retained.Bundle) };
@@ -82,7 +82,7 @@ internal sealed class DeployStackOperation(
         var prepared = Prepare(read.Stack with { Name = name }, request, condition, caller) with
         {
             Images = found,
-            Secrets = WithoutReplaced(retained, values),
+            Secrets = WithoutReplacedSecrets(retained, values),
         };
         return await CommitAsync(prepared, [.. warnings, .. read.Notices], caller.Actor, dryRun, ct);
     }
@@ -153,15 +153,15 @@ internal sealed class DeployStackOperation(
             request.Secrets
         );
         var stack = tx.State.FindStack(spec.Name);
-        var leftOut = StackEngineCompatibilityCheck.FindIgnoredKeys(tx.State, spec).ToList();
-        if (CheckAdmission(tx.State, spec, request, leftOut) is { } rejected)
+        var ignoredKeys = StackEngineCompatibilityCheck.FindIgnoredKeys(tx.State, spec).ToList();
+        if (CheckAdmission(tx.State, spec, request, ignoredKeys) is { } rejected)
             return rejected;
 
-        // Also for an unchanged deploy: existing objects keep differing from the file until a user removes them. Never
-        // a refusal: that would break a pipeline because of an old difference.
+        // Warn even if the deploy changes nothing, because existing objects differ from the file until a user removes
+        // them. These are not errors, so that an old difference does not break a pipeline.
         IReadOnlyList<string> warnings =
         [
-            .. leftOut,
+            .. ignoredKeys,
             .. NetworkAndVolumeDriftDetector.GetWarnings(tx.State, spec),
             .. StorageSharing.FindWarnings(spec),
             .. VolumeSwitchFinder.Find(tx.State, spec, request.Prune).Select(change => change.Describe()),
@@ -174,7 +174,7 @@ internal sealed class DeployStackOperation(
             request.Access
         );
 
-        // Labels, and secrets that only the ingress reads, are no part of a service.
+        // Check secrets separately: comparing services misses their labels and the secrets that only the ingress reads.
         if (
             !SecretVersionSelector.Put(context, spec.Name, request.Secrets)
             && stack is not null
@@ -247,7 +247,7 @@ internal sealed class DeployStackOperation(
         if (request.Message?.Length > MaxMessageLength)
             return $"The message has {request.Message.Length} characters; the limit is {MaxMessageLength}.";
 
-        // Nodes would pull anything else, from a registry that nobody has checked.
+        // Accept only image IDs. Nodes would pull any other reference from a registry that was not checked.
         return request
             .Bundle.BuiltImages.Concat(request.Bundle.LocalImages)
             .Where(i => !ImageReferenceParser.IsId(i.Value ?? ""))
@@ -261,7 +261,7 @@ internal sealed class DeployStackOperation(
         Snapshot state,
         StackSpec spec,
         PreparedStackDeployment request,
-        List<string> leftOut
+        List<string> ignoredKeys
     )
     {
         if (request.Condition.Check(spec.Name, state.FindStack(spec.Name)) is { } conflict)
@@ -275,7 +275,7 @@ internal sealed class DeployStackOperation(
             );
         if (found.ToList() is { Count: > 0 } problems)
             return StackChangeOutcome.Rejected.FromProblems(problems);
-        return request.IsStrict && leftOut.Count > 0 ? new StackChangeOutcome.InvalidCompose(leftOut) : null;
+        return request.IsStrict && ignoredKeys.Count > 0 ? new StackChangeOutcome.InvalidCompose(ignoredKeys) : null;
     }
 
     // With the same files, an operator or a deployer with a new rule can allow a volume or a network that a node has
@@ -319,7 +319,7 @@ internal sealed class DeployStackOperation(
         };
     }
 
-    // The store was not read: there is no plan.
+    // A request that is rejected before its transaction has no plan.
     private StackChangeReport CreateRejectionReport(StackChangeOutcome outcome, bool dryRun) =>
         new(outcome, dryRun, executor.Revision);
 
@@ -363,8 +363,10 @@ internal sealed class DeployStackOperation(
         };
     }
 
-    /// <summary>Leaves out what the server kept of the last deploy, if somebody has set a newer value since.</summary>
-    private IReadOnlyList<EncryptedSecretValue> WithoutReplaced(
+    /// <summary>
+    /// Omits secret values carried over from the last deploy if a newer version has been stored since.
+    /// </summary>
+    private IReadOnlyList<EncryptedSecretValue> WithoutReplacedSecrets(
         BaseRevision? baseRevision,
         IReadOnlyList<EncryptedSecretValue> values
     )
@@ -393,8 +395,7 @@ internal sealed class DeployStackOperation(
             ? new BaseRevision(revision, DecryptBundle(revision))
             : null;
 
-    // The images that a client sent stood for the names in the files of that time, and only until a registry had the
-    // name.
+    // Keep an uploaded image only if the service's image name is unchanged and has not been resolved in a registry.
     private static DeployRequest WithoutRenamedImages(StackRevision? deployed, StackSpec stack, DeployRequest request)
     {
         if (deployed is null)
@@ -429,7 +430,7 @@ internal sealed class DeployStackOperation(
             RegistryLogins = specified.RegistryLogins,
         };
 
-    /// <summary>The files of a stack as they were deployed, for people to change them.</summary>
+    /// <summary>Returns the deployed files of a stack, for editing.</summary>
     public StackFiles GetFiles(StackRevision revision)
     {
         var bundle = DecryptBundle(revision);

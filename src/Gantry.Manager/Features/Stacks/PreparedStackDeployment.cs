@@ -29,7 +29,7 @@ internal sealed record PreparedStackDeployment(
     /// <inheritdoc cref="DeployRequest.AllowEmptyVolumes"/>
     public bool AllowsEmptyVolumes { get; init; }
 
-    /// <summary>What its deployer may do in the stack; unless set, nothing that needs a role.</summary>
+    /// <summary>The caller's access level in the stack. The default grants nothing that needs a role.</summary>
     public AccessLevel Access { get; init; }
 
     /// <summary>Ids of the images that the client built, by service.</summary>
@@ -41,6 +41,6 @@ internal sealed record PreparedStackDeployment(
     /// <inheritdoc cref="Bundle.LocalImages"/>
     public IReadOnlyDictionary<string, string> LocalImages { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
-    /// <summary>What the registries reported, if they were asked.</summary>
+    /// <summary>The results of the registry lookups; empty if none were needed.</summary>
     public ResolvedImages Images { get; init; } = ResolvedImages.None;
 }

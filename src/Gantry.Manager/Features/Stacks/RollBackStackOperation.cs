@@ -15,7 +15,9 @@ namespace Gantry.Manager.Features.Stacks;
 /// </summary>
 internal sealed class RollBackStackOperation(ControlOperationExecutor executor, StackAdmissionChecks checks)
 {
-    /// <param name="revision">Null: the last one before the current one that has worked.</param>
+    /// <param name="revision">
+    /// The revision to restore. Null selects the last working revision before the current one.
+    /// </param>
     /// <param name="runsJobs">Run its <c>pre_deploy</c> commands and other one-time jobs again.</param>
     public async ValueTask<StackChangeReport> RunAsync(
         string name,

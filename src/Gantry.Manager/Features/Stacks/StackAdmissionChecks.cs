@@ -73,7 +73,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             yield return $"Service '{service.Name}' cannot have {service.Replicas} replicas: use 0 to {ServiceSpec.MaxReplicas}.";
     }
 
-    // Only clients build: without a client's build there is no image.
+    // The cluster does not build images, so the client must have built them.
     private static IEnumerable<string> ValidateSources(StackSpec stack)
     {
         foreach (var service in stack.Services.Where(s => s.Container.BuiltImage is null))

@@ -84,7 +84,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
         return null;
     }
 
-    // Only the program: its arguments may be passwords, and viewers read events.
+    // Record only the program name, because the arguments may contain passwords and viewers can read events.
     private async Task RecordAsync(ServiceTask task, ExecRequest request, Actor actor, CancellationToken ct)
     {
         var program = request.Command is [{ } first, ..]

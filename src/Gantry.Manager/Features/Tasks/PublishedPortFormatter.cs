@@ -10,7 +10,7 @@ internal static class PublishedPortFormatter
         if (spec.Ports.Count == 0 && spec.Container.HostPorts.Count == 0)
             return [];
 
-        // As docker shows them: a file's range may have thousands.
+        // Collapse consecutive ports into ranges, as Docker does. A file may publish thousands of ports.
         List<(PublishedPort First, PublishedPort Last)> ranges = [];
         foreach (var port in spec.Ports.Select(service.WithAllocatedPort).Concat(spec.Container.HostPorts))
         {

@@ -71,7 +71,7 @@ internal enum EndedTaskInclusionMode
     /// <summary>One task per slot.</summary>
     None,
 
-    /// <summary>Also the previous tasks of these slots.</summary>
+    /// <summary>Includes the previous tasks of the listed slots.</summary>
     OfSlots,
 
     /// <summary>Also the tasks of slots that are gone, for example after scaling down.</summary>

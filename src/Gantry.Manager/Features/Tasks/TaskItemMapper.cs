@@ -22,8 +22,8 @@ internal static class TaskItemMapper
             task.Revision,
             state.FindRevision(task.ServiceId, task.Revision)?.Container.Image ?? "",
             node,
-            // As in docker: a task that has ended or was replaced is not meant to run, though its record may still say
-            // so.
+            // As in Docker, an ended or replaced task is shown with the desired state "shutdown", even if its record
+            // differs.
             task.IsOver
                 ? DesiredTaskState.Shutdown
                 : task.Desired,

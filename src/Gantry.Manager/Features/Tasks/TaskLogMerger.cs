@@ -71,7 +71,7 @@ internal sealed class TaskLogMerger(
             foreach (var task in tasks)
                 _positions[task.Id] = new LogPosition(options.Tail);
 
-            // In parallel: an unresponsive node causes a wait, and may have many of the tasks.
+            // Open the logs in parallel, so that the timeouts for the tasks of an unresponsive node do not add up.
             open.AddRange(tasks.Select(task => ReadOrReportFailureAsync(task, options, ct).GetAsyncEnumerator(ct)));
             var isAny = await Task.WhenAll(open.Select(lines => lines.MoveNextAsync().AsTask()));
             for (var i = 0; i < tasks.Count; i++)
@@ -105,7 +105,7 @@ internal sealed class TaskLogMerger(
                 var state = store.Current;
                 var tasks = getTasks(state);
 
-                // Also those that ended since their past lines were read.
+                // Include tasks that have ended since their earlier lines were read.
                 var known = (tasks ?? [])
                     .Select(t => t.Id)
                     .Union(_positions.Keys)
@@ -150,7 +150,7 @@ internal sealed class TaskLogMerger(
         CancellationToken ct
     )
     {
-        // Whether it has ended is checked before reading: what it wrote until then is complete afterwards.
+        // Get the task's state before reading. If it had already ended, the read returns all of its output.
         var delay = InitialRetryDelay;
         while (store.Current.Find(task.Id) is { } existing && TaskLogReader.HasOutput(existing))
         {

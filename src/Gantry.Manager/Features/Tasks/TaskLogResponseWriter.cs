@@ -19,7 +19,7 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
 {
     private const int MaxLines = 1_000_000;
 
-    /// <summary>In bytes.</summary>
+    /// <summary>The maximum number of buffered bytes.</summary>
     private const int MaxUnsent = 64 << 10;
 
     public static (string, string)[] Query { get; } =

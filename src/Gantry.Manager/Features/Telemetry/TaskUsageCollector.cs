@@ -90,7 +90,7 @@ internal sealed class TaskUsageCollector(StateStore store, WorkerStreamOpener st
             );
         }
 
-        // What was received before the failure is valid.
+        // Keep the readings that arrived before the failure.
         NodeUsageReading Without(string reason) => new(usages, new NodeQueryFailure(node.Name, reason));
     }
 

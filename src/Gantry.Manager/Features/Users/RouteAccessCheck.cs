@@ -71,7 +71,7 @@ internal sealed class RouteAccessCheck(
             );
         RejectAmbiguousLength(http);
 
-        // There is no route, or the one for 'wrong method': nothing to protect.
+        // No route matched, or the method is not allowed. Neither response needs an access check.
         if (http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>() is not { } metadata)
             return next(http);
         var caller = metadata.Access == AccessLevel.Public ? null : Admit(http, metadata);
@@ -185,8 +185,8 @@ internal sealed class RouteAccessCheck(
         );
 
     /// <summary>
-    /// Finds the stack that a request is about. What its path names is replaced by the ID: a handler that looked up the
-    /// name again a moment later could find something else.
+    /// Finds the stack that a request refers to. The object name in the path is replaced by its ID, so that the handler
+    /// cannot resolve the name to a different object later.
     /// </summary>
     /// <returns>Null if it is about more than one stack.</returns>
     /// <exception cref="ApiProblemException">There is nothing of that name that the caller may see.</exception>

@@ -10,7 +10,7 @@ internal static class SessionCookie
 {
     public const string Name = "__Host-gantry";
 
-    /// <returns>Null if the request has none, or one that is no session's.</returns>
+    /// <returns>Null if the cookie is missing or does not contain a session credential.</returns>
     public static EncodedCredential? Read(HttpRequest request) =>
         EncodedCredential.TryParse(request.Cookies[Name] ?? "", out var session)
         && session.Kind == CredentialKind.Session

@@ -8,8 +8,8 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Users;
 
 /// <summary>
-/// Roles as the API shows them. What they permit comes from the routes themselves, which <see cref="RouteAccessCheck"/>
-/// asks, too.
+/// Maps roles to API items. Their permissions are read from the route metadata that <see cref="RouteAccessCheck"/>
+/// enforces.
 /// </summary>
 internal static class UserRoleItemMapper
 {

@@ -7,10 +7,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Gantry.Manager.Features.Users;
 
 /// <summary>
-/// Authenticates webhooks of GitHub, Gitea and others, which can send no token but sign what they send with a secret.
-/// That is the text of an access key; the URL has its ID. They can do one thing only, because whoever copies a delivery
-/// can send it again.
-/// source: https://docs.github.com/webhooks/using-webhooks/validating-webhook-deliveries
+/// Authenticates webhooks from GitHub, Gitea and others, which sign the request body instead of sending a token. The
+/// signing secret is an access key, whose ID is in the URL. Webhooks can only redeploy a stack, because a captured
+/// request can be replayed. source: https://docs.github.com/webhooks/using-webhooks/validating-webhook-deliveries
 /// </summary>
 internal sealed class WebhookAuthenticator(CredentialOperations credentials)
 {

@@ -8,7 +8,7 @@ namespace Gantry.Manager.Features.Volumes;
 /// <summary>Runs one of the <see cref="VolumeHomeOperations"/> as a transaction.</summary>
 internal sealed class ChangeVolumeHomeOperation(StateStore store, IdGenerator ids, TimeProvider time)
 {
-    /// <param name="change">Returns why it refuses; null if it has made the change.</param>
+    /// <param name="change">Applies the change and returns null, or returns the reason for rejecting it.</param>
     /// <param name="describe">Creates the result from the state after the change.</param>
     public ValueTask<ObjectChangeOutcome<T>> RunAsync<T>(
         Func<ChangeContext, string?> change,

@@ -11,7 +11,7 @@ namespace Gantry.Manager.Features.Volumes;
 /// <summary>Removes a volume with its data from nodes. Safe to repeat.</summary>
 internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener streams, TimeProvider time)
 {
-    /// <param name="dryRun">Only says whether services use it.</param>
+    /// <param name="dryRun">Only checks whether services use the volume.</param>
     /// <returns>The names of the nodes from which it was, or would be, removed.</returns>
     /// <exception cref="WorkerConnectionException">
     /// A node cannot be reached. The volume is gone from those before it.

@@ -43,7 +43,7 @@ internal static class VolumeHomeOperations
     }
 
     /// <summary>Makes a node's copy the current one, as it is.</summary>
-    /// <param name="from">The home that it replaces. Null: the only one, or the only one that is lost.</param>
+    /// <param name="from">The home node to replace. Null selects the volume's only home, or its only lost home.</param>
     public static string? Use(ChangeContext context, string name, Node node, Node? from)
     {
         var state = context.Tx.State;

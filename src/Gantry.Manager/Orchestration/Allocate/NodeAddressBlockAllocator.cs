@@ -10,9 +10,9 @@ using Blocks = System.Collections.Generic.IReadOnlyDictionary<
 namespace Gantry.Manager.Orchestration.Allocate;
 
 /// <summary>
-/// Divides a subnet that is the same on all nodes: an IPv4 one that a file sets, and every IPv6 one. Each node gives
-/// its containers addresses from blocks of its own, and gets further ones as its tasks need them, so that all addresses
-/// can be used wherever the tasks are. Pure.
+/// Divides cluster-wide subnets into address blocks for each node. This applies to IPv4 subnets that a file sets and to
+/// all IPv6 subnets. A node gets more blocks as its tasks need them, so the whole subnet is usable wherever the tasks
+/// run. Pure.
 /// </summary>
 internal static class NodeAddressBlockAllocator
 {

@@ -205,8 +205,8 @@ internal static class PortAndSubnetAllocator
         };
     }
 
-    // Later conflicts with foreign networks do not change a subnet: only the node itself can tell a subnet that it
-    // could not use from one that containers already use.
+    // A subnet is replaced only if the node rejects it. A later overlap with a foreign network is not enough, because
+    // only the node can tell whether containers already use the subnet.
     private static bool HasRange(Network network, Node node) =>
         network.Subnets.TryGetValue(node.Id, out var range)
         && (

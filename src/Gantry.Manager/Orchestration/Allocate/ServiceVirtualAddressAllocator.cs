@@ -7,8 +7,8 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Orchestration.Allocate;
 
 /// <summary>
-/// Gives each service an address of its own on each of its networks, which stays the same while replicas come and go:
-/// many programs resolve a name only once. Idempotent.
+/// Assigns each service a virtual address on each of its networks. The address stays the same when replicas change,
+/// because many programs resolve a name only once. Idempotent.
 /// </summary>
 internal static class ServiceVirtualAddressAllocator
 {

@@ -3,8 +3,8 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Orchestration.Endpoints;
 
 /// <summary>
-/// Finds the services that the routes of a service name in <c>forward_auth</c>. Only those on one of its networks
-/// count: the ingress must not reach more for a stack than the stack's own containers do. Pure.
+/// Finds the services that a service's routes name in <c>forward_auth</c>. They must share a network with the routed
+/// service, so that a stack cannot use the ingress to reach services that its containers cannot reach. Pure.
 /// </summary>
 internal static class AuthServiceResolver
 {

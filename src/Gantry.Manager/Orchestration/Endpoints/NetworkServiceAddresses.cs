@@ -113,5 +113,5 @@ internal sealed record DnsPublishedNodes(object Seen, IReadOnlyDictionary<NodeId
     }
 }
 
-/// <summary>What the published addresses depend on in a node's record.</summary>
+/// <summary>The fields of a node that affect the published addresses.</summary>
 internal sealed record PublishedNode(string Name, bool IsSilent);

@@ -58,7 +58,7 @@ internal sealed class NodeIngressConfigs
         return new NodeIngressConfigs(state, read, endpoints, before);
     }
 
-    /// <summary>With the containers of all nodes that this one can reach.</summary>
+    /// <summary>Returns a node's ingress configuration, with every backend that the node can reach.</summary>
     public IngressConfig GetForNode(NodeId node) =>
         !IsOn(node)
             ? IngressConfig.None

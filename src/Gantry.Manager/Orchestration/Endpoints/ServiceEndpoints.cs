@@ -24,7 +24,10 @@ internal sealed class ServiceEndpoints
     public static ServiceEndpoints Build(Snapshot state, DnsPublishedNodes nodes, ServiceEndpoints? before = null) =>
         new(state, nodes, before);
 
-    /// <summary>Not for concurrent use: ask for all services that matter before the result is shared.</summary>
+    /// <summary>
+    /// Returns the endpoints of a service. Not thread-safe: call it for all required services before sharing this
+    /// object.
+    /// </summary>
     public IReadOnlyList<ServiceEndpoint> GetForService(Service service)
     {
         if (!_known.TryGetValue(service.Id, out var known))
@@ -104,13 +107,15 @@ internal sealed class ServiceEndpoints
 /// <param name="IsShared">Other nodes can reach it.</param>
 internal sealed record ServiceEndpoint(NodeId Node, string Address, bool IsShared)
 {
-    /// <summary>Of its service. During an update, the container listens on the ports of this one.</summary>
+    /// <summary>
+    /// The service revision that the container runs. During an update, it determines the container's ports.
+    /// </summary>
     public int Revision { get; init; }
 
     public bool IsReachableFrom(NodeId node) => IsShared || Node == node;
 
     /// <returns>
-    /// What its service was last deployed with at its revision; null if that is the current one, or unknown.
+    /// The spec last deployed for the container's revision; null if that revision is current or unknown.
     /// </returns>
     public ServiceSpec? FindPreviousSpec(Snapshot state, Service service) =>
         Revision == service.Revision ? null : state.FindRevision(service.Id, Revision)?.FileSpec;

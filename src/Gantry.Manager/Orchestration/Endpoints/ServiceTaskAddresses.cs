@@ -90,9 +90,9 @@ internal sealed class ServiceTaskAddresses
         replicas.Add(replica);
     }
 
-    // As with the engine on one machine, also before they are ready: members of a cluster must find each other to
-    // become so. Of several tasks with one hostname, those that serve come first, then those whose worker still
-    // reports.
+    // Hostnames resolve before their tasks are ready, as in Docker, because members of a clustered application must
+    // find each other to become ready. If tasks share a hostname, serving tasks are preferred, then tasks whose worker
+    // still reports.
     private static void AddHostnames(
         Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks,
         Snapshot state,

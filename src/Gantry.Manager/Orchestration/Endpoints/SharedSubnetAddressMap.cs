@@ -6,8 +6,8 @@ using Gantry.Model.Networks;
 namespace Gantry.Manager.Orchestration.Endpoints;
 
 /// <summary>
-/// Which addresses are routed to which node, on networks that have one subnet on all nodes: a node's blocks, and what
-/// its containers have outside of them, such as addresses that the file fixes. For one snapshot, pure.
+/// Maps addresses to nodes for networks with a cluster-wide subnet. Each node gets its address blocks and any addresses
+/// that its containers have outside them, such as static addresses. Computed from one snapshot. Pure.
 /// </summary>
 internal sealed class SharedSubnetAddressMap
 {

@@ -80,7 +80,7 @@ internal static class NetworkAndVolumeDriftDetector
         ];
 
     /// <summary>Describes the differences, as a suffix to the object's name.</summary>
-    /// <param name="drift">Not empty.</param>
+    /// <param name="drift">The difference on each node; must not be empty.</param>
     public static string DescribeDrift(Snapshot state, IReadOnlyDictionary<NodeId, string> drift)
     {
         var places = drift

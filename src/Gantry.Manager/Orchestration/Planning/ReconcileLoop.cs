@@ -93,8 +93,8 @@ internal sealed partial class ReconcileLoop(
         );
     }
 
-    // A server whose reconcile loop never settles responds to nobody: report what it was working on, and pause until
-    // something else changes.
+    // A reconcile loop that never converges makes the server unresponsive. Report its last changes, and pause until the
+    // next unrelated change.
     private async Task<ClusterRevision> PutOffAsync(
         ClusterRevision seenRevision,
         IReadOnlyList<ChangeSet> last,

@@ -92,8 +92,8 @@ internal static class ReconcileRound
             ServiceReconciler.Apply(context, id);
     }
 
-    // After the services and before the deployments: a deployment must not end between the rollback of one service and
-    // that of its stack.
+    // This runs after services and before deployments are reconciled, so that a deployment cannot end between the
+    // rollback of one service and the rollback of its stack.
     private static void FollowReleases(ReconcileContext context, ReconcileScope scope, SortedSet<ServiceId> reconciled)
     {
         var state = context.Tx.State;

@@ -76,7 +76,7 @@ internal static class SpecDiffBuilder
     private static IEnumerable<string> DiffDigest(ComparedSpec old, ComparedSpec next)
     {
         var (before, after) = (old["imageDigest"], next["imageDigest"]);
-        return after.Said is null || JsonNode.DeepEquals(before.Said, after.Said)
+        return after.Explicit is null || JsonNode.DeepEquals(before.Explicit, after.Explicit)
             ? []
             : [$"image {next["image"].Text} now resolves to {ShortenDigest(after.Text)} in its registry"];
     }
@@ -84,12 +84,12 @@ internal static class SpecDiffBuilder
     private static IEnumerable<string> DiffBuiltImage(ComparedSpec old, ComparedSpec next)
     {
         var (before, after) = (old["builtImage"], next["builtImage"]);
-        if (JsonNode.DeepEquals(before.Said, after.Said))
+        if (JsonNode.DeepEquals(before.Explicit, after.Explicit))
             return [];
         var image = next["image"].Text;
         return
         [
-            after.Said is null
+            after.Explicit is null
                 ? $"image {image}: no longer uses the built image"
                 : $"image {image} was built: {ShortenDigest(after.Text)}",
         ];
@@ -97,10 +97,10 @@ internal static class SpecDiffBuilder
 
     private static IEnumerable<string> DiffImageByName(ComparedSpec old, ComparedSpec next)
     {
-        if (JsonNode.DeepEquals(old["imageByName"].Said, next["imageByName"].Said))
+        if (JsonNode.DeepEquals(old["imageByName"].Explicit, next["imageByName"].Explicit))
             return [];
         var image = next["container"]["image"].Text;
-        return next["imageByName"].Said is null
+        return next["imageByName"].Explicit is null
             ? [$"image {image}: all nodes now run the same digest"]
             : [$"image {image}: each node now runs its own local image with this name"];
     }
@@ -110,21 +110,21 @@ internal static class SpecDiffBuilder
 
     private static IEnumerable<string> DiffMember(string path, string name, ComparedSpec old, ComparedSpec next)
     {
-        if (JsonNode.DeepEquals(old.Said, next.Said))
+        if (JsonNode.DeepEquals(old.Explicit, next.Explicit))
             return [];
         var full = path + name;
         if (full == "environment")
             return
             [
-                $"{full}: {DiffNames(ToPairs(old.Said), ToPairs(next.Said), variable => GetVariableMark(old, next, variable))}",
+                $"{full}: {DiffNames(ToPairs(old.Explicit), ToPairs(next.Explicit), variable => GetVariableMark(old, next, variable))}",
             ];
         if (MapMembers.Contains(name))
-            return [$"{full}: {DiffNames(ToPairs(old.Said), ToPairs(next.Said), _ => "")}"];
-        if (old.Said is JsonObject || next.Said is JsonObject)
+            return [$"{full}: {DiffNames(ToPairs(old.Explicit), ToPairs(next.Explicit), _ => "")}"];
+        if (old.Explicit is JsonObject || next.Explicit is JsonObject)
             return DiffMembers(name == "container" ? "" : $"{full}.", old, next);
-        var isList = (old.Said is JsonArray || next.Said is JsonArray) && !CommandMembers.Contains(name);
+        var isList = (old.Explicit is JsonArray || next.Explicit is JsonArray) && !CommandMembers.Contains(name);
         return isList
-            ? [$"{full}: {DiffNames(IndexItems(old.Said), IndexItems(next.Said), _ => "")}"]
+            ? [$"{full}: {DiffNames(IndexItems(old.Explicit), IndexItems(next.Explicit), _ => "")}"]
             :
             [
                 $"{full}: {FormatChange((old.Text, old.GetOverrideMark(full)), (next.Text, next.GetOverrideMark(full)))}",
@@ -227,20 +227,20 @@ internal static class SpecDiffBuilder
     private static string Truncate(string text) => text.Length <= MaxValueLength ? text : text[..MaxValueLength] + "…";
 
     /// <summary>One of the two specs, or a part of it.</summary>
-    /// <param name="Said">Without default values: specs are compared by what they set explicitly.</param>
-    /// <param name="Effective">With default values: what an omitted member amounts to.</param>
-    private readonly record struct ComparedSpec(JsonNode? Said, JsonNode? Effective, ServiceOverrides Changed)
+    /// <param name="Explicit">The spec without default values. Only explicitly set members are compared.</param>
+    /// <param name="Effective">The spec including default values, which gives the value of an omitted member.</param>
+    private readonly record struct ComparedSpec(JsonNode? Explicit, JsonNode? Effective, ServiceOverrides Changed)
     {
-        public IEnumerable<string> Names => (Said as JsonObject ?? []).Select(m => m.Key);
+        public IEnumerable<string> Names => (Explicit as JsonObject ?? []).Select(m => m.Key);
 
         // If zero is the default it means "not set", for example for a limit.
         public string Text =>
-            FormatFullValue(Said ?? (Effective is JsonValue value && value.ToString() != "0" ? value : null));
+            FormatFullValue(Explicit ?? (Effective is JsonValue value && value.ToString() != "0" ? value : null));
 
         public ComparedSpec this[string name] =>
             this with
             {
-                Said = (Said as JsonObject)?[name],
+                Explicit = (Explicit as JsonObject)?[name],
                 Effective = (Effective as JsonObject)?[name],
             };
 

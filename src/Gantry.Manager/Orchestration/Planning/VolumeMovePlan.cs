@@ -35,7 +35,7 @@ internal sealed class VolumeMovePlan
         }
     }
 
-    /// <summary>The volume, and all others that a task mounts together with it. By name.</summary>
+    /// <summary>The volume and all volumes that a task mounts together with it, sorted by name.</summary>
     public List<Volume> Volumes { get; }
 
     /// <summary>The slots that mount them on the source.</summary>

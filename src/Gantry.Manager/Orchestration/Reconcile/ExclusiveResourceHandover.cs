@@ -21,7 +21,9 @@ internal static class ExclusiveResourceHandover
             )
         );
 
-    /// <returns>What the service waits for, for display; null when nobody else holds what it needs.</returns>
+    /// <returns>
+    /// The reason for waiting, for display; null if no other service holds a resource that this one needs.
+    /// </returns>
     public static string? GetWaitReason(Snapshot state, Service service)
     {
         if (service.IsRemoved || !IsNeededBy(state, service))
@@ -76,7 +78,7 @@ internal static class ExclusiveResourceHandover
             );
 
     /// <summary>
-    /// What a change takes from the running tasks of a service and gives to another service or network.
+    /// Describes the resources that a change transfers from a service's running tasks to another service or network.
     /// </summary>
     /// <returns>User-facing text, for example <c>port 8080/tcp moves from a to b</c>.</returns>
     public static IEnumerable<string> DescribeHandovers(Snapshot before, Service old, Snapshot after)

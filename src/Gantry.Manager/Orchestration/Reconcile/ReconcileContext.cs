@@ -5,9 +5,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Orchestration.Reconcile;
 
-/// <summary>
-/// What a reconcile step works with. It contains all external input, so that the same context gives the same result.
-/// </summary>
+/// <summary>All external input of a reconcile step, so that the same context gives the same result.</summary>
 /// <param name="NodesFor">The nodes that a global service runs on: those that meet its constraints.</param>
 internal sealed record ReconcileContext(
     Transaction Tx,
@@ -46,6 +44,6 @@ internal sealed record ReconcileContext(
     /// </summary>
     public Dictionary<(ServiceId Service, int Slot, NodeId? Node), List<TaskId>> Created { get; } = [];
 
-    /// <summary>What must be checked again later even if nothing changes.</summary>
+    /// <summary>The objects to reconcile again at a later time, even if nothing changes.</summary>
     public ReconcileSchedule Schedule { get; } = new();
 }

@@ -11,7 +11,7 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 /// </summary>
 internal static class ServiceStartPrerequisiteCheck
 {
-    /// <returns>What it is waiting for, for display; null when it may start.</returns>
+    /// <returns>The reason why the service cannot start yet, for display; null if it can start.</returns>
     public static string? GetWaitReason(Snapshot state, Service service)
     {
         if (service.PortProblem is { } problem)

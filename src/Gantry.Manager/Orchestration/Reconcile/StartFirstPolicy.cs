@@ -66,7 +66,8 @@ internal static class StartFirstPolicy
             : null;
 
     /// <summary>
-    /// As above, for one new task: its node must have the memory for both, unless the file asks for it.
+    /// Decides the order for one new task. Unless the file sets the order, the node must have enough memory for both
+    /// the old and the new task.
     /// </summary>
     public static bool ShouldStartFirst(Snapshot state, Service service, ServiceTask next) =>
         ShouldStartFirst(service)

@@ -5,7 +5,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile;
 
-/// <summary>Creates and stops tasks, and tells what happens to them.</summary>
+/// <summary>Creates and stops tasks, and records their events.</summary>
 internal static class TaskLifecycleExtensions
 {
     extension(ReconcileContext context)
@@ -101,7 +101,7 @@ internal static class TaskLifecycleExtensions
         {
             var next = task with { Desired = desired };
 
-            // No worker knows the task: there is nothing to stop, and nobody else to report it.
+            // The task was never assigned, so no worker will stop it or report its state.
             if (desired >= DesiredTaskState.Shutdown && task.State < TaskState.Assigned)
             {
                 next = next with

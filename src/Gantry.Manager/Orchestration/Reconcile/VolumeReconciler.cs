@@ -75,7 +75,8 @@ internal static class VolumeReconciler
             )
         ).ToLookup(held => held.Name, held => held.Holder);
 
-    // Only a node that has the image knows its volumes. A path is forgotten when none of its data is left or expected.
+    // Only nodes that have an image can report its volume paths. A path is removed when no data exists or is expected
+    // for it.
     private static Service RecordImageVolumes(Transaction tx, Service service, ILookup<string?, VolumeCopy> reported)
     {
         if (service.ImageVolumePaths.Count == 0 && (reported.Count == 0 || !reported.Contains(service.FullName)))
@@ -187,7 +188,8 @@ internal static class VolumeReconciler
             context.Stop(context.Tx.Find(holder.Task.Id) ?? holder.Task);
     }
 
-    // Once every node knows what its copy is, a later stack finds the same home without a record.
+    // The record can be removed once every node has marked its copy, because a later stack finds the same home from the
+    // markers.
     private static bool IsObsolete(Snapshot state, Volume volume, DateTimeOffset now) =>
         volume.Stack is null
         && (volume.Move is null || now - volume.Move.EndedAt > MoveResultRetention)

@@ -125,7 +125,7 @@ internal sealed class PendingTaskScheduler
     public static IReadOnlyList<NodeId> GetGlobalNodes(Snapshot state, Service service) =>
         FindEligibleNodes(state, service).Nodes;
 
-    /// <summary>What a global service without any node waits for.</summary>
+    /// <summary>Explains why no node is eligible for a global service.</summary>
     /// <returns>
     /// User-facing text. Null when it is not global or has a node, or when its own rules exclude every node: then it
     /// has nothing to run.

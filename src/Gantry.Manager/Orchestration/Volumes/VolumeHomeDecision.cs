@@ -24,7 +24,8 @@ internal static class VolumeHomeDecision
         var (copies, isPerNode) = (state.FindCopies(volume.Name), uses.Any(use => use.IsPerNode));
         volume = RemoveGoneCopies(state, volume, copies, isPerNode);
 
-        // Before another service adds homes: a service that is stopped now has its data in this one.
+        // Bind services to the only home before another service adds more, because a stopped service has its data
+        // there.
         if (volume.Homes is [var only])
             volume = uses.Where(use => !use.IsPerNode)
                 .Aggregate(volume, (next, use) => Bind(use with { Volume = next }, only.Node));

@@ -8,7 +8,7 @@ namespace Gantry.Manager.Orchestration.Volumes;
 
 /// <summary>Why tasks must wait for a volume. Pure.</summary>
 /// <param name="Reason">One sentence.</param>
-/// <param name="Fix">What a user can do; null if it ends by itself.</param>
+/// <param name="Fix">The action that fixes the problem; null if it resolves itself.</param>
 internal sealed record VolumeProblem(string Reason, string? Fix)
 {
     /// <summary>Names of the nodes between whose copies a user must choose; empty for other problems.</summary>

@@ -12,7 +12,9 @@ internal static class VolumeQueries
 {
     extension(Node node)
     {
-        /// <summary>Returns the names of all volumes that it has reported, whoever created them.</summary>
+        /// <summary>
+        /// Returns the names of all volumes that the node has reported, including those that Gantry did not create.
+        /// </summary>
         public IEnumerable<string> GetVolumeNames() =>
             node.ForeignVolumes.Union((node.MadeVolumes ?? []).Select(v => v.Name));
 

@@ -77,7 +77,7 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
             .FirstOrDefault();
 
     /// <summary>
-    /// One task per service and node, because those on one node are interchangeable: the highest slot, as when scaling
+    /// A service's tasks on one node are interchangeable, so only the highest slot is a candidate, as when scaling
     /// down.
     /// </summary>
     private static IEnumerable<ServiceTask> FindCandidates(Snapshot state, Snapshot before, HashSet<ServiceId> full) =>

@@ -23,7 +23,8 @@ internal static class CronRunReconciler
 
     public static void Apply(ReconcileContext context, Service service, CronPolicy cron)
     {
-        // In a plan no time passes. Another machine may know other time zones than the one that accepted the file.
+        // Plans do not simulate time. The schedule can be missing if this machine lacks a time zone that the machine
+        // which accepted the file had.
         if (context.IsPlan || CronSchedule.FromPolicy(cron) is not { } schedule)
             return;
         if (service.IsCronSuspended)
@@ -49,7 +50,7 @@ internal static class CronRunReconciler
         else if (schedule.GetLastOccurrence(handled.Value, until) is { } due)
             CreateScheduledRun(context, service, cron, due, isLate: until - due > StartTolerance);
 
-        // Never earlier than the time from which the schedule counts.
+        // The next run is never earlier than the start of the schedule.
         if (
             schedule.GetNextOccurrence(
                 handled > until ? handled.Value

@@ -11,7 +11,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 /// </summary>
 internal static class JobReconciler
 {
-    /// <summary>For its output to be read.</summary>
+    /// <summary>How long a finished one-off job is kept, so that its output can be read.</summary>
     private static readonly TimeSpan OneOffRetention = TimeSpan.FromHours(1);
 
     public static void Apply(ReconcileContext context, Service service)
@@ -123,7 +123,7 @@ internal static class JobReconciler
             context.Tx.Put(service with { CronStart = null });
     }
 
-    // Also tasks from before the service became a job.
+    // This also stops tasks that were created before the service became a job.
     private static void StopLeftOvers(ReconcileContext context, Service service)
     {
         var state = context.Tx.State;

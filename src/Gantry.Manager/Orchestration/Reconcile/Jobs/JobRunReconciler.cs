@@ -12,7 +12,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 /// </summary>
 internal static class JobRunReconciler
 {
-    /// <param name="waitsFor">What the service needs before it may start, for display; null when it may.</param>
+    /// <param name="waitsFor">The reason why the service cannot start yet, for display; null if it can start.</param>
     public static void Apply(ReconcileContext context, Service service, JobRun run, string? waitsFor)
     {
         if (run.StartedAt is null && DescribeBlockingRun(context, service, run) is { } predecessor)

@@ -4,7 +4,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 
-/// <summary>One slot of a run, and what the ends of its tasks mean. Pure.</summary>
+/// <summary>One slot of a job run, with the outcome of its tasks. Pure.</summary>
 /// <param name="Tasks">Those of this run alone.</param>
 internal sealed record JobSlot(SlotTasks Tasks)
 {
@@ -59,8 +59,8 @@ internal sealed record JobSlot(SlotTasks Tasks)
         Last is not null && HasFailed(Last) ? policy.GetDelay(Failures) : TimeSpan.Zero;
 
     /// <summary>
-    /// Whether the end of the task counts against the retries. One that was told to stop, or whose node was lost, is
-    /// replaced without that; if it must never run twice, it was not marked as lost.
+    /// Whether the task counts against the retry limit. Tasks that were stopped on request or lost with their node are
+    /// replaced without counting. A task that must never run twice is never marked as lost.
     /// </summary>
     private static bool HasFailed(ServiceTask task) =>
         task is { IsStopRequested: false, IsLost: false }

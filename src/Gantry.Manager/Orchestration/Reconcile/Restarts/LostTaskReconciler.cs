@@ -51,8 +51,8 @@ internal static class LostTaskReconciler
             _ => null,
         };
 
-    // After a weekend without power or a clock change, nobody watched whether the node came back: its timeout restarts.
-    // The same applies if the time was stored by a clock that was hours ahead of this one.
+    // Restart the node's timeout if no manager was watching, for example after a power outage or a clock change. Also
+    // restart it if the stored time is more than an hour in the future.
     private static DateTimeOffset ClampToObservedTime(ReconcileContext context, DateTimeOffset since) =>
         since < context.WatchedSince || since - context.Now > TimeSpan.FromHours(1) ? context.WatchedSince : since;
 
@@ -126,8 +126,8 @@ internal static class LostTaskReconciler
             return;
         }
 
-        // From a flapping node the task is moved permanently, or it would move with each loss. It keeps running there
-        // until its replacement starts: if the image cannot be pulled elsewhere, nothing goes out of service.
+        // A task on a flapping node is moved permanently, or it would move after every outage. It keeps running until
+        // its replacement starts, so the service stays available if other nodes cannot pull the image.
         if (node.SettledAt is not null && successors.Any(t => t.State >= TaskState.Assigned))
             return;
 
@@ -205,7 +205,8 @@ internal sealed record LostTaskRetentionReason(string Why)
             : null;
     }
 
-    // As for a Kubernetes job: "no" means that a failure is final, but others cannot start until one run has completed.
+    // As for a Kubernetes job, `restart: "no"` only makes a failure final. Dependent services still need one completed
+    // run before they can start.
     private static bool IsAwaited(Snapshot state, Service job) =>
         state
             .GetServices(job.Stack)

@@ -4,7 +4,10 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Restarts;
 
-/// <summary>What happens to a slot whose task has ended. Pure. A closed set: the constructor is private.</summary>
+/// <summary>
+/// The decision whether to restart a slot whose task has ended. Pure. The private constructor keeps the set of cases
+/// closed.
+/// </summary>
 internal abstract record RestartDecision
 {
     /// <summary>
@@ -56,7 +59,9 @@ internal abstract record RestartDecision
             .Select(slot => slot.Newest)
             .FirstOrDefault();
 
-    /// <summary>What happens to a slot whose newest task has ended at the service's revision.</summary>
+    /// <summary>
+    /// Decides whether to restart a slot whose newest task ran the service's current revision and has ended.
+    /// </summary>
     public static RestartDecision Decide(SlotTasks slot, Service service, DateTimeOffset now)
     {
         var newest = slot.Newest ?? throw new ArgumentException("The slot has no task.", nameof(slot));
@@ -76,9 +81,8 @@ internal abstract record RestartDecision
         DateTimeOffset now
     )
     {
-        // The task was healthy but asked to stop, by a drain or by scaling down and up again: its slot is simply
-        // refilled. So is the slot of a lost node's task, unless it must never run twice: then it was not marked as
-        // lost.
+        // Refill the slot if a healthy task was stopped on request, for example by a drain or by scaling down, or if it
+        // was lost with its node. A task that must never run twice is never marked as lost.
         var wasRequested =
             ended.State == TaskState.Orphaned && !ended.IsLost
                 ? policy.Condition != RestartCondition.None

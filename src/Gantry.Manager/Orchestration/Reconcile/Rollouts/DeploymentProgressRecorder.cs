@@ -18,7 +18,9 @@ internal static class DeploymentProgressRecorder
     /// </summary>
     private const int MaxRetainedDeployments = 20;
 
-    /// <summary>As long as its events are kept: names of short-lived stacks must not fill the store.</summary>
+    /// <summary>
+    /// Deployments of a removed stack expire with its events, so that short-lived stacks do not fill the store.
+    /// </summary>
     private static readonly TimeSpan RemovedStackRetention = TimeSpan.FromDays(14);
 
     public static void Apply(ReconcileContext context, string stack)
@@ -210,8 +212,7 @@ internal static class DeploymentProgressRecorder
         var current = SlotTasks.GetCurrentTasks(context.Tx.State, service).ToList();
         var misplaced = context.MisplacedOf(service);
 
-        // A lost task may still be running, but nobody can stop it until its node returns: the deployment does not wait
-        // for that.
+        // The deployment does not wait for lost tasks, because they cannot be stopped until their node returns.
         var leaving = tasks.Count(t => !t.IsOver && (IsLeaving(service, t) || misplaced.Contains(t.Id)));
         var failures = DeploymentFailures.Find(context, service, deployment, current);
         var progress = new ServiceDeploymentProgress(

@@ -6,7 +6,7 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 
-/// <summary>What the release of a stack means for the record of its deployment. Pure.</summary>
+/// <summary>Applies the state of a stack's release to its deployment record. Pure.</summary>
 internal static class DeploymentRelease
 {
     /// <summary>Follows the reason of a failure that was undone.</summary>
@@ -26,7 +26,7 @@ internal static class DeploymentRelease
             ? release
             : null;
 
-    /// <summary>Corrects the progress of a service by what only the release knows.</summary>
+    /// <summary>Adjusts the progress of a service for the state of the stack's release.</summary>
     public static ServiceDeploymentProgress Adjust(
         Snapshot state,
         StackRelease? release,
@@ -34,7 +34,7 @@ internal static class DeploymentRelease
         ServiceDeploymentProgress progress
     )
     {
-        // The restored job counts as done, but it is the one that failed.
+        // The job that failed the release looks successful once it is rolled back. Report it as failed.
         if (
             release?.Failure is { } failure
             && failure.Service == service.Name

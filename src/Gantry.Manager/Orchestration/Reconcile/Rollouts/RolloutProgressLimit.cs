@@ -32,8 +32,8 @@ internal static class RolloutProgressLimit
     }
 
     /// <summary>
-    /// Whether it is a canary that has not passed its last step. It waits there although all tasks may be new, as the
-    /// only one of a service is.
+    /// Whether a canary release has steps left. It waits at each step even if all tasks are already updated, as happens
+    /// with a single replica.
     /// </summary>
     public static bool HasStepsLeft(Service service, Rollout? rollout) =>
         service.Release.Strategy == ReleaseStrategy.Canary

@@ -150,8 +150,8 @@ internal static class RolloutReconciler
             : null;
     }
 
-    // A deploy during an update: the version from before both is the one that has proved itself, as long as it runs.
-    // After the switch of a blue-green release that is the new one: the old tasks only run on for a while.
+    // If a deploy interrupts an update, the source is the last known good revision from before both, as long as it
+    // still runs. After a blue-green switch it is the new revision, because the old tasks are only kept temporarily.
     private static int GetSourceRevision(
         ReconcileContext context,
         Service service,

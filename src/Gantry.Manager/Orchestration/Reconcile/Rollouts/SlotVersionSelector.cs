@@ -85,7 +85,7 @@ internal sealed class SlotVersionSelector
         && previous.Container.SidecarOf == service.Container.SidecarOf
         && !ExclusiveResourceHandover.IsHeldBy(state, service, previous.Container);
 
-    // The slots of a sidecar come and go with those of its host, so their positions say nothing.
+    // A sidecar's slots follow those of its host service, so their index does not identify the canaries.
     private bool IsBeyondCanaries(int index) =>
         RolloutProgressLimit.HasStepsLeft(_service, _rollout)
         && !SidecarReconciler.IsOne(_service)
@@ -132,7 +132,7 @@ internal sealed class SlotVersionSelector
         && !slot.Tasks.Any(t => t.Revision == _service.Revision && t.CreatedAt >= rollout.StartedAt);
 }
 
-/// <summary>What a slot is to run during an update.</summary>
+/// <summary>The version that a slot should run during an update.</summary>
 internal enum SlotVersion
 {
     /// <summary>The service's current revision.</summary>

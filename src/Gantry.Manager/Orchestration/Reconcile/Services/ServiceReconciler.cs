@@ -41,8 +41,8 @@ internal static class ServiceReconciler
             .Select(key => present.Remove(key, out var known) ? known : new SlotTasks(key.Slot, key.Node, []))
             .ToList();
 
-        // What is left is surplus. The highest slots go first: scaling 5 -> 3 must leave 1..3, the slots that a user's
-        // templates name.
+        // The remaining slots are surplus. Stop the highest first: scaling from 5 to 3 must leave slots 1 to 3, because
+        // templates refer to slot numbers.
         foreach (var surplus in present.Values.OrderByDescending(s => s.Slot))
         {
             if (context.Tx.IsFull)
@@ -87,7 +87,7 @@ internal static class ServiceReconciler
 
     private static void StopAll(ReconcileContext context, SlotTasks slot)
     {
-        // Also those that have ended: how they ended no longer matters if the slot is needed again.
+        // Mark ended tasks as stopped too, so that their outcome is ignored if the slot is used again.
         foreach (var task in slot.Tasks.Where(t => !t.IsStopRequested))
             context.Stop(task);
     }

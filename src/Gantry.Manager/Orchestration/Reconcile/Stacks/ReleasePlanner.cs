@@ -113,7 +113,7 @@ internal static class ReleasePlanner
         };
     }
 
-    // After a deploy during a release, the stack goes back to what ran before both: only that has proved itself.
+    // If a deploy interrupts a release, a rollback restores the last known good state from before both.
     private static IEnumerable<KeyValuePair<string, ReleasedService>> FindUnfinished(Snapshot state, Stack stack)
     {
         if (stack.Release is not { Failure: null, CanRollBack: true } earlier)

@@ -288,7 +288,7 @@ internal static class StackReconciler
         {
             var existing = tx.State.FindVolume(spec.Name);
 
-            // As for networks: whoever shares a volume does not become its owner, nor take it from them.
+            // As with networks, using a volume as external does not change its owner.
             if (spec.External && existing is { Stack: { } owner } && owner != stack)
                 continue;
             tx.Put(

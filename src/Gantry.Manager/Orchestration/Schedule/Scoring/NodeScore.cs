@@ -14,7 +14,7 @@ namespace Gantry.Manager.Orchestration.Schedule.Scoring;
 /// <param name="Tasks">Tasks of all services.</param>
 /// <param name="Epvm">Null for other strategies.</param>
 /// <param name="Turn">Round robin: how many nodes away its turn is; null for other strategies.</param>
-/// <param name="HasImage">As far as is known: breaks ties.</param>
+/// <param name="HasImage">Whether the node is known to have the image. Used to break ties.</param>
 internal sealed record NodeScore(
     NodeId NodeId,
     string Node,
