@@ -19,8 +19,8 @@ public enum IngressCertificateSource
     Internal,
 
     /// <summary>
-    /// The cluster's CA for web servers. Not the one for nodes: whoever holds a key signed by it must not pass for a
-    /// manager.
+    /// The cluster's CA for ingress certificates. It is separate from the node CA, so that an ingress certificate
+    /// cannot be used to impersonate a manager.
     /// </summary>
     Authority,
 

@@ -1,8 +1,8 @@
 namespace Gantry.Model.Events;
 
 /// <summary>
-/// Proves what the events of a range of commits were when the leading manager sealed them. Seals are a chain: each
-/// names the one before it.
+/// Makes changes to the events of a range of commits detectable after the leader has sealed them. Each seal refers to
+/// the previous one, so seals form a chain.
 /// </summary>
 /// <param name="After">Revision number before the range: where the previous seal ends.</param>
 /// <param name="Until">Last revision number of the range.</param>
@@ -35,8 +35,7 @@ public sealed record EventSeal(
     } = [];
 
     /// <summary>
-    /// Set when newer events than those of the previous seal had been sealed before and were gone: the time of the
-    /// newest one.
+    /// The time of the newest lost event, if sealed events after the previous seal were found missing; otherwise null.
     /// </summary>
     public DateTimeOffset? LostUntil { get; init; }
 }

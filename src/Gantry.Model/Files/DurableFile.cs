@@ -10,8 +10,8 @@ public static class DurableFile
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>
-    /// Replaces the file: whenever the machine stops, it has the old content or the new one, never a part. Only its
-    /// owner can read it. The new content is on the disk when this returns.
+    /// Replaces the file atomically, so that it has either the old or the new content after a crash. Only its owner can
+    /// read it. The new content is on disk when this method returns.
     /// </summary>
     /// <exception cref="IOException">It could not be written; the old file is unchanged.</exception>
     /// <exception cref="UnauthorizedAccessException">As above.</exception>

@@ -129,7 +129,7 @@ public sealed record IngressStatus(string Config, string Program)
         init => field = value ?? [];
     } = [];
 
-    /// <param name="config">As sent.</param>
+    /// <param name="config">The serialized configuration, exactly as it was sent.</param>
     public static string ComputeHash(ReadOnlySpan<byte> config) => Convert.ToHexStringLower(SHA256.HashData(config));
 
     /// <summary>Distinguishes one build of a program from another at the same path.</summary>

@@ -92,7 +92,7 @@ public sealed class CronSchedule
         );
         var runs = GetRunsBetween(change, first, end);
 
-        // In UTC no clock changes.
+        // Compare with the same schedule in UTC, which has no daylight saving time.
         var scheduled = new CronSchedule(_expression, TimeZoneInfo.Utc).GetRunsBetween(
             new DateTimeOffset(first, TimeSpan.Zero),
             first,

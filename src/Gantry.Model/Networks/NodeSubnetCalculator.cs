@@ -9,7 +9,10 @@ public static class NodeSubnetCalculator
 {
     public const int PrefixLength = 18;
 
-    /// <summary>From the end of the node's range: its last subnet is its own, never a network's.</summary>
+    /// <summary>
+    /// The offset of the node's address from the end of its range. The last subnet of the range is reserved for the
+    /// node.
+    /// </summary>
     private const uint OwnFromEnd = 127;
 
     /// <param name="pool">CIDR, IPv4.</param>

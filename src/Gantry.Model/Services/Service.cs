@@ -70,8 +70,8 @@ public sealed record Service(
     public bool IsIngressPaused { get; init; }
 
     /// <summary>
-    /// The service from which it was made to run one command. It belongs to no file: a deploy neither counts nor
-    /// removes it. Null for all others.
+    /// The service from which this one-off job was created; null for other services. A one-off job belongs to no
+    /// compose file, so deploys ignore it.
     /// </summary>
     public string? OneOffOf { get; init; }
 
@@ -234,7 +234,7 @@ public sealed record Service(
 /// <param name="Reason">Why the update failed, for display.</param>
 public sealed record RecordedRollback(int ToRevision, string Reason, DateTimeOffset At)
 {
-    /// <summary>A user asked for it: no update has failed.</summary>
+    /// <summary>Whether a user requested the rollback, as opposed to a failed update causing it.</summary>
     public bool IsRequested { get; init; }
 
     /// <summary>

@@ -156,9 +156,7 @@ public static partial class SwarmPlaceholderExpander
         return filled.Append(text, index, text.Length - index).ToString();
     }
 
-    /// <returns>
-    /// The name of the service's label that a template stands for; null when it stands for something else.
-    /// </returns>
+    /// <returns>The name of the service label that a placeholder refers to; null for other placeholders.</returns>
     internal static string? ParseLabel(string inner) =>
         LabelRegex().Match(inner) is { Success: true } match && match.Length == inner.Length
             ? match.Groups["name"].Value

@@ -8,7 +8,7 @@ namespace Gantry.Model.Services;
 /// </summary>
 public sealed partial class TemplateCondition
 {
-    /// <summary>In characters. Limits how deep parentheses nest.</summary>
+    /// <summary>The maximum length in characters, which also limits the nesting of parentheses.</summary>
     private const int MaxLength = 1_000;
 
     private readonly string _function = "";

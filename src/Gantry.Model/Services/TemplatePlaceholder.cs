@@ -3,7 +3,7 @@ using Gantry.Model.Secrets;
 namespace Gantry.Model.Services;
 
 /// <summary>A placeholder in a secret or config template.</summary>
-/// <param name="Name">What it refers to, by <paramref name="Kind"/>.</param>
+/// <param name="Name">The name that the placeholder refers to. Its meaning depends on <paramref name="Kind"/>.</param>
 /// <param name="Written">As in the value, with its braces.</param>
 /// <param name="Line">1-based.</param>
 public sealed record TemplatePlaceholder(TemplatePlaceholderKind Kind, string Name, string Written, int Line)

@@ -27,8 +27,8 @@ public static class WritableStorage
     }
 
     /// <returns>
-    /// The path at which the service writes to another volume than its previous version did, so that going back would
-    /// hide what it wrote. Null if there is none.
+    /// The path at which the service writes to a different volume than its previous version, or null. A rollback would
+    /// hide the data written there.
     /// </returns>
     public static string? FindSwitchedPath(ContainerSpec? previous, Service service) =>
         (

@@ -11,7 +11,7 @@ namespace Gantry.Model.Stacks;
 /// <param name="StartedAt">When that revision was deployed.</param>
 public sealed record StackRelease(int Revision, DateTimeOffset StartedAt)
 {
-    /// <summary>By the name of the service. Services that the revision leaves as they are have no entry.</summary>
+    /// <summary>The changed services, by name. Unchanged services have no entry.</summary>
     public IReadOnlyDictionary<string, ReleasedService> Services
     {
         get;
@@ -44,7 +44,7 @@ public sealed record StackRelease(int Revision, DateTimeOffset StartedAt)
 }
 
 /// <summary>One service that a release adds, changes or removes.</summary>
-/// <param name="Previous">What a rollback restores. Null: the release adds the service.</param>
+/// <param name="Previous">The spec that a rollback restores; null if the release adds the service.</param>
 public sealed record ReleasedService(ServiceSpec? Previous)
 {
     /// <summary>The release removes the service.</summary>

@@ -28,7 +28,7 @@ public sealed record StackRevision(
     /// </summary>
     public int? RollbackTo { get; init; }
 
-    /// <summary>For a rollback: its <c>pre_deploy</c> commands and other one-time jobs run again.</summary>
+    /// <summary>Whether a rollback runs the <c>pre_deploy</c> commands and other one-time jobs again.</summary>
     public bool RunsJobs { get; init; }
 
     byte[] IEncryptedObject.Ciphertext => Bundle;

@@ -29,7 +29,7 @@ public sealed record ServiceTask(
         init => field = value ?? ComputeResources.None;
     } = ComputeResources.None;
 
-    /// <summary>The number of the <see cref="Jobs.JobRun"/> that it belongs to. Null: its service is no job.</summary>
+    /// <summary>The number of the task's <see cref="Jobs.JobRun"/>; null if its service is not a job.</summary>
     public int? Run { get; init; }
 
     /// <summary>The deployment that created it; null when it replaced a failed task.</summary>
@@ -72,8 +72,8 @@ public sealed record ServiceTask(
     public DateTimeOffset? LostAt { get; init; }
 
     /// <summary>
-    /// For a task of a sidecar: the task beside which it runs, whose namespaces or volumes it uses. It stops with it.
-    /// Null for others.
+    /// The task whose namespaces or volumes this sidecar task uses; null for other tasks. The sidecar stops when its
+    /// host task stops.
     /// </summary>
     public TaskId? HostTask { get; init; }
 
@@ -149,5 +149,5 @@ public sealed record ServiceTask(
 /// <summary>
 /// Marks a running task that is to move to a better node: its replacement is prepared there, then the task stops.
 /// </summary>
-/// <param name="Since">On the manager's clock.</param>
+/// <param name="Since">The time at which the move began, on the manager's clock.</param>
 public sealed record TaskMove(NodeId To, DateTimeOffset Since);

@@ -31,7 +31,7 @@ public sealed record Credential(
         init => field = value ?? [];
     } = [];
 
-    /// <summary>Limits what the user may do with it. Empty: everything that they may do.</summary>
+    /// <summary>The roles to which the credential is limited. If empty, it has all permissions of its user.</summary>
     public IReadOnlyList<RoleGrant> Roles
     {
         get;

@@ -1,7 +1,7 @@
 namespace Gantry.Model.Users;
 
 /// <summary>A user account of the cluster.</summary>
-/// <param name="Roles">In addition to those of their groups.</param>
+/// <param name="Roles">The user's own roles, in addition to the roles of their groups.</param>
 public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeOffset CreatedAt)
 {
     public IReadOnlyList<string> Groups
@@ -20,6 +20,8 @@ public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeO
         init => field = value ?? [];
     } = [];
 
-    /// <summary>As <c>PasswordHash</c> writes it. Null: no login by password.</summary>
+    /// <summary>
+    /// The hash in the format of <c>PasswordHasher</c>; null if the user cannot log in with a password.
+    /// </summary>
     public string? PasswordHash { get; init; }
 }

@@ -7,7 +7,10 @@ namespace Gantry.Model.Volumes;
 /// The tar archive of a volume's content, as <c>gantry volume backup</c> writes it. Its last entry is a comment with
 /// the SHA-256 of everything before it, so that a damaged or incomplete file can be detected wherever it is kept.
 /// </summary>
-/// <remarks>Every tar program reads it: comments of this kind are what git writes into its archives.</remarks>
+/// <remarks>
+/// The checksum is stored in a tar comment, like the one that git writes into its archives, so every tar program can
+/// read the archive.
+/// </remarks>
 public static class VolumeArchiveChecksum
 {
     /// <summary>The folder in the archive that stands for the volume's root, and carries its owner and mode.</summary>

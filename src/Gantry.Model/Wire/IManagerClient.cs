@@ -13,7 +13,7 @@ public interface IManagerClient
     Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct);
 
     /// <summary>
-    /// What the node should run: first the full set, then changes, indefinitely. Also carries requests for streams.
+    /// Streams the node's assignments, first the full set and then the changes, and the manager's requests for streams.
     /// </summary>
     IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, CancellationToken ct);
 

@@ -5,7 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Gantry.Model.Wire;
 
-/// <summary>Serializes the model without default values: what is omitted has its default.</summary>
+/// <summary>Serializes the model, omitting members that have their default value.</summary>
 /// <remarks>
 /// The generated deserializer sets every omitted <c>init</c> member to null, overriding its initializer: that is why
 /// the model types write <c>init => field = value ?? …</c>. A test reads every type from its shortest JSON.

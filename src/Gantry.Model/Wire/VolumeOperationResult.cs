@@ -1,7 +1,7 @@
 namespace Gantry.Model.Wire;
 
-// A volume's content goes as blocks (see BlockWriter) of a VolumeArchive. A backup begins with a receipt that says
-// whether the node can read the volume; a restore ends with one that says whether the volume has the new content.
+// A volume's content is sent as an archive in blocks. A backup begins with a result that reports whether the node can
+// read the volume. A restore ends with a result that reports whether the content was replaced.
 
 /// <summary>How an operation on a volume of a node ended.</summary>
 /// <param name="Problem">Why it failed; null when it did not.</param>
