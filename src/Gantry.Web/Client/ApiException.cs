@@ -9,7 +9,9 @@ public sealed class ApiException(HttpStatusCode status, string message, IReadOnl
 {
     public HttpStatusCode Status => status;
 
-    /// <summary>The single problems, if there are several; those of compose files with their position.</summary>
+    /// <summary>
+    /// The individual problems, if there are several. Problems in compose files include their position.
+    /// </summary>
     public IReadOnlyList<string> Problems => problems;
 
     public bool IsUnanswered => status == 0;

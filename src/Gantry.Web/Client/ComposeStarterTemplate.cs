@@ -1,7 +1,7 @@
 namespace Gantry.Web.Client;
 
 /// <summary>Compose files to start from.</summary>
-/// <param name="Name">On its button.</param>
+/// <param name="Name">The label of the template's button.</param>
 public sealed record ComposeStarterTemplate(string Name, string Text)
 {
     public static IReadOnlyList<ComposeStarterTemplate> All { get; } =

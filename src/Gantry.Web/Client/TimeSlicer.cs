@@ -12,7 +12,7 @@ public sealed class TimeSlicer(TimeProvider time)
     /// <summary>Reading the clock costs as much as the work for one item.</summary>
     private const int ItemsPerClockCheck = 100;
 
-    /// <summary>As much as the serializer reads at a time.</summary>
+    /// <summary>The size of the serializer's read buffer, in bytes.</summary>
     private const int ShortJson = 16 << 10;
 
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(15);

@@ -16,7 +16,8 @@ public sealed record WatchableApiList<T>(
     where T : class
 {
     /// <summary>
-    /// For a list that only grows: returns an item's creation time. Pages that are open for days keep the newest.
+    /// Returns an item's creation time. Set for lists that only grow, so that a page which stays open keeps only the
+    /// newest items.
     /// </summary>
     public Func<T, DateTimeOffset>? TimeOf { get; init; }
 }

@@ -12,7 +12,7 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     private Snackbar? _done;
 
     /// <param name="done">A short success message.</param>
-    /// <param name="command">What does the same.</param>
+    /// <param name="command">The equivalent CLI command.</param>
     /// <returns>Whether the server accepted the change; if not, the reason was displayed.</returns>
     public async Task<bool> RunAsync(string done, string command, Func<Task> change)
     {
@@ -90,8 +90,8 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
 /// <summary>The content of a dialog that asks the user to confirm an action.</summary>
 /// <param name="Title">The question, for example <c>Remove shop?</c></param>
 /// <param name="Gone">The objects that will be removed or interrupted, one line each.</param>
-/// <param name="Verb">On the button.</param>
-/// <param name="Command">What does the same.</param>
+/// <param name="Verb">The label of the confirm button.</param>
+/// <param name="Command">The equivalent CLI command.</param>
 /// <param name="Name">
 /// The name that the user must type to confirm data loss; null if nothing is lost permanently.
 /// </param>

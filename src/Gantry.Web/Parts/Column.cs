@@ -44,7 +44,7 @@ public sealed class Column<T> : ComponentBase
 }
 
 /// <summary>Defines how a table shows the full API representation of an item.</summary>
-/// <param name="Command">What prints the same.</param>
+/// <param name="Command">Returns the CLI command that prints the same JSON.</param>
 public sealed record ItemInspection<T>(JsonTypeInfo<T> Type, Func<T, string> Command)
 {
     public string ToJson(T item)

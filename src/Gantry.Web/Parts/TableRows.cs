@@ -15,7 +15,7 @@ public sealed class TableRows<T>(Func<T, IComparable> getKey, Func<T, string> ge
     where T : class
 {
     /// <summary>
-    /// Shorter lists are sorted anew each time: what a column shows may come from elsewhere than the item.
+    /// Lists up to this length are fully sorted each time, because a column's value can change while its item does not.
     /// </summary>
     private const int BulkThreshold = 100;
 
@@ -78,7 +78,7 @@ public sealed class TableRows<T>(Func<T, IComparable> getKey, Func<T, string> ge
         return _byItem[item] = row;
     }
 
-    // Into a new list: the table shows the old one meanwhile.
+    // Build a new list, because the table keeps showing the old one until the sort is done.
     private async Task InsertRowsAsync(List<TableRow<T>> unplaced, TimeSlicer slicer)
     {
         var sorted = new List<TableRow<T>>(_sorted.Count + unplaced.Count);
