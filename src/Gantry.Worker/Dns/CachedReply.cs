@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Gantry.Worker.Dns;
 
 /// <summary>A cached reply from an upstream DNS resolver.</summary>
-/// <param name="Message">The reply as it came.</param>
+/// <param name="Message">The unmodified reply of the upstream server.</param>
 /// <param name="Ttls">The records' times to live in seconds, with their offsets in the message.</param>
 /// <param name="At">The timestamp at which the reply arrived.</param>
 internal sealed record CachedReply(

@@ -49,9 +49,9 @@ internal sealed class ClientVisibleNames
         };
 
     /// <summary>
-    /// The names that the host sees: full names of every network. Short names are excluded, because they mean a
-    /// different service in every stack. So is IPv6: all nodes have the same address there, and no answer would come
-    /// back.
+    /// Creates the names that the host can resolve: the full names on every network. Short names are excluded, because
+    /// they differ between stacks. IPv6 is excluded, because all nodes have the same IPv6 address and replies would not
+    /// reach this one.
     /// </summary>
     public static ClientVisibleNames CreateForHost(IReadOnlyList<NetworkNameIndex> networks) =>
         new(networks, [], stack: null, onlyFullNames: true);
@@ -61,9 +61,9 @@ internal sealed class ClientVisibleNames
     /// service.
     /// </returns>
     /// <remarks>
-    /// While a service of the client's own stack has no replica, its clients must not reach one of another stack that
-    /// has the same name: it may be somebody else's database. Nor does another stack's alias take the full name of a
-    /// service.
+    /// A service in the client's own stack takes precedence even if it has no replicas. Otherwise the client could
+    /// reach another stack's service of the same name, such as its database. An alias in another stack never overrides
+    /// a service's full name.
     /// </remarks>
     public IReadOnlyList<NameTarget>? Find(string name)
     {

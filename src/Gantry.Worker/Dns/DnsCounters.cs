@@ -21,7 +21,8 @@ internal sealed class DnsCounters
     public long Refused => Volatile.Read(ref _rejected);
 
     /// <summary>
-    /// Not answered: not a query, over the client's rate limit, or too many queries waiting for an upstream.
+    /// The number of packets dropped because they were not queries, exceeded the client's rate limit, or arrived while
+    /// too many queries were waiting for an upstream.
     /// </summary>
     public long Dropped => Volatile.Read(ref _dropped);
 

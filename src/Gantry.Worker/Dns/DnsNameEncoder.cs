@@ -22,7 +22,7 @@ internal static class DnsNameEncoder
     /// <summary>Length in a packet, without compression.</summary>
     public static int GetByteCount(string name) => name.Length + 2;
 
-    /// <param name="name">One that <see cref="CanEncode"/>, of ASCII characters.</param>
+    /// <param name="name">An ASCII name for which <see cref="CanEncode"/> returns true.</param>
     public static void Write(Span<byte> buffer, string name)
     {
         var index = 0;
@@ -38,7 +38,7 @@ internal static class DnsNameEncoder
     }
 
     /// <summary>Moves behind a name in a packet, without following its pointers.</summary>
-    /// <returns>False if there is no whole name.</returns>
+    /// <returns>False if the packet does not contain a complete name.</returns>
     public static bool TryStepOver(ReadOnlySpan<byte> packet, ref int index)
     {
         while (index < packet.Length)

@@ -28,7 +28,8 @@ internal sealed class NetworkNameIndex
         {
             var replicas = service.Replicas.Select(r => new NameTarget(service, r.Slot, r.Address)).ToList();
 
-            // Also without replicas: programs such as nginx resolve a name once at their start, and exit if that fails.
+            // The virtual address resolves even without replicas, because programs such as nginx resolve a name once at
+            // startup and exit if that fails.
             var targets = service.VirtualAddress is { } one
                 ? [new NameTarget(service, null, one) { IsUnserved = replicas.Count == 0 }]
                 : replicas;
@@ -71,7 +72,8 @@ internal sealed class NetworkNameIndex
 
     public string? FindName(IPAddress address) => _owners.GetValueOrDefault(address) ?? Ipv6?.FindName(address);
 
-    // After all other names: `hostname: db` on the service db must not resolve to replicas that are not ready.
+    // Hostnames are added last, so that `hostname: db` on the service db does not resolve to replicas that are not
+    // ready.
     private void AddHostnames(DnsServiceEntry service)
     {
         foreach (

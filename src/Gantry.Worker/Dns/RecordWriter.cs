@@ -34,7 +34,7 @@ internal ref struct RecordWriter(Span<byte> buffer, int questionEnd)
 
     public int Additional { get; private set; }
 
-    /// <summary>Not all answers fit.</summary>
+    /// <summary>Whether answers were omitted because they did not fit.</summary>
     public bool IsTruncated { get; private set; }
 
     // Sends as many as fit even if the reply is truncated: resolvers without TCP (musl before 1.2.4) use them.
@@ -173,5 +173,5 @@ internal ref struct RecordWriter(Span<byte> buffer, int questionEnd)
 }
 
 /// <summary>An SRV record (RFC 2782): a port, and the name of the host that listens on it.</summary>
-/// <param name="Address">Of the host.</param>
+/// <param name="Address">The address of <paramref name="Host"/>.</param>
 internal sealed record SrvRecord(int Port, string Host, IPAddress Address);

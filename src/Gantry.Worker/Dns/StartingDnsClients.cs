@@ -8,7 +8,8 @@ namespace Gantry.Worker.Dns;
 internal sealed class StartingDnsClients(TimeProvider time)
 {
     /// <summary>
-    /// From the end of a start until its addresses are in the name table: some 10 ms, on a busy node far more.
+    /// The time allowed for a started container's addresses to reach the name table. This usually takes about 10 ms,
+    /// but much longer on a busy node.
     /// </summary>
     private static readonly TimeSpan ListingTimeout = TimeSpan.FromSeconds(2);
 

@@ -4,9 +4,9 @@ using System.Net.Sockets;
 namespace Gantry.Worker.Dns;
 
 /// <summary>
-/// Reads one UDP socket until cancelled. Answers from memory in turn; forwarded queries wait in the background. Has a
-/// thread of its own: with the thread pool, a packet wakes two threads one after the other, which costs more than its
-/// answer.
+/// Reads one UDP socket until cancelled. Local names are answered in order, and forwarded queries wait in the
+/// background. The listener uses a dedicated thread, because the thread pool wakes two threads for each packet, which
+/// costs more than answering it.
 /// </summary>
 internal sealed class UdpQueryListener(
     Socket socket,

@@ -142,7 +142,7 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
 
     private static bool IsTruncated(byte[]? reply) => reply is not null && (reply[2] & 0x02) != 0;
 
-    // SERVFAIL, NOTIMP and REFUSED are about the server, not about the name: the next one may know it.
+    // SERVFAIL, NOTIMP and REFUSED indicate a problem with the server, so the next server may still resolve the name.
     private static bool IsFinal(byte[] reply) =>
         (ResponseCode)(reply[3] & 0x0F)
             is not (ResponseCode.ServerFailure or ResponseCode.NotImplemented or ResponseCode.Refused);

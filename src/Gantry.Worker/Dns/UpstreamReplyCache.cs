@@ -76,7 +76,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
             if (other is null)
                 return await QueryUpstreamAsync(cacheKey, packet, query, own, outcome, ct);
 
-            // The client that asked may leave before there is a reply: then another one asks.
+            // If the first client cancels before the reply arrives, a waiting client repeats the query.
             if (await other.Task.WaitAsync(ct) is { IsAbandoned: false } shared)
                 return shared.Reply;
         }
@@ -136,7 +136,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
             string.Join(' ', upstreams.SelectServers(own))
         );
 
-    /// <param name="IsAbandoned">The client that asked left before there was a reply.</param>
+    /// <param name="IsAbandoned">Whether the client cancelled the query before the reply arrived.</param>
     private sealed record UpstreamQueryResult(byte[]? Reply, bool IsAbandoned);
 }
 

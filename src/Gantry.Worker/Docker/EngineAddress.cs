@@ -1,6 +1,9 @@
 namespace Gantry.Worker.Docker;
 
-/// <summary>The engine's socket. Only unix sockets: whoever can reach an engine over TCP is root.</summary>
+/// <summary>
+/// The engine's socket. Only unix sockets are supported, because a TCP socket gives root access to anyone who can reach
+/// it.
+/// </summary>
 internal sealed record EngineAddress(string SocketPath)
 {
     private const string Scheme = "unix://";

@@ -52,7 +52,7 @@ internal sealed record ImageGarbageCollectionPlan(
         || GetNames(image).Any(n => retained.Contains(ImageReferenceParser.ToFamiliarName(n)));
 
     /// <summary>
-    /// What to remove so that the image is deleted completely: every name, or the image itself if it has none.
+    /// Returns the references to remove in order to delete the image: all of its names, or its ID if it has none.
     /// </summary>
     public static IReadOnlyList<string> GetNamesToRemove(ImageSummary image)
     {

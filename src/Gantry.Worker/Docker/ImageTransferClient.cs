@@ -30,10 +30,10 @@ internal sealed class ImageTransferClient(
     /// <summary>Gets an image from another node, and from the next one if that fails.</summary>
     /// <param name="image">Reference or id.</param>
     /// <param name="name">
-    /// The name that the image gets here, if no other image has it. An image that is asked for by its id gets it only
-    /// if it has it on the other node.
+    /// The tag to give the image on this node, unless another image has it. An image requested by ID is tagged only if
+    /// it has this tag on the source node.
     /// </param>
-    /// <param name="isOnlyIfLocal">Only if no registry has the image.</param>
+    /// <param name="isOnlyIfLocal">Whether to fetch the image only if it comes from no registry.</param>
     public async Task<ImageFetchResult> FetchAsync(
         string image,
         string name,

@@ -10,7 +10,7 @@ namespace Gantry.Worker.Docker;
 /// </summary>
 internal sealed class LogLineAssembler(bool tty)
 {
-    /// <summary>In bytes. A container that never ends its line must not fill the worker's memory.</summary>
+    /// <summary>The maximum line length in bytes, so that an endless line cannot fill the worker's memory.</summary>
     private const int MaxLineLength = 1 << 20;
 
     private const byte LineFeed = (byte)'\n';

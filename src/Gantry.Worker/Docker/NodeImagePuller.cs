@@ -157,8 +157,8 @@ internal sealed partial class NodeImagePuller(
         }
         else if (await FetchAsync(request, isOnlyIfLocal: true, progress, ct) is not null)
         {
-            // No node has an image of this name that comes from no registry. Otherwise, anyone who registers its name
-            // in a public registry could decide what runs here.
+            // Pull only now that no node has a local image of this name. Otherwise, anyone who registers the name in a
+            // public registry could replace the local image.
             await PullOrFetchAsync(request, progress, ct);
         }
 

@@ -323,14 +323,14 @@ internal sealed class NodeNetworkProvisioner(
             throw SubnetUnavailableException.CreateNotAllocated(network, assigned.Problem);
         if (existing is not null && IsOurs(existing) && !existing.Addressing.HasRange(assigned.Subnet))
         {
-            // Created with a range that was given up since. Containers that are still on it keep it until they are
-            // gone.
+            // The network's range has been rejected since it was created. It cannot be removed while containers are
+            // attached.
             await engine.Networks.RemoveAsync(existing.Id, ct);
             existing = null;
         }
 
-        // One of ours can have a range that was given up: the engine was still creating it for a task that was
-        // replaced, and its interface looked like somebody else's.
+        // A Gantry network can have a rejected range. This happens if the engine was still creating it for a replaced
+        // task, and its interface was mistaken for a foreign one.
         if (existing is null)
             await CreateAsync(assigned, assigned.Subnet, ct);
         else if (!IsOurs(existing))

@@ -15,7 +15,8 @@ internal static class RegistryAddressCheck
     private const string HostsFile = "/etc/hosts";
 
     /// <summary>
-    /// As long as the resolver gives one server. A node that reaches registries by a proxy may have none that answers.
+    /// This equals the resolver's timeout for one server. A node that reaches registries through a proxy may have no
+    /// working DNS server.
     /// </summary>
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
 

@@ -25,9 +25,9 @@ internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfac
         !IsGivenUp(assigned, subnet) && !IsOnInterface(subnet);
 
     /// <summary>
-    /// Once reported to the manager, a range is not used any more, even if it is free by now: the manager is already
-    /// assigning another one, which would then reach a network that has containers. If there is no other range, it is
-    /// tried again.
+    /// A range that was reported as rejected is not used again, even if it has become free. The manager is already
+    /// assigning a new range, which could not be applied once the network has containers. The old range is retried only
+    /// if no other is available.
     /// </summary>
     public bool IsGivenUp(AssignedNetwork assigned, string subnet) =>
         assigned.Problem is null && _rejected.GetValueOrDefault(assigned.Spec.Name) == subnet;

@@ -105,7 +105,9 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
 }
 
 /// <summary>The response of a secret provider plug-in.</summary>
-/// <remarks>Its <c>DoNotReuse</c> is not read: the plug-in is asked again for every task.</remarks>
+/// <remarks>
+/// The plug-in's response. <c>DoNotReuse</c> is ignored, because the plug-in is called for every task.
+/// </remarks>
 internal sealed record SecretProviderResponse(byte[]? Value, string? Err);
 
 /// <summary>The response to <c>GET /plugins/NAME/json</c>.</summary>

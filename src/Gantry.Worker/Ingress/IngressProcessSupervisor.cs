@@ -213,7 +213,7 @@ internal sealed partial class IngressProcessSupervisor(
         Traffic = status.Traffic;
         if (status.Program != Program && folder.Keeper is { } supervisorPid && _reported != supervisorPid)
         {
-            // Once per supervisor process: if the new binary fails to start, the old one keeps running.
+            // Try only once for each supervisor process. If the new binary fails to start, the old one keeps running.
             _reported = supervisorPid;
             LogReplaced();
             IngressRuntimeFolder.ReplaceLink(folder.Program, Environment.ProcessPath ?? "");
@@ -268,7 +268,7 @@ internal sealed partial class IngressProcessSupervisor(
         if (!Directory.Exists(folder.Path) || folder.Keeper is not { } supervisorPid)
             return true;
 
-        // Once: a second signal would kill it before it has removed its files.
+        // Send the signal only once. A second signal would kill the process before it has removed its files.
         if (_ending != supervisorPid)
             _ = Signal(supervisorPid, Terminate);
         _ending = supervisorPid;

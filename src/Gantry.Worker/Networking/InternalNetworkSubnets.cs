@@ -12,8 +12,8 @@ internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<strin
     private const string Anywhere = "0.0.0.0/0";
 
     /// <summary>
-    /// The ranges that its containers may reach because of their other networks, CIDR. The engine does not know that
-    /// this one is internal, and may give them their default route on it.
+    /// The CIDR ranges that containers may reach through their other networks. The engine does not treat this network
+    /// as internal, so it may put their default route on it.
     /// </summary>
     public IReadOnlyList<(IPAddress From, string To)> Exits { get; init; } = [];
 

@@ -5,7 +5,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Worker.Networking;
 
 /// <summary>The IPv6 side of one network on this node, with its nftables rules.</summary>
-/// <param name="Ipv4Subnet">Tells its bridge.</param>
+/// <param name="Ipv4Subnet">The network's IPv4 subnet, which identifies its bridge.</param>
 internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IReadOnlyList<ServiceVirtualAddress> Virtual)
 {
     /// <summary>The parts of the subnet that are on other nodes.</summary>

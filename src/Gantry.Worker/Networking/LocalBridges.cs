@@ -55,8 +55,8 @@ internal static class LocalBridges
         await SetAsync($"/proc/sys/net/ipv6/neigh/{bridge}/proxy_delay", on: false, Consequence, ct);
         await SetAsync($"/proc/sys/net/ipv6/conf/{bridge}/proxy_ndp", on: true, Consequence, ct);
 
-        // Containers check an address that they know with a packet to the address itself. Older kernels look only here
-        // for those.
+        // Containers confirm a known neighbour with a unicast solicitation. For those, older kernels check only the
+        // "all" setting.
         await SetAsync("/proc/sys/net/ipv6/conf/all/proxy_ndp", on: true, Consequence, ct);
     }
 

@@ -8,7 +8,7 @@ namespace Gantry.Worker.Networking;
 /// processor time where starting the command took 8, and a deployment makes a hundred.
 /// </summary>
 /// <param name="Output">What a list command prints, as JSON without counters.</param>
-/// <param name="Errors">As <c>nft</c> prints them.</param>
+/// <param name="Errors">The error output of <c>nft</c>.</param>
 internal sealed partial record NftablesCommandResult(bool IsOk, string Output, string Errors)
 {
     private const string Library = "libnftables.so.1";
@@ -17,8 +17,9 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     // NFT_CTX_OUTPUT_STATELESS and NFT_CTX_OUTPUT_JSON in nftables/libnftables.h.
     private const uint StatelessJson = (1 << 2) | (1 << 4);
 
-    // One thread makes all calls: the library does not promise that two may, and the C library keeps memory for each
-    // thread that ever did. Not one of the pool: the kernel holds up a change until no packet uses the old rules.
+    // A single thread makes all calls, because libnftables does not guarantee thread safety and the C library keeps
+    // memory for each calling thread. It is not a pool thread, because the kernel blocks a change until no packet uses
+    // the old rules.
     private static readonly BlockingCollection<Task<NftablesCommandResult>> Calls = Begin();
 
     /// <summary>
@@ -33,7 +34,7 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
 
     public static bool IsInstalled => NativeLibrary.TryLoad(Library, out _);
 
-    /// <param name="commands">In the language of <c>nft -f</c>. All of them take effect, or none.</param>
+    /// <param name="commands">A script in the syntax of <c>nft -f</c>, which is applied atomically.</param>
     /// <param name="arguments">
     /// The equivalent arguments for the command <c>nft</c>, which gets <paramref name="commands"/> as its input if the
     /// last is <c>-</c>.

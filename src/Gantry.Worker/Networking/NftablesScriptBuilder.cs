@@ -277,7 +277,7 @@ internal static class NftablesScriptBuilder
         AppendLine(script, "    type filter hook input priority -10; policy accept;");
         foreach (var (route, last) in routes)
         {
-            // Rejects only new connections: one that this host opened may use the same port number on its own side.
+            // Reject only new connections, because an outgoing connection of this host may use the same local port.
             var mode = route.Protocol == PortProtocol.Tcp ? "reject with tcp reset" : "reject";
             AppendLine(script, $"    ct state new {FormatMatch(route, last)} {mode}");
         }

@@ -244,7 +244,7 @@ internal sealed partial class PortRouteReconciler
         (_script, _bridges) = (script, bridges);
     }
 
-    // Not reported as a change: every container that starts adds a port.
+    // Setting hairpin mode is not reported as a change, because every new container adds a bridge port.
     private async Task SetHairpinsAsync(DesiredNftablesRuleset desired, CancellationToken ct)
     {
         var reflected = desired.Backends.ToHashSet();

@@ -20,8 +20,7 @@ internal sealed record ReachableReplicaAddresses(
         AppliedMeshConfig? mesh
     )
     {
-        // If the file names its subnet, it is the same on every node, and an address in it alone does not tell where it
-        // is.
+        // A subnet that the file sets is shared by all nodes, so an address alone does not identify its node.
         var isBridge = network.Spec is { External: false, IsBridge: true };
         var local =
             isBridge && network.Spec.Subnet is not null ? clients.SelectMany(c => c.Addresses).ToHashSet() : null;

@@ -175,7 +175,8 @@ internal sealed partial class ServiceDiscoveryReconciler(
                 var (state, version) = GetLatest();
                 await ApplyAsync(state, isDue, ipv6, stoppingToken);
 
-                // Also after a failure: other nodes must not wait for a node that cannot apply updates.
+                // Acknowledge even after a failure, so that other nodes do not wait for a node that cannot apply
+                // updates.
                 if (_leaving.HaveClientsConnecting())
                     recheck.Change(LeavingBackends.CheckInterval, Timeout.InfiniteTimeSpan);
                 else
@@ -192,7 +193,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
             return (_state ?? ServiceDiscoveryState.None, _version);
     }
 
-    // A message that came meanwhile and changed nothing here is in effect too, and nothing else would acknowledge it.
+    // If newer messages left the state unchanged, acknowledge the newest version, because no later pass would do so.
     private void AcknowledgeApplied(ServiceDiscoveryState state, long version)
     {
         lock (_lock)

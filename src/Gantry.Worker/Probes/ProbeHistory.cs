@@ -4,7 +4,7 @@ using Gantry.Model.Tasks;
 namespace Gantry.Worker.Probes;
 
 /// <summary>The results of one probe so far, and the health that follows from them. Pure.</summary>
-/// <param name="FailuresInARow">Only failures that count.</param>
+/// <param name="FailuresInARow">The number of consecutive failures that count towards the limit.</param>
 /// <param name="LastFailure">Output of the last failure; null when it never failed.</param>
 internal sealed record ProbeHistory(TaskHealth Health, int FailuresInARow, string? LastFailure)
 {

@@ -25,8 +25,8 @@ internal sealed class NodeStatusCollector(
     private volatile CachedNodeProperties? _known;
 
     /// <summary>
-    /// Completes when the engine goes down or comes back, which must be reported at once: others wait for it to replace
-    /// the tasks here.
+    /// Completes when the engine goes down or recovers. This must be reported immediately, because the replacement of
+    /// this node's tasks depends on it.
     /// </summary>
     public Task EngineTurn => engine.Turn;
 

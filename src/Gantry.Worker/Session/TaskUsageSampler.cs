@@ -95,7 +95,7 @@ internal sealed class TaskUsageSampler(
         var at = time.GetTimestamp();
         var earlier = _before.GetValueOrDefault(container.Id) ?? _samples.GetValueOrDefault(container.Id);
 
-        // Before the second sample: the average since the container's start.
+        // The first sample reports the average since the container started.
         var (since, span) = earlier is not null
             ? (earlier.Counters, time.GetElapsedTime(earlier.At, at))
             : (default, container.StartedAt is { } started ? time.GetUtcNow() - started : TimeSpan.Zero);

@@ -142,7 +142,7 @@ internal sealed partial class WorkerSession(
 
     private async Task FollowAsync(Assignments assignments, CancellationToken ct)
     {
-        // From a manager that has lost the leadership and does not know it yet.
+        // Ignore assignments from a former leader.
         if (assignments.Term < _term)
             return;
         if (!assignments.IsFull && assignments.Version != _version + 1)

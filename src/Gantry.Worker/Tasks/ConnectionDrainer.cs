@@ -55,7 +55,8 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
         {
             await Task.Delay(CheckInterval, time, ct);
 
-            // Reading thousands of closed connections takes long, and one that opens meanwhile is not seen: look twice.
+            // Check twice. Reading thousands of closed connections is slow, and can miss a connection that opens
+            // meanwhile.
             var now = time.GetTimestamp();
             if (ReceivesTraffic(desired(), container) || context.ConnectionsOf(container.Pid) > 0)
                 idleSince = null;
@@ -75,8 +76,8 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
     private bool ReceivesTraffic(AssignedTask task, ObservedTaskContainer container) =>
         task.IsAnnounced || context.Published.Contains(container.Addresses) == true;
 
-    // In this order: a client that is answered while the kernel's flows are read is no longer connecting, but has a
-    // socket.
+    // Check the kernel's flows before the sockets. A client whose handshake completes during the first check is then
+    // found by the second.
     private bool IsStillIdle(ObservedTaskContainer container) =>
         !context.ForgetConnections(container.Addresses) && context.ConnectionsOf(container.Pid) == 0;
 }

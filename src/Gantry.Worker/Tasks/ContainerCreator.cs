@@ -9,7 +9,7 @@ namespace Gantry.Worker.Tasks;
 /// <summary>Creates a container of a task and connects it to its networks. Idempotent.</summary>
 internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogger log)
 {
-    /// <param name="image">By its name or id on this node.</param>
+    /// <param name="image">The name or ID of the image on this node.</param>
     /// <returns>The container's id, and the engine's warnings about settings that it ignores.</returns>
     /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
     public async Task<(string Id, IReadOnlyList<string> Warnings)> CreateAsync(

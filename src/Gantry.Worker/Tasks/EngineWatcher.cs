@@ -124,7 +124,8 @@ internal sealed partial class EngineWatcher(
         } while (await timer.WaitForNextTickAsync(ct));
     }
 
-    // A ping takes none of the engine's locks. This list takes those that every start and stop needs (moby#46661).
+    // Detects a deadlocked engine. A ping takes none of the engine's locks, but listing networks takes the locks that
+    // every start and stop needs (moby#46661).
     private async Task ListNetworksAsync(CancellationToken ct)
     {
         using var timer = new PeriodicTimer(ListInterval, time);
@@ -137,8 +138,8 @@ internal sealed partial class EngineWatcher(
             }
             catch (EngineException ex) when (ex.Failure == EngineFailureReason.DeadlinePassed)
             {
-                // An engine that does not answer pings either may just be starting, and is back with the first that it
-                // answers.
+                // Do not count timeouts while pings fail too. The engine may be starting, and counts as up after its
+                // first successful ping.
                 if (_problem is null)
                     _listTimeouts++;
             }

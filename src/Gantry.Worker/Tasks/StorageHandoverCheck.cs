@@ -11,9 +11,9 @@ namespace Gantry.Worker.Tasks;
 /// Keeps a container from starting while the one that it replaces still writes to its volume or folder.
 /// </summary>
 /// <remarks>
-/// The manager orders the tasks of a slot, but cannot know of every container: one that it gave up while the node was
-/// unreachable, or one of a service that was renamed, may still be stopping. And Swarm, Compose or an earlier cluster
-/// may still run the service whose volume a new stack takes over.
+/// The manager orders the tasks of a slot, but does not track every container. The container of a lost task or of a
+/// renamed service may still be stopping. Swarm, Compose or an earlier cluster may also still run a service that uses
+/// the volume.
 /// </remarks>
 internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
 {

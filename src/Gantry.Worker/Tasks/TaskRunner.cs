@@ -458,7 +458,8 @@ internal sealed partial class TaskRunner(
             isUrgent: false
         );
 
-    // Until the container was inspected, a report would overwrite what the manager knows.
+    // Do not report before the container has been inspected, because that would overwrite the status that the manager
+    // has.
     private void ReportProblem(string message)
     {
         if ((_isReported || _container is null) && message != _observed.Message)

@@ -167,7 +167,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// <summary>Lists the engine's current volumes in one call.</summary>
     public async Task<NodeVolumeList> GetInventoryAsync(CancellationToken ct)
     {
-        // Before the list: a volume that is created meanwhile must not count as missing.
+        // Read the assignments before listing, so that a volume created in between is not reported as missing.
         var assigned = _assigned;
         var volumes = (await engine.Volumes.ListAsync(EngineObjectFilter.None, ct))
             .Where(v =>
@@ -287,7 +287,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         }
     }
 
-    /// <returns>What to wait for; null if the volume is ready.</returns>
+    /// <returns>The reason for waiting; null if the volume is ready.</returns>
     private async Task<string?> TryEnsureAsync(VolumeSpec spec, bool mustBePlain, CancellationToken ct)
     {
         if (await FindAsync(spec.Name, ct) is { } found)

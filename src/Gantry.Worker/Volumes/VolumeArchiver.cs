@@ -13,7 +13,7 @@ namespace Gantry.Worker.Volumes;
 /// all others the engine does it: it reads and writes files of containers that never started, with their volumes
 /// mounted. So a helper container is created; that works for every driver, and needs no program in the image.
 /// </remarks>
-/// <param name="folder">For archives that are checked before they replace a volume's content.</param>
+/// <param name="folder">The folder in which archives are verified before they replace a volume's content.</param>
 internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volumes, string folder, TimeProvider time)
 {
     private const string Parent = "/gantry";

@@ -6,7 +6,7 @@ namespace Gantry.Worker.Volumes;
 internal static class VolumeCopyRules
 {
     /// <summary>Returns the marker that an existing copy must have now.</summary>
-    /// <param name="marker">The one that it has; null if it has none.</param>
+    /// <param name="marker">The current marker of the copy, or null.</param>
     public static VolumeCopy? GetNextMarker(VolumeSpec assigned, VolumeCopy? marker)
     {
         if (assigned.Home is { } home)
@@ -41,7 +41,7 @@ internal static class VolumeCopyRules
                 : assigned.StaleUpTo is not null || marker?.State == VolumeCopyState.Stale
         );
 
-    /// <summary>Returns what the node reports about an existing copy; null if it knows nothing.</summary>
+    /// <summary>Returns the status to report for an existing copy; null if it is unknown.</summary>
     public static VolumeCopy? Describe(VolumeSpec assigned, VolumeCopy? marker)
     {
         if (assigned.Home is not { } home || IsCurrent(home, marker))

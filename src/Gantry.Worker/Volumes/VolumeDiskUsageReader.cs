@@ -15,7 +15,7 @@ internal sealed class VolumeDiskUsageReader(IEngine engine, TimeProvider time)
     private Task<Dictionary<string, long>>? _measuring;
     private DateTimeOffset _since;
 
-    /// <param name="isMeasured">With sizes.</param>
+    /// <param name="isMeasured">Whether to measure the size of each volume.</param>
     /// <exception cref="EngineException">The engine does not answer.</exception>
     public async Task<IReadOnlyList<VolumeDiskUsage>> ReadAsync(bool isMeasured, CancellationToken ct)
     {

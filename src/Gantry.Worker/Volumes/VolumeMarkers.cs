@@ -14,7 +14,7 @@ internal sealed class VolumeMarkers
     /// <param name="getAssigned">
     /// Called under the lock, so that an outdated assignment never overwrites a newer marker.
     /// </param>
-    /// <returns>What the node reports about its copy; null if it knows nothing.</returns>
+    /// <returns>The status to report for the node's copy; null if it is unknown.</returns>
     public VolumeCopy? Reconcile(VolumeDetails volume, Func<string, VolumeSpec> getAssigned)
     {
         if (!new VolumeSpec(volume.Name) { Driver = volume.Driver, Options = volume.Options }.IsLocal)

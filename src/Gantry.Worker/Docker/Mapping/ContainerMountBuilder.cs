@@ -72,7 +72,8 @@ internal static class ContainerMountBuilder
                 ReadOnlyForceRecursive = mount.Recursive is "readonly" ? true : null,
             };
 
-    // Never as full mounts: the engine cannot start a container that takes its volumes from one with such a tmpfs.
+    // Use HostConfig.Tmpfs instead of HostConfig.Mounts. The engine cannot start a container with volumes_from if the
+    // source container has a tmpfs in its Mounts.
     public static Dictionary<string, string>? BuildTmpfsMounts(ContainerSpec spec)
     {
         var texts = spec.Mounts.Where(m => m.Type == MountType.Tmpfs).ToDictionary(m => m.Target, FormatTmpfsOptions);

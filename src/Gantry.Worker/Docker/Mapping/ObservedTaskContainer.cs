@@ -10,7 +10,7 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
 {
     private const int HealthOutputLimit = 4096;
 
-    /// <summary>Its processes are frozen: it answers nothing until it is resumed.</summary>
+    /// <summary>Whether the container's processes are frozen. It does not respond until it is resumed.</summary>
     public bool IsPaused { get; init; }
 
     public int ExitCode { get; init; }
@@ -105,8 +105,8 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
     private static ContainerPhase ToPhase(ContainerState state) =>
         state.Running ? ContainerPhase.Running : ToPhase(state.Status);
 
-    // The engine also calls a container unhealthy when its checks end because it was paused or told to stop
-    // (moby#36233). Only one that failed its check as often as it may is.
+    // The engine also reports "unhealthy" when checks end because the container was paused or is stopping (moby#36233).
+    // Treat a container as unhealthy only if its failing streak has reached the retry limit.
     private static TaskHealth ToHealth(ContainerHealth? health, int retries) =>
         health?.Status switch
         {

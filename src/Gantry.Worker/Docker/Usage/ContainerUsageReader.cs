@@ -247,7 +247,7 @@ internal sealed record CgroupMounts(IReadOnlyDictionary<string, string> Controll
 /// </summary>
 /// <param name="CpuNanos">CPU time since its start, over all CPUs.</param>
 /// <param name="MemoryBytes">Working set: without the file cache that the kernel would drop first.</param>
-/// <param name="MemoryLimitBytes">Also null when there is no limit.</param>
+/// <param name="MemoryLimitBytes">The memory limit; null if it is unknown or there is no limit.</param>
 /// <param name="OomKills">Processes killed for lack of memory since its start.</param>
 internal readonly record struct ContainerResourceUsage(
     long? CpuNanos,

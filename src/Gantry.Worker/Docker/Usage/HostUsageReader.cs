@@ -8,7 +8,7 @@ internal sealed class HostUsageReader(string procFolder)
 {
     public HostCapacity ReadFacts() =>
         new(
-            // Not Environment.ProcessorCount, which is the number of CPUs that this process may use.
+            // Environment.ProcessorCount would count only the CPUs that this process may use.
             File.ReadLines(GetPath("stat"))
                 .Count(line => line.StartsWith("cpu", StringComparison.Ordinal) && char.IsDigit(line[3])),
             ReadMemoryBytes("MemTotal:")

@@ -21,7 +21,7 @@ internal sealed class HostUsageSampler(HostUsageReader reader, HostIoReader io, 
     /// <summary>Null before the first sample.</summary>
     public HostResourceUsage? Latest => Volatile.Read(ref _latest);
 
-    /// <summary>In the form that heartbeats send.</summary>
+    /// <summary>The latest sample, in the form that heartbeats send.</summary>
     public NodeResourceUsage NodeUsage =>
         Latest is { } latest
             ? new NodeResourceUsage(latest.CpuBusyShare ?? 0, _memoryBytes - latest.MemoryAvailableBytes)

@@ -11,7 +11,8 @@ internal sealed record CreateContainerRequest : ContainerConfig
 }
 
 /// <summary>
-/// Networks to join at creation, by name. Before API 1.44 one at most: connect the others before start.
+/// The networks to join at creation, by name. Before API 1.44 only one is allowed, and the others must be connected
+/// before the start.
 /// </summary>
 internal sealed record NetworkingConfig(IReadOnlyDictionary<string, EndpointSettings> EndpointsConfig);
 

@@ -56,8 +56,8 @@ internal sealed record MeshConfig(
 
     /// <summary>The configuration for <c>wg syncconf</c>.</summary>
     /// <param name="found">
-    /// Public keys of peers that stay at the endpoint from which their packets come: behind NAT, it is not the one that
-    /// they name.
+    /// The public keys of peers that keep their observed endpoint. Behind NAT, it differs from the endpoint that they
+    /// advertise.
     /// </param>
     public string FormatWireGuardConfig(WireGuardKey key, IReadOnlySet<string>? found = null)
     {

@@ -45,7 +45,7 @@ internal sealed class FolderWriter(FolderHandle root)
         using var folder = parent ?? throw CreateMissingParentException(entry.Path);
         var bytes = LibC.ToBytes(name);
 
-        // In this order: a change of the owner clears setuid bits and capabilities.
+        // Set the owner first, because changing it clears setuid bits and capabilities.
         LibC.Check(
             LibC.SetOwner(folder.Handle, bytes, entry.User, entry.Group, LibC.AtNoFollow),
             "set the owner of",
