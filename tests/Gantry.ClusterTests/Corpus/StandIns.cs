@@ -9,11 +9,11 @@ using Gantry.Model.Stacks;
 namespace Gantry.ClusterTests.Corpus;
 
 /// <summary>
-/// Images for other people's stacks where no registry answers. The rule: every image that a file names, but for busybox
-/// itself, is one and the same. It is busybox, and each program that an entrypoint or a health check of the file names
-/// is a stub there; of those that a script under <c>entrypoint: [sh, -c]</c> names, the ones that busybox lacks. As the
-/// service's own process the stub runs until it is asked to stop, or, when it is to migrate something, ends well at
-/// once; as a health check it says what such checks look for and ends well. Nothing in the file is changed.
+/// Builds stand-in images for third-party stacks when no registry is reachable. Every image that a file names, except
+/// busybox itself, becomes busybox plus a stub for each program in the file's entrypoints and health checks. For
+/// scripts under <c>entrypoint: [sh, -c]</c>, only programs that busybox lacks are stubbed. As the main process, the
+/// stub runs until stopped, or exits with 0 immediately if it is a migration. As a health check, it prints the expected
+/// output and exits with 0. The compose file is not modified.
 /// </summary>
 internal static partial class StandIns
 {
@@ -94,7 +94,7 @@ internal static partial class StandIns
         }
     }
 
-    // Words of the shell's own among them do no harm: it never looks for a file of their name.
+    // Shell keywords and built-ins in the result are harmless, because the shell never looks them up as files.
     private static IEnumerable<string> GetScriptCommands(ServiceSpec service) =>
         (service.Container.Entrypoint ?? []).Concat(service.Container.Command ?? []).ToList()
             is ["sh" or "/bin/sh", "-c", var script, ..]

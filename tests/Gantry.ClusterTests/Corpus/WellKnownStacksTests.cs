@@ -12,8 +12,7 @@ using Gantry.Tests.Testing;
 namespace Gantry.ClusterTests.Corpus;
 
 /// <summary>
-/// Stacks that other people wrote, as they are: deployed, healthy in the order that they ask for, and gone without a
-/// trace.
+/// Tests that unmodified third-party stacks deploy, become healthy in dependency order, and are removed completely.
 /// </summary>
 public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
 {
@@ -90,7 +89,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         return Assert.IsType<ComposeReadResult.ValidStack>(ComposeReader.Read(name, bundle)).Stack;
     }
 
-    // What the engine and the stand-ins say: when each container started, first passed its check, and ended.
+    // Checks the dependency order, using the times at which each container started, first passed its check, and exited.
     private async Task AssertOrderAsync(StackSpec stack, ServiceSpec service)
     {
         var own = await InspectAsync(stack.Name, service.Name);
@@ -157,7 +156,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
             CultureInfo.InvariantCulture
         );
 
-    // On the engine, in the kernel, and in our own data, which keeps what happened but nothing that is.
+    // Collects leftovers on the engine, in the kernel and in Gantry's data, which may keep only history.
     private async Task<Dictionary<string, string>> TracesAsync()
     {
         string[] places = [host.Engine.Folder, host.Server.Folder];

@@ -53,12 +53,12 @@ public sealed class CableFaultTests(FaultCluster cluster) : IClassFixture<FaultC
 
                 await run.SettleAsync(ct);
 
-                // In less than a minute.
+                // The limit applies to a period of less than a minute.
                 await run.AssertNewRunsOfASlotAsync(atMost: 2, ct);
             }
         );
 
-    // How long it is away is for the machine to say, not for us: time counts from when its worker is started.
+    // The test does not control how long the reboot takes, so time is measured from the start of the worker.
     [Fact]
     public Task A_machine_that_is_rebooted_at_once_has_its_work_again_or_others_have() =>
         cluster.EachAsync(

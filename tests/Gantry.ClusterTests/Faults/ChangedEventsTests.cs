@@ -4,7 +4,7 @@ using Gantry.Manager.State.Sqlite;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>S50: somebody with access to the store's file removes what they did.</summary>
+/// <summary>S50: an attacker with access to the store's file deletes the events of their actions.</summary>
 public sealed class ChangedEventsTests(LocalEngine engine)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -14,7 +14,7 @@ public sealed class ChangedEventsTests(LocalEngine engine)
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
 
-        // What the node reports first must not come between the users.
+        // Keep the node's initial events from appearing between the user events.
         await server.UntilItsNodeIsReadyAsync(Ct);
         foreach (var user in (string[])["ana", "eve", "zoe"])
             (await GantryAsync(server, "user", "create", user, "--role", "viewer", "--no-password")).Expect(0);

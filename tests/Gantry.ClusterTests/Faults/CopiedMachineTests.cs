@@ -5,9 +5,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>
-/// A machine is made from the image of one that is a node already: its data folder has that node's key.
-/// </summary>
+/// <summary>Tests a machine cloned from an existing node, whose data folder holds that node's key.</summary>
 public sealed class CopiedMachineTests
 {
     [Fact]

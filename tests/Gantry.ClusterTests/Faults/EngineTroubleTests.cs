@@ -93,7 +93,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         await _server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 3), ct);
         var victims = await _server.Cluster.RunningAsync(stack, ct);
 
-        // Each time another one dies while nobody can tell.
+        // Kill a different container during each engine outage.
         foreach (var victim in victims)
         {
             _proxy.GoDown();

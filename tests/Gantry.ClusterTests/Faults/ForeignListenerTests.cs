@@ -5,7 +5,7 @@ using Gantry.Model.Deployments;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>Published ports on which a process of the machine listens too: who came first keeps it.</summary>
+/// <summary>Tests conflicts between a published port and a host process. The first to use the port keeps it.</summary>
 public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;
@@ -69,7 +69,7 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         await _server.StartAgainAsync(ct);
         await using var caller = new PortCaller(port);
 
-        // The worker has compared its routes when it has followed a change of them.
+        // Once the worker has applied a route change, it has checked all of its routes.
         await _server.DeployAndWaitAsync(RandomStack.Named("later"), Composes.Web(Ports.Free(), replicas: 1), ct);
         await caller.UntilAnsweredAsync(3, ct);
 

@@ -23,7 +23,7 @@ public sealed class ForeignToolsTests(SharedServer shared) : IClassFixture<Share
             ct
         );
 
-        // Its own things come and go beside ours, in the network that it takes for its own.
+        // Compose creates and removes its own objects next to Gantry's, on a network that it treats as its own.
         var (up, _, upErrors) = await HostTool.TryRunAsync(ct, "docker-compose", "-f", file, "-p", stack, "up", "-d");
         var (_, _, downErrors) = await HostTool.TryRunAsync(
             ct,
@@ -56,8 +56,8 @@ public sealed class ForeignToolsTests(SharedServer shared) : IClassFixture<Share
         );
     }
 
-    // What 2.x goes by, which Debian does not have: `docker-compose -p NAME down` looks for containers by these labels
-    // (1.x by oneoff, 2.x by config-hash), and for the default network by its name.
+    // Also covers Compose 2.x, which Debian does not package. `docker-compose -p NAME down` looks for containers by
+    // these labels (1.x by oneoff, 2.x by config-hash), and for the default network by its name.
     [Fact]
     public async Task Nothing_of_ours_has_the_labels_by_which_compose_knows_its_own()
     {

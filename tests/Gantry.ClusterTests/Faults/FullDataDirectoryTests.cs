@@ -36,7 +36,7 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
             c.Problem?.Contains("changes are rejected", StringComparison.Ordinal) == true
         );
 
-        // One dies meanwhile: the others go on, reads too, and so does the server.
+        // Kill one container. The other containers, the server and read requests keep working.
         await server.Cluster.KillAsync(before[0].Id, ct);
         Assert.Contains((await server.Api.StacksAsync(ct)).Items, s => s.Name == stack);
         Assert.Equal((HttpStatusCode)507, (await FirstRefusalAsync(server, ct)).Status);
@@ -57,7 +57,7 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
         Assert.False(server.HasExited);
     }
 
-    // What fits into pages that the log of the store has already still goes through.
+    // Writes still succeed while they fit into pages already allocated to the store's log.
     private static async Task<ChangeResult> FirstRefusalAsync(ServerProcess server, CancellationToken ct)
     {
         for (var attempt = 0; attempt < 50; attempt++)

@@ -51,7 +51,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
             ct
         );
 
-        // It was killed before it was removed, and which of both was seen first is chance.
+        // The container was killed and then removed. Either event may be observed first.
         var gone = await _server.TaskAsync(
             stack,
             t => t.Id.ToString() == victim.TaskId && t.Observed.IsContainerGone,

@@ -5,8 +5,8 @@ using Gantry.Tests.Testing;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>
-/// <c>kill -9</c> of the server under a stream of deploys, each inside a named step: no acknowledged change is lost, no
-/// slot runs twice, what nobody changed is not restarted, nothing stays behind.
+/// Kills the server with <c>kill -9</c> at named failpoints during continuous deploys. Checks for lost acknowledged
+/// changes, duplicate tasks, needless restarts and leftovers.
 /// </summary>
 public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : IClassFixture<SharedServer>
 {
@@ -17,7 +17,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
     private readonly ServerProcess _server = shared.Process;
 
     /// <summary>
-    /// Eleven steps, each with the counts of times that it is passed before it kills: fifty kills in all.
+    /// Eleven failpoints, each with the hit counts at which it kills the server: fifty kills in total.
     /// </summary>
     private static readonly (string Step, int[] Hits)[] All =
     [

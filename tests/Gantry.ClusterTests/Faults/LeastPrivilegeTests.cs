@@ -114,7 +114,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         Assert.Equal("0\n", (await admin.RunAsync(Ct, asRoot)).Expect(0).Output);
     }
 
-    /// <summary>S26 and S52: not even for an administrator.</summary>
+    /// <summary>S26 and S52: this also applies to administrators.</summary>
     [Fact]
     public async Task No_request_that_names_an_object_of_somebody_else_changes_it()
     {

@@ -35,7 +35,8 @@ public sealed class NodeFaultTests(FaultCluster cluster) : IClassFixture<FaultCl
             }
         );
 
-    // Its containers run and serve. One engine is back before they are replaced, the others have them twice then.
+    // The containers keep serving. In one run the engine returns before they are replaced; in the others they run
+    // twice.
     [Fact]
     public Task An_engine_that_hangs_is_noticed_and_gives_up_what_was_replaced_when_it_is_back() =>
         cluster.EachAsync(

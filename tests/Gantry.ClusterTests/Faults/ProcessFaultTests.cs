@@ -45,7 +45,7 @@ public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<Faul
             }
         );
 
-    // It hears nobody, as if all had died at once, and must not act on that.
+    // To the server, all nodes seem to have died at once. It must not act on that.
     [Fact]
     public Task A_server_that_is_cut_off_from_all_others_stops_nothing_and_moves_nothing() =>
         cluster.EachAsync(

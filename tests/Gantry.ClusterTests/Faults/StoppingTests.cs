@@ -3,7 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>Stop signal, grace, kill, on every path, and the order in which services start.</summary>
+/// <summary>Tests the stop signal, grace period and kill on every stop path, and the start order of services.</summary>
 [Collection(nameof(Alone))]
 public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedServer>
 {
@@ -140,7 +140,7 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
             healthcheck: {test: [CMD, test, -f, /ok], interval: 1s, timeout: 1s, retries: 10}
         """;
 
-    /// <summary>Scales to none and measures on the engine's own clock how long the container took to end.</summary>
+    /// <summary>Scales to zero and measures on the engine's own clock how long the container took to end.</summary>
     private async Task<(TimeSpan Took, TaskItem Task)> StopAsync(string stack, CancellationToken ct)
     {
         var requested = TimeProvider.System.GetUtcNow();

@@ -23,12 +23,11 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
         _writing = WriteAsync(_end.Token);
     }
 
-    /// <summary>How many the server said yes to.</summary>
+    /// <summary>The number of changes that the server acknowledged.</summary>
     public int Count { get; private set; }
 
     /// <summary>
-    /// Ends the writing; fails unless the store has what was acknowledged last, or what was asked for after it without
-    /// an answer.
+    /// Stops writing, and asserts that the store has the last acknowledged change or a later unanswered one.
     /// </summary>
     public async Task AssertKeptAsync(CancellationToken ct)
     {
@@ -36,7 +35,7 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
         await _writing;
         Assert.True(Count > 0, "The server acknowledged nothing.");
 
-        // What is acknowledged is the stack's revision; its service follows from that a moment later.
+        // The server acknowledges the stack revision and updates the service shortly afterwards.
         string? retained = null;
         await Eventually.HoldsAsync(
             async token =>
@@ -71,14 +70,14 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
             _possible.Add(tag);
             try
             {
-                // Not given up half way: the last one is to have an answer too.
+                // Not cancellable, so that the last request also gets a response.
                 await _api.DeployAsync(_stack, Composes.Sleeper(replicas: 0, tag), CancellationToken.None);
                 _possible.RemoveRange(0, _possible.Count - 1);
                 Count++;
             }
             catch (Exception ex) when (ex is HttpRequestException or TaskCanceledException)
             {
-                // Nobody is there, or died before it answered: whether the change was made nobody can tell.
+                // The server is down or died before it responded, so the change may or may not be stored.
             }
 
             await Task.Delay(Pause, TimeProvider.System, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

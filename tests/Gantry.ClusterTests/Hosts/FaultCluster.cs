@@ -6,8 +6,8 @@ using Gantry.Tests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// A cluster of four for the faults of a class, one after the other, and what somebody else has on its machines. One on
-/// which a test failed is not used again.
+/// A four-node cluster, with foreign objects on its machines, that the fault tests of a class use in turn. It is not
+/// reused after a test fails.
 /// </summary>
 public sealed class FaultCluster : IAsyncLifetime
 {
@@ -16,15 +16,13 @@ public sealed class FaultCluster : IAsyncLifetime
     private readonly Dictionary<LabMachine, ForeignThings> _foreign = [];
     private LabCluster? _cluster;
 
-    /// <summary>Each picks another node, the moment, and how long.</summary>
+    /// <summary>Each seed selects a different node, start time and duration.</summary>
     private static readonly int[] Seeds = [1, 2, 3];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>Makes the fault with each seed, once all has stayed right after the one before.</summary>
-    /// <param name="atLeast">
-    /// How many seeds it takes to see all that the test tells; a long run has all of them.
-    /// </param>
+    /// <summary>Injects the fault once per seed, and checks that the cluster stays stable after each.</summary>
+    /// <param name="atLeast">The number of seeds needed to cover the test's cases. A long run uses all seeds.</param>
     internal async Task EachAsync(
         Func<FaultRun, CancellationToken, Task> fault,
         int atLeast = 1,
@@ -41,7 +39,7 @@ public sealed class FaultCluster : IAsyncLifetime
             {
                 under = $"Seed {seed}";
 
-                // Each test its own choice; string hashes are different in every process.
+                // Vary the choice by test name. A string hash would differ between processes.
                 await run.BeginAsync(seed, choice: seed + test.Sum(letter => letter));
                 await fault(run, ct);
                 await run.AssertStaysRightAsync(ct);

@@ -8,16 +8,16 @@ using Gantry.Worker.Docker.Mapping;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// One fault after the other on one cluster: a spread stack, a worker that the seed picks, everything that is watched
-/// meanwhile, and what must be so in the end.
+/// Injects a series of faults into one cluster. Deploys a stack across the nodes, picks a victim by seed, monitors
+/// invariants and checks the final state.
 /// </summary>
 internal sealed class FaultRun : IAsyncDisposable
 {
-    // One a machine. Those of a victim go where the victim before was, all to one engine.
+    // One replica per machine. A victim's replicas all move to the previous victim's engine.
     private const int Replicas = 4;
 
     /// <summary>
-    /// A volume without a name. Below <c>/tmp</c> it goes with its container, and does not keep the replica on its
+    /// An anonymous volume. Under <c>/tmp</c> it is removed with its container and does not pin the replica to its
     /// node.
     /// </summary>
     private const string Scratch = "\n    volumes: [/tmp/scratch]";
@@ -78,9 +78,9 @@ internal sealed class FaultRun : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends the watch over the fault before.</summary>
+    /// <summary>Stops monitoring the previous fault and selects the next victim.</summary>
     /// <param name="choice">
-    /// Follows from the seed; those of a test are next to each other, and each has another victim.
+    /// Derived from the seed. A test uses consecutive values, so each selects a different victim.
     /// </param>
     public async Task BeginAsync(int seed, int choice)
     {
@@ -95,16 +95,16 @@ internal sealed class FaultRun : IAsyncDisposable
         _random = new Random(choice);
     }
 
-    /// <summary>Chosen by the seed.</summary>
+    /// <summary>Returns a random duration, determined by the seed.</summary>
     public TimeSpan Between(double seconds, double max) =>
         TimeSpan.FromSeconds(seconds + (_random.NextDouble() * (max - seconds)));
 
     public static Task PassAsync(TimeSpan time, CancellationToken ct) => Task.Delay(time, TimeProvider.System, ct);
 
-    /// <summary>From now on all is watched, and after a moment of the seed's choice the fault is made.</summary>
+    /// <summary>Starts monitoring, and injects the fault after a random delay.</summary>
     /// <param name="containersDie">
-    /// Whether what runs on the victim dies at once; else it may run twice once it is replaced, until the victim is
-    /// back.
+    /// Whether the victim's containers die immediately. If not, they may run alongside their replacements until the
+    /// victim returns.
     /// </param>
     public async Task BreakAsync(bool containersDie, Func<Task> fault, CancellationToken ct)
     {
@@ -124,7 +124,7 @@ internal sealed class FaultRun : IAsyncDisposable
         await fault();
     }
 
-    /// <summary>The same for a fault that must move nothing and stop nothing, on any machine.</summary>
+    /// <summary>Starts monitoring, and injects a fault that must not move or stop any container.</summary>
     public async Task BreakQuietlyAsync(Func<Task> fault, CancellationToken ct)
     {
         _staying = [.. Cluster.Lab.Machines.SelectMany(Staying)];
@@ -133,7 +133,7 @@ internal sealed class FaultRun : IAsyncDisposable
         await fault();
     }
 
-    /// <summary>Waits until what the victim had runs on others.</summary>
+    /// <summary>Waits until the victim's tasks run on other nodes.</summary>
     public async Task UntilReplacedAsync(CancellationToken ct)
     {
         await Eventually.HoldsAsync(
@@ -161,7 +161,7 @@ internal sealed class FaultRun : IAsyncDisposable
             ct
         );
 
-    /// <summary>The fault is over: everything must be right soon.</summary>
+    /// <summary>Waits for the cluster to recover after the fault has ended.</summary>
     public async Task SettleAsync(CancellationToken ct)
     {
         _healedAt = TimeProvider.System.GetTimestamp();
@@ -180,7 +180,7 @@ internal sealed class FaultRun : IAsyncDisposable
         await _once.AssertRanOnceAsync(ct);
     }
 
-    /// <summary>Nothing may move any more, for a while after the healing.</summary>
+    /// <summary>Asserts that no task moves for some time after the recovery.</summary>
     public async Task AssertStaysRightAsync(CancellationToken ct)
     {
         if (Steady - TimeProvider.System.GetElapsedTime(_healedAt) is var remaining && remaining > TimeSpan.Zero)
@@ -189,7 +189,9 @@ internal sealed class FaultRun : IAsyncDisposable
         await Sampler.AssertHeldAsync();
     }
 
-    /// <summary>No fault comes any more: what was acknowledged is there, and nothing else.</summary>
+    /// <summary>
+    /// After the last fault, asserts that acknowledged changes were kept and nothing was left behind.
+    /// </summary>
     public async Task AssertNothingIsLeftAsync(CancellationToken ct)
     {
         await Writes.AssertKeptAsync(ct);
@@ -204,8 +206,7 @@ internal sealed class FaultRun : IAsyncDisposable
     }
 
     /// <summary>
-    /// Fails when a slot was begun anew more often since the fault. A successor that stood down before it began is
-    /// none.
+    /// Asserts a limit on the starts per slot since the fault. Replacements that never started do not count.
     /// </summary>
     public async Task AssertNewRunsOfASlotAsync(int atMost, CancellationToken ct)
     {
@@ -216,7 +217,7 @@ internal sealed class FaultRun : IAsyncDisposable
         Assert.True(max <= atMost, await Cluster.StoryAsync($"A slot of {_stack} was begun anew {max} times."));
     }
 
-    /// <summary>Takes the stacks away, so that the next test finds a cluster without work.</summary>
+    /// <summary>Removes the stacks, so that the next test gets an empty cluster.</summary>
     public async Task ClearAsync(CancellationToken ct)
     {
         foreach (var stack in new[] { _stack, _once.Stack })
@@ -242,7 +243,7 @@ internal sealed class FaultRun : IAsyncDisposable
 
     private async Task PrepareAsync(CancellationToken ct)
     {
-        // One that was lost several times gets new tasks later and later.
+        // A node that was lost repeatedly accepts new tasks only after a growing delay.
         await Eventually.HoldsAsync(
             async token => (await Cluster.Server.Api.NodesAsync(token)).Items.All(n => n.Problem is null),
             ForgivenTimeout,
@@ -259,7 +260,7 @@ internal sealed class FaultRun : IAsyncDisposable
         _slots = [.. Running()];
         Assert.Equal(Replicas, _slots.Distinct().Count());
 
-        // Last: they run when the first fault comes, and end before the last is over.
+        // Start these last, so that they run during the first fault and exit before the last fault ends.
         await _once.StartAsync(Cluster.Server, ct);
     }
 
@@ -273,7 +274,7 @@ internal sealed class FaultRun : IAsyncDisposable
         await PassAsync(Between(1, 3), ct);
     }
 
-    // All but what ends by itself.
+    // Returns the running containers, except those of one-shot tasks.
     private IEnumerable<string> Staying(LabMachine machine) =>
         machine
             .Engine.RunningIds()
@@ -282,7 +283,7 @@ internal sealed class FaultRun : IAsyncDisposable
     private IEnumerable<string> Running() =>
         Cluster.Running().Where(c => c.Stack == _stack).Select(c => c.Slot).Order(StringComparer.Ordinal);
 
-    // What ran at the fault on machines that have none, ours and foreign, by the ids that the engines gave.
+    // Tracks by ID the containers, including foreign ones, that ran on unaffected machines when the fault began.
     private Task<IReadOnlyList<string>> StayingAsync(CancellationToken ct)
     {
         var running = Cluster.Lab.Machines.SelectMany(m => m.Engine.RunningIds()).ToHashSet();

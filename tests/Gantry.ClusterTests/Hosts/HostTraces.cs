@@ -2,7 +2,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>All that bears the name of a host of this run: what there is before and after something.</summary>
+/// <summary>Lists everything named after a host of this test run, for before-and-after comparisons.</summary>
 internal static class HostTraces
 {
     public static IReadOnlyList<string> All() =>
@@ -26,7 +26,7 @@ internal static class HostTraces
                 .Order(StringComparer.Ordinal)
         )
         {
-            // One without words has ended, and waits for whoever inherited it.
+            // A process with an empty command line has exited and is waiting to be reaped.
             if (
                 Read(Path.Combine(process, "cmdline")) is { Length: > 0 } message
                 && (IsOurs(message) || IsOurs(Read(Path.Combine(process, "cgroup"))))

@@ -11,8 +11,8 @@ public sealed class Ipv6Tests
     private const string Fixed = "fd00:6::10";
 
     /// <summary>
-    /// One network with a subnet from the file, one without, and an internal one; the page says who answers, and to
-    /// whom.
+    /// One network with a subnet from the file, one without, and an internal one; the page shows the replica's host
+    /// name and the client's address.
     /// </summary>
     private const string Compose = """
         x-base: &base {image: "busybox:1.36", stop_signal: SIGKILL, command: sleep infinity, deploy: {mode: global}}
@@ -67,7 +67,7 @@ public sealed class Ipv6Tests
             StringComparison.Ordinal
         );
 
-        // What others change is put right again.
+        // External changes to the network configuration are repaired.
         await machines[1]
             .Network.RunAsync(
                 Ct,

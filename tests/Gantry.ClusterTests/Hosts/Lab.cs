@@ -3,8 +3,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// Several machines on one switch, each with an engine that has busybox. Labs run beside each other; with disposal
-/// every trace goes.
+/// Several machines on one switch, each with an engine that has busybox. Labs can run in parallel. Disposing a lab
+/// removes all of its resources.
 /// </summary>
 internal sealed class Lab : IAsyncDisposable
 {
@@ -25,8 +25,8 @@ internal sealed class Lab : IAsyncDisposable
         List<Task<LabMachine>> starting = [];
         try
         {
-            // Saved and loaded, not made anew in each: an image without a registry is known by its id, the same on
-            // every machine.
+            // Load one saved image into every engine. An image without a registry is identified by its ID, which must
+            // match on all machines.
             var images = Path.Combine(folder.FullName, "images.tar");
             await HostTool.RunAsync(ct, "docker", "save", "-o", images, LocalEngine.Busybox);
             starting.AddRange(
@@ -48,7 +48,7 @@ internal sealed class Lab : IAsyncDisposable
         }
     }
 
-    /// <summary>Neither hears the other any more; others hear both.</summary>
+    /// <summary>Drops all traffic between two machines. Other machines still reach both.</summary>
     public static async Task DropAsync(LabMachine one, LabMachine other, CancellationToken ct)
     {
         await one.IgnoreAsync(other, ct);

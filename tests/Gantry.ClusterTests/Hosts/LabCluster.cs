@@ -13,7 +13,7 @@ internal sealed class LabCluster : IAsyncDisposable
 {
     private const int Port = 4000;
 
-    // Twelve debug builds compile themselves at once where three clusters start beside each other.
+    // Allows for three clusters starting in parallel, when twelve debug builds JIT-compile at once.
     private static readonly TimeSpan JoinedTimeout = TimeSpan.FromSeconds(60);
 
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gc-home-");
@@ -32,7 +32,9 @@ internal sealed class LabCluster : IAsyncDisposable
 
     public IReadOnlyList<WorkerProcess> Workers => _workers;
 
-    /// <param name="spares">Machines with an engine that are no nodes, after the others.</param>
+    /// <param name="spares">
+    /// The number of extra machines, listed last, that have an engine but do not join the cluster.
+    /// </param>
     /// <param name="variables">The environment of the server.</param>
     public static async Task<LabCluster> StartAsync(
         int workers,
@@ -70,7 +72,7 @@ internal sealed class LabCluster : IAsyncDisposable
             ct
         );
 
-    /// <returns>By name; null while the server does not answer.</returns>
+    /// <returns>Node states by name, or null if the server does not respond.</returns>
     public async Task<IReadOnlyDictionary<string, NodeState>?> NodesAsync(CancellationToken ct)
     {
         try
@@ -83,10 +85,10 @@ internal sealed class LabCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>What runs on all machines, in one look; no engine is asked.</summary>
+    /// <summary>Lists the running containers of all machines without querying the engines.</summary>
     public IReadOnlyList<ClusterContainer> Running() => [.. Lab.Machines.SelectMany(m => m.Engine.Running())];
 
-    /// <summary>For failure messages: what everybody says.</summary>
+    /// <summary>Collects diagnostics from the whole cluster for a failure message.</summary>
     public async Task<string> StoryAsync(string claim)
     {
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(10));
@@ -162,7 +164,7 @@ internal sealed class LabCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // First the machines: nothing that still runs there may hold a file.
+        // Dispose the machines first, so that none of their processes holds a file open.
         await Lab.DisposeAsync();
         _secretFolders.ForEach(TaskSecretFiles.RemoveFolder);
         foreach (var worker in _workers)
@@ -194,7 +196,7 @@ internal sealed class LabCluster : IAsyncDisposable
     {
         var machines = Lab.Machines.Skip(1).Take(_nodes - 1).ToList();
 
-        // A token for each, as provisioning tools use them: then the joins have no object in common.
+        // Use one token per worker, as provisioning tools do, so that the joins do not update a shared object.
         var tokens = await Task.WhenAll(machines.Select(_ => TokenAsync(uses: 1, ct)));
         _workers.AddRange(
             machines.Zip(tokens, (m, token) =>

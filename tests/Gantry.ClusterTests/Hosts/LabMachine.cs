@@ -3,8 +3,8 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// A machine of a lab: its own network with a cable to the switch, and its own engine. Files, clock and hostname are
-/// those of this machine.
+/// A lab machine with its own engine and its own network namespace, connected to the switch. It shares the file system,
+/// clock and host name of the test host.
 /// </summary>
 internal sealed class LabMachine : IAsyncDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class LabMachine : IAsyncDisposable
         Engine = engine;
     }
 
-    /// <summary>From 1.</summary>
+    /// <summary>The machine's number, starting at 1.</summary>
     public int Number { get; }
 
     public string Name => $"m{Number}";
@@ -32,7 +32,7 @@ internal sealed class LabMachine : IAsyncDisposable
 
     public OwnEngine Engine { get; }
 
-    /// <param name="images">As <c>docker save</c> writes it.</param>
+    /// <param name="images">An image archive written by <c>docker save</c>.</param>
     public static async Task<LabMachine> StartAsync(int number, LabSwitch @switch, string images, CancellationToken ct)
     {
         var network = await HostNamespace.CreateAsync(ct);
@@ -53,17 +53,19 @@ internal sealed class LabMachine : IAsyncDisposable
         }
     }
 
-    /// <summary>As when somebody pulls the cable: both ends see it, nobody is told on what is lost.</summary>
+    /// <summary>
+    /// Simulates an unplugged cable: the link goes down at both ends and packets are dropped silently.
+    /// </summary>
     public Task CutAsync(CancellationToken ct) => _switch.SetAsync(Number, isUp: false, ct);
 
     public Task HealAsync(CancellationToken ct) => _switch.SetAsync(Number, isUp: true, ct);
 
-    /// <summary>The engine with all its containers; what else runs here stays.</summary>
+    /// <summary>Kills the engine and its containers. Other processes keep running.</summary>
     public Task KillEngineAsync(CancellationToken ct) => Engine.KillAsync(ct);
 
     public Task BootEngineAsync(CancellationToken ct) => Engine.StartAgainAsync(ct);
 
-    /// <summary>Everything that runs here ends at once, and the machine is off the network.</summary>
+    /// <summary>Kills all processes of the machine and disconnects it from the network.</summary>
     public async Task PowerOffAsync(CancellationToken ct)
     {
         _isOn = false;
@@ -73,8 +75,8 @@ internal sealed class LabMachine : IAsyncDisposable
     }
 
     /// <summary>
-    /// With an empty network and no packet rule, and an engine on the data of before. What else ran here is for others
-    /// to start.
+    /// Recreates the network namespace and starts the engine on its existing data. The caller restarts any other
+    /// processes.
     /// </summary>
     public async Task PowerOnAsync(CancellationToken ct)
     {
@@ -84,9 +86,7 @@ internal sealed class LabMachine : IAsyncDisposable
         await Engine.StartAgainAsync(ct);
     }
 
-    /// <summary>
-    /// Takes back whatever was done to it: cable, packet rules, an engine that hangs, is dead, or is off.
-    /// </summary>
+    /// <summary>Reverts all faults: a cut link, packet rules, a frozen or killed engine, or a power-off.</summary>
     public async Task MendAsync(CancellationToken ct)
     {
         if (!_isOn)
@@ -102,7 +102,7 @@ internal sealed class LabMachine : IAsyncDisposable
             await Engine.StartAgainAsync(ct);
     }
 
-    /// <summary>Nothing of what the other sends arrives here or at a container here.</summary>
+    /// <summary>Drops all packets from the other machine to this machine and its containers.</summary>
     public Task IgnoreAsync(LabMachine other, CancellationToken ct) => RuleAsync("-I", other, ct);
 
     public Task ListenToAsync(LabMachine other, CancellationToken ct) => RuleAsync("-D", other, ct);
@@ -121,7 +121,7 @@ internal sealed class LabMachine : IAsyncDisposable
         }
     }
 
-    // Before anything else is decided of a packet: what goes on to a container never passes INPUT.
+    // Uses the raw table, because packets forwarded to a container never pass the INPUT chain.
     private async Task RuleAsync(string description, LabMachine other, CancellationToken ct) =>
         await Network.RunAsync(
             ct,

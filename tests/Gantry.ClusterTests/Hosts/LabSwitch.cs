@@ -6,8 +6,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// What the machines of a lab are plugged into. It is in a network of its own, so labs have the same addresses and
-/// never meet.
+/// The switch that connects the machines of a lab. It has its own network namespace, so labs can use the same addresses
+/// without conflict.
 /// </summary>
 internal sealed partial class LabSwitch : IAsyncDisposable
 {
@@ -20,7 +20,7 @@ internal sealed partial class LabSwitch : IAsyncDisposable
 
     private LabSwitch(HostNamespace network) => _network = network;
 
-    /// <summary>The network of a neighbour of the machines, which is no node.</summary>
+    /// <summary>The namespace of a host that is on the lab's network but is not a node.</summary>
     public HostNamespace Neighbour => _network;
 
     public static string GetAddress(int number) => $"10.99.0.{number}";
@@ -48,8 +48,7 @@ internal sealed partial class LabSwitch : IAsyncDisposable
 
     public async Task PlugInAsync(int number, HostNamespace host, CancellationToken ct)
     {
-        // Its address on the wire stays the same over a reboot, as a real card's: the others remember it, and would
-        // talk past it.
+        // Keep the MAC address across reboots, like a real network card, because the other machines cache it.
         await IpAsync(
             host,
             ct,
@@ -72,16 +71,16 @@ internal sealed partial class LabSwitch : IAsyncDisposable
         await IpAsync(host, ct, "route", "add", "default", "via", Gateway);
     }
 
-    /// <summary>The machine has no cable any more, nor an interface for one.</summary>
+    /// <summary>Deletes the machine's link, including its interface.</summary>
     public Task UnplugAsync(int number, CancellationToken ct) => IpAsync(_network, ct, "link", "delete", Port(number));
 
     public Task SetAsync(int number, bool isUp, CancellationToken ct) =>
         IpAsync(_network, ct, "link", "set", Port(number), isUp ? "up" : "down");
 
-    /// <summary>A command on a neighbour of the machines, which is no node.</summary>
+    /// <summary>Runs a command on a host that is on the lab's network but is not a node.</summary>
     public Task<string> RunAsync(CancellationToken ct, params string[] command) => _network.RunAsync(ct, command);
 
-    /// <summary>From now on remembers what passes from machine to machine.</summary>
+    /// <summary>Starts recording the traffic between machines.</summary>
     public Task RecordAsync(CancellationToken ct) =>
         _network.RunAsync(
             ct,
@@ -109,7 +108,7 @@ internal sealed partial class LabSwitch : IAsyncDisposable
                 )),
         ];
 
-    /// <summary>Also of what is made for the lab beside it.</summary>
+    /// <summary>The name of the switch, also used for the lab's other resources.</summary>
     public string Name => _network.Name;
 
     public ValueTask DisposeAsync() => _network.DisposeAsync();
@@ -125,6 +124,6 @@ internal sealed partial class LabSwitch : IAsyncDisposable
         await HostTool.RunAsync(ct, ["ip", "-n", target.Name, .. args]);
 }
 
-/// <param name="Protocol">The number that IP has for it.</param>
-/// <param name="Port">The lower one: that of the server.</param>
+/// <param name="Protocol">The IP protocol number.</param>
+/// <param name="Port">The lower of the two ports, which is the server's.</param>
 internal sealed record SeenTraffic(string From, string To, string Protocol, int Port);

@@ -145,7 +145,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         }
         finally
         {
-            // Whatever is wrong, the engine must be asked to remove the container.
+            // Thaw even after a failure, so that the engine can remove the container.
             Two.Engine.Thaw();
         }
 
@@ -224,7 +224,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
 
     private static EngineScope Scope(LabMachine machine) => new(machine.Engine.Engine, RandomStack.Named("lab"));
 
-    /// <returns>The id of a container that says it is one of a cluster.</returns>
+    /// <returns>The ID of a container that is labelled as a Gantry task.</returns>
     private static Task<string> RunAsync(EngineScope scope, CancellationToken ct)
     {
         scope.Labels["dev.gantry.task"] = "1";

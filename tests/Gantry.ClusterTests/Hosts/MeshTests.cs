@@ -16,13 +16,15 @@ public sealed class MeshTests
     private const int OtherPort = 8081;
 
     /// <summary>
-    /// For a shell. <c>wg show interfaces</c> would also list those of other machines: they share their files.
+    /// A shell expression for the mesh interface. <c>wg show interfaces</c> would also list those of other machines,
+    /// because they share a file system.
     /// </summary>
     private const string MeshLink =
         "$(ip -o route show | grep -o 'dev gantry[^ ]* scope link src' | head -n 1 | cut -d' ' -f2)";
 
     /// <summary>
-    /// Services of one network on three machines, and one that is on that network but sends to others over its first.
+    /// Two global services on a shared network. The client's default route goes through another network, whose name
+    /// sorts first.
     /// </summary>
     private const string Shop = """
         services:
@@ -41,9 +43,7 @@ public sealed class MeshTests
           a_first:
         """;
 
-    /// <summary>
-    /// The same with a subnet of its own, and with an address in it that programs may have written down.
-    /// </summary>
+    /// <summary>Adds a custom subnet and a service with a fixed address in it.</summary>
     private const string WithSubnet = """
           fixed:
             image: busybox:1.36
@@ -105,7 +105,7 @@ public sealed class MeshTests
             Assert.Equal("fixed", await RequestAsync(machine, own, "fixed"));
         }
 
-        // Workers speak to the manager, a client asked for the published port, and all else is in WireGuard.
+        // The only traffic outside WireGuard is from workers to the manager and from a client to published ports.
         var seen = await cluster.Lab.Switch.ReadTrafficAsync(Ct);
         Assert.Equal(
             ["17:51820", "6:4000", $"6:{Port}", $"6:{OtherPort}"],
@@ -118,7 +118,7 @@ public sealed class MeshTests
 
         await AssertUdpPortIsOnEveryMachineAsync(cluster, own);
 
-        // What others change is put right again, within five seconds.
+        // External changes to the rules are repaired within five seconds.
         var table = await machines[1]
             .Network.RunAsync(
                 Ct,
@@ -148,7 +148,7 @@ public sealed class MeshTests
             Ct
         );
 
-        // The same for the mesh.
+        // External changes to the mesh are repaired too.
         var events = await RepairsAsync();
         await machines[1]
             .Network.RunAsync(
@@ -170,7 +170,7 @@ public sealed class MeshTests
             Ct
         );
 
-        // Without a virtual address, the name is that of the replicas.
+        // Without a virtual IP, the name resolves to the replicas.
         await cluster.Server.DeployAndWaitAsync(
             shop,
             Shop.Replace("{mode: global}", "{mode: global, endpoint_mode: dnsrr}", StringComparison.Ordinal),
@@ -191,7 +191,7 @@ public sealed class MeshTests
         {
             foreach (var machine in machines)
             {
-                // One address for each replica, and each of them answers; one for all, which leads to each in turn.
+                // Each replica responds on its own address. The virtual IP reaches the replicas in turn.
                 var addresses = await GetAddressesAsync(machine, stack, "tasks.web");
                 HashSet<string> all = [.. addresses];
                 Assert.Equal(machines.Count, all.Count);
@@ -203,7 +203,7 @@ public sealed class MeshTests
                 Assert.Equal([ofAll], await GetAddressesAsync(machine, stack, $"web.{stack}"));
                 Assert.Equal([ofAll], await GetAddressesAsync(machine, stack, $"web.{stack}.gantry.internal"));
 
-                // Neither stack reaches the other's.
+                // Neither stack can reach the containers of the other.
                 var others = await GetAddressesAsync(machine, stranger, "tasks.web");
                 Assert.Equal(others, await Task.WhenAll(others.Select(a => RequestAsync(machine, stranger, a))));
                 Assert.All(await Task.WhenAll(others.Select(a => RequestAsync(machine, stack, a))), answer =>
@@ -224,7 +224,7 @@ public sealed class MeshTests
             }
         }
 
-        // Each in turn, but the turn begins anew when a node renews its rules.
+        // Connections are balanced round-robin, but the rotation restarts when a node rewrites its rules.
         async Task<HashSet<string>> AnswersAsync(Func<Task<string>> ask)
         {
             HashSet<string> answers = [];
@@ -317,7 +317,7 @@ public sealed class MeshTests
             Ct
         );
 
-        // As where a firewall drops ICMP: nobody tells the sender that its packets are too large.
+        // Simulate a firewall that drops ICMP, so the sender does not learn that its packets are too large.
         foreach (var machine in cluster.Lab.Machines)
             await machine.Network.RunAsync(
                 Ct,
@@ -339,7 +339,7 @@ public sealed class MeshTests
                 await ShellAsync(first, stack, $"timeout 60 wget -q -O - http://{address}:{Port}/bin/busybox | wc -c")
             );
 
-        // The container on the other machine sees who asked.
+        // The container on the other machine sees the client's address.
         var client = (
             await ShellAsync(first, stack, "ip -o -4 address show scope global | awk -F'[ /]+' '{ print $4 }'")
         ).Split('\n');
@@ -366,7 +366,7 @@ public sealed class MeshTests
         var buffer = new byte[100];
         foreach (var machine in cluster.Lab.Machines)
         {
-            // Connected, so it takes an answer only from the address that it asked.
+            // A connected socket accepts replies only from the address that it sent to.
             using var client = NetworkNamespace.Open(
                 $"/run/netns/{cluster.Lab.Switch.Neighbour.Name}",
                 SocketType.Dgram,
@@ -390,7 +390,7 @@ public sealed class MeshTests
         }
     }
 
-    /// <summary>A neighbour of the machines that sends to containers by way of one of them gets no answer.</summary>
+    /// <summary>Asserts that a host outside the cluster cannot reach containers by routing through a node.</summary>
     private static async Task AssertOnlyPortsAreOpenAsync(
         LabSwitch neighbour,
         LabMachine machine,

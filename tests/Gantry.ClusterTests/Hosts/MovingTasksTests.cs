@@ -5,8 +5,8 @@ using Gantry.Tests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// Clients on one machine ask by name, by published port and through the ingress, while tasks on all machines come and
-/// go. <c>./dev test-engines</c> runs it on newer engines, too.
+/// Clients on one machine send requests by name, by published port and through the ingress, while tasks on all machines
+/// come and go. <c>./dev test-engines</c> runs it on newer engines, too.
 /// </summary>
 [Collection(nameof(Alone))]
 public sealed class MovingTasksTests
@@ -29,7 +29,7 @@ public sealed class MovingTasksTests
             deploy: {mode: global}
         """;
 
-    /// <summary>How long after a container was killed a request may still be led to it.</summary>
+    /// <summary>How long requests may still be routed to a killed container.</summary>
     private const double Noticed = 1;
 
     private const double AskedAfterwards = 4;
@@ -44,7 +44,8 @@ public sealed class MovingTasksTests
     private const double Healed = 2;
 
     /// <summary>
-    /// A hundred with <c>./dev test-long</c>, else one, and long enough that the tasks behind it are replaced.
+    /// A hundred partitions with <c>./dev test-long</c>, otherwise one. Each lasts long enough for the isolated tasks
+    /// to be replaced.
     /// </summary>
     private static readonly (int Times, TimeSpan Each) Partitions = LongRun.IsAsked
         ? (100, TimeSpan.FromSeconds(30))
@@ -81,7 +82,7 @@ public sealed class MovingTasksTests
         for (var time = 0; time < Partitions.Times; time++)
             await AssertPartitionIsOverSoonAsync(cluster, stack);
 
-        // The engine is slow to say that a container has ended; here it says nothing at all.
+        // The engine reports container exits late. In this test it does not report them at all.
         var (host, killed) = machines
             .Take(2)
             .SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c))
@@ -113,7 +114,7 @@ public sealed class MovingTasksTests
         async Task GantryAsync(params string[] args) => (await cluster.GantryAsync(Ct, args)).Expect(0);
     }
 
-    /// <param name="reports">Those of wrk.</param>
+    /// <param name="reports">The reports of wrk.</param>
     private static void AssertNoneLost(string[] reports)
     {
         foreach (var report in reports)
@@ -164,7 +165,7 @@ public sealed class MovingTasksTests
             );
     }
 
-    // Its node keeps its rules meanwhile. Longer than a task may drain.
+    // The node keeps its rules while its worker is down, which here lasts longer than a task may drain.
     private static async Task AssertTasksWaitForARestartingWorkerAsync(LabCluster cluster, string stack)
     {
         var machine = cluster.Lab.Machines[2];

@@ -4,14 +4,14 @@ using Gantry.Tests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// Tasks that may run once and never again. Each writes down that it begins where all machines of a lab write, on the
-/// disk of this one, and ends by itself later, while its node may be away.
+/// Tasks that must run only once. Each records its start in a folder that all lab machines share, and exits later,
+/// possibly while its node is unreachable.
 /// </summary>
 internal sealed class OneShots : IDisposable
 {
     private static readonly string[] Slots = ["1", "2", "3", "4"];
 
-    // They end while the node of the first fault is away, or with more faults to come, while one of those is.
+    // Chosen so that the tasks exit during the first fault, or during a later one in a long run.
     private static readonly int Seconds = LongRun.IsAsked ? 45 : 15;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-once-");

@@ -4,11 +4,11 @@ using Microsoft.Playwright;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// The buttons of the web UI, pressed in a real browser: what they say happens, and the page shows it without a reload.
+/// Tests in a real browser that the buttons of the web UI take effect and that the page updates without a reload.
 /// </summary>
 public sealed class PageActionTests
 {
-    /// <summary>As the first user has it.</summary>
+    /// <summary>The password of the first user.</summary>
     private const string Password = "correct horse battery";
 
     private const string Shop = """
@@ -52,13 +52,13 @@ public sealed class PageActionTests
         await using var cluster = _cluster = await LabCluster.StartAsync(workers: 0, Ct);
         await using var browser = _browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);
 
-        // Browsers lose files of a page while the networks of their machine change.
+        // Simulate a failed download, which happens when the network interfaces of the browser's machine change.
         await browser.Page.RouteAsync("**/gantry.js", lost => lost.AbortAsync(), new() { Times = 1 });
         await browser.CollectCommandsAsync();
         await browser.VisitAsync(Server, Ct);
         await browser.CreateUserAsync();
 
-        // What takes the cluster some time goes on while other pages are used.
+        // Slow cluster operations run while other pages are tested.
         await Server.Api.DeployAsync("shop", Shop, Ct);
         await UseTokensAndUsersAsync();
         await UseConfigsAsync();
@@ -137,7 +137,7 @@ public sealed class PageActionTests
 
     private async Task UseConfigsAsync()
     {
-        // What was begun as a secret is not saved as a config.
+        // Input entered for a secret is not saved as a config.
         await _browser.OpenAsync("secrets");
         await Button("New secret").ClickAsync();
         await Page.GetByRole(AriaRole.Link, new() { Name = "configs", Exact = true }).ClickAsync();
@@ -205,7 +205,7 @@ public sealed class PageActionTests
             Assert.EndsWith("WARN slow query", line, StringComparison.Ordinal)
         );
 
-        // Another service is read, whatever was paused.
+        // Selecting another service shows its logs, even if the view was paused.
         await Page.GetByLabel("Search in these lines").FillAsync("");
         await Page.GetByRole(AriaRole.Link, new() { Name = "shop_db" }).ClickAsync();
         await lines.GetByText("ready for orders").WaitForAsync();
@@ -365,7 +365,7 @@ public sealed class PageActionTests
         await Button("Change password").ClickAsync();
         await Page.Locator(".mud-snackbar").GetByText("Wrong current password").WaitForAsync();
 
-        // Her session ends with her role. A viewer sees a volume, but not what is in it.
+        // Changing the user's role ends her session. A viewer sees a volume, but not its content.
         await _browser.OpenAsync("volumes");
         var download = Page.GetByRole(AriaRole.Link, new() { Name = "Download" });
         await download.WaitForAsync();
@@ -376,7 +376,7 @@ public sealed class PageActionTests
         await Button("Inspect shop_data").WaitForAsync();
         Assert.Equal(0, await download.CountAsync());
 
-        // Her page ends with her.
+        // Removing the user logs her out.
         (await command.RunAsync(Ct, "user", "rm", "dora")).Expect(0);
         await LogInAsync("ana", Password);
         await Heading("Overview").WaitForAsync();
@@ -392,7 +392,7 @@ public sealed class PageActionTests
 
     private async Task ReplaceTasksAsync()
     {
-        // Who looks at a task sees how it ends, although another one has taken its place.
+        // The page of a task shows how it ended, even after the task was replaced.
         await _browser.OpenAsync("services/shop_web");
         var task = await Page.GetByRole(AriaRole.Link, new() { Name = "shop_web.1" }).GetAttributeAsync("href");
         await Button("Restart").ClickAsync();
@@ -501,7 +501,7 @@ public sealed class PageActionTests
 
     private static Task GoneAsync(ILocator part) => part.WaitForAsync(new() { State = WaitForSelectorState.Hidden });
 
-    /// <param name="input">What is asked for before data is lost.</param>
+    /// <param name="input">The confirmation text that is required before data is deleted.</param>
     private async Task ConfirmAsync(string verb, string? input = null)
     {
         if (input is not null)

@@ -35,7 +35,7 @@ public sealed class PageScaleTests
             Ct
         );
 
-        // The page has heard of all tasks.
+        // Wait until the page has received all tasks.
         await browser.OpenAsync($"deployments/{deployment}");
         await page.GetByText("61 of 61 ready").WaitForAsync();
         await page.GetByText("And 311 more.").WaitForAsync();
@@ -58,7 +58,7 @@ public sealed class PageScaleTests
         await rows.First.GetByText("many_waiting.299").WaitForAsync();
         await page.WaitForURLAsync("**?q=waiting.29");
 
-        // Enter does not wait for what is found to be shown.
+        // Enter works before the search results are rendered.
         await page.Keyboard.PressAsync("Control+k");
         await page.Locator("[role=combobox]:focus").WaitForAsync();
         await page.Keyboard.TypeAsync("waiting.288\n");

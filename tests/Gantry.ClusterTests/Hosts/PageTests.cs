@@ -73,7 +73,7 @@ public sealed class PageTests
         await InspectPagesAsync("empty", Lists);
         await ReadEmptyPagesAsync(browser);
 
-        // A secret, and a file with a mistake.
+        // Create a secret, and enter an invalid compose file.
         await browser.OpenAsync("secrets");
         await Button("New secret").ClickAsync();
         await page.GetByLabel("Name", new() { Exact = true }).FillAsync("api_key");
@@ -144,7 +144,7 @@ public sealed class PageTests
         await page.Locator(".map-task").Filter(new() { HasText = "shop_cache.1" }).HoverAsync();
         await page.Locator(".map-task[data-same]").Filter(new() { HasText = "shop_cache.2" }).WaitForAsync();
 
-        // Found by name, and typed into.
+        // Search by name, then test keyboard input.
         await page.Keyboard.PressAsync("Meta+k");
         await page.GetByRole(AriaRole.Combobox).WaitForAsync();
         await page.Keyboard.PressAsync("Escape");
@@ -393,7 +393,7 @@ public sealed class PageTests
                 .WaitForAsync();
         }
 
-        // A phone has room for four pages in its rail.
+        // On a phone, the navigation bar has room for four pages.
         var window = page.ViewportSize!;
         await page.SetViewportSizeAsync(390, window.Height);
         await page.GetByRole(AriaRole.Button, new() { Name = "More", Exact = true }).ClickAsync();

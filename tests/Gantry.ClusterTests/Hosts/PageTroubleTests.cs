@@ -5,8 +5,8 @@ using Microsoft.Playwright;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// The web UI where something is in its way: text that looks like code, a second editor, a server that is replaced, a
-/// wrong clock, a flood of logs.
+/// Tests the web UI under adverse conditions: markup in text, concurrent edits, a replaced server, a wrong clock and a
+/// flood of logs.
 /// </summary>
 public sealed class PageTroubleTests
 {
@@ -41,7 +41,7 @@ public sealed class PageTroubleTests
         await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);
         var page = browser.Page;
 
-        // Somebody types the machine's address and the port, and nothing else.
+        // Enter only the address and port, as a user might.
         var printed = await browser.VisitAsync(cluster.Server, Ct, address => $"http://{new Uri(address).Host}:4001");
         Assert.Equal(printed.Split('#')[0], page.Url);
         await page.GetByLabel("One-time code").FillAsync("mistyped");
@@ -53,7 +53,7 @@ public sealed class PageTroubleTests
         await cluster.Server.Api.DeployAsync("shop", Compose, Ct);
         await cluster.Server.DeployAndWaitAsync("registry", Registry, Ct);
 
-        // S41, S42: what containers write and what files say is shown as it is, at the time of the reader's clock.
+        // S41, S42: container output and file content are shown as plain text, with the user's local time.
         await browser.OpenAsync("services/shop_web?tab=logs");
         var line = page.Locator(".log-line").Filter(new() { HasText = $"{Markup}</span><script>" }).First;
         await line.WaitForAsync();
@@ -69,7 +69,7 @@ public sealed class PageTroubleTests
         await page.GetByText("javascript:document.title='ran'", new() { Exact = true }).First.ClickAsync();
         Assert.Equal(0, await page.Locator("a[href^=javascript], main svg[onload]").CountAsync());
 
-        // What a registry answers.
+        // Markup in a registry's response.
         var rejected = await cluster.Server.Api.DeployAsync(
             "pulled",
             "services: {app: {image: '127.0.0.1:5000/app:1'}}",
@@ -79,7 +79,7 @@ public sealed class PageTroubleTests
         await page.GetByText(Markup).First.WaitForAsync();
         (await cluster.GantryAsync(Ct, "stack", "rm", "pulled", "registry", "--yes")).Expect(0);
 
-        // A label, and the name of a token, which its event repeats.
+        // Markup in a label, and in a token name, which also appears in an event.
         (await cluster.GantryAsync(Ct, "node", "update", "m1", "--label-add", $"markup={Markup}")).Expect(0);
         await browser.OpenAsync("nodes/m1");
         await page.GetByText($"markup={Markup}").First.WaitForAsync();
@@ -92,7 +92,7 @@ public sealed class PageTroubleTests
 
         Assert.NotEqual("ran", await page.TitleAsync());
 
-        // Nor would markup have styles, if it ever got into the page.
+        // Even if markup were injected, its styles would not apply.
         Assert.Equal(
             "static",
             await page.EvaluateAsync<string>(
@@ -101,15 +101,14 @@ public sealed class PageTroubleTests
         );
         browser.Errors.RemoveAll(error => error.Contains("style-src", StringComparison.Ordinal));
 
-        // From one service to another: nothing of the first one stays.
+        // Navigating to another service clears the data of the first.
         await browser.OpenAsync("services/shop_web");
         await page.GetByRole(AriaRole.Link, new() { Name = "shop_web.1" }).WaitForAsync();
         await browser.OpenAsync("services/shop_db");
         await page.GetByRole(AriaRole.Link, new() { Name = "shop_db.1" }).WaitForAsync();
         Assert.Equal(0, await page.GetByRole(AriaRole.Link, new() { Name = "shop_web.1" }).CountAsync());
 
-        // What was typed is still there after a reload, and what a colleague deployed meanwhile is not overwritten
-        // unseen.
+        // A draft survives a reload, and does not silently overwrite another user's deploy.
         await browser.OpenAsync("deploy/shop");
         await page.GetByText("Nothing: this is what runs already.").WaitForAsync();
         await page.GetByLabel("Compose file")
@@ -138,7 +137,7 @@ public sealed class PageTroubleTests
             StringComparison.Ordinal
         );
 
-        // The same before the page has heard of it: the deploy is refused, and the text stays.
+        // If the page has not yet seen the other deploy, the server rejects this one and the draft is kept.
         await page.GetByLabel("Compose file")
             .FillAsync(Compose.Replace("sleep 1;", "sleep 3;", StringComparison.Ordinal));
         await page.RouteAsync("**/v1/stacks/shop", DeployFirstAsync, new() { Times = 1 });
@@ -149,8 +148,7 @@ public sealed class PageTroubleTests
         Assert.Contains("sleep 3", await page.GetByLabel("Compose file").InputValueAsync(), StringComparison.Ordinal);
         Assert.Equal(3, (await cluster.Server.Api.StacksAsync(Ct)).Items.Single(s => s.Name == "shop").Revision);
 
-        // A page that is open for days: it says when the server is away, goes on when it is back, and offers the page
-        // of a newer one.
+        // An open page reports a server outage, reconnects, and offers to reload after a server upgrade.
         await browser.OpenAsync("services/shop_web?tab=logs");
         await page.GetByText("3 / 3").WaitForAsync();
         var system = await page.EvaluateAsync<string>("fetch('/v1/system').then(answer => answer.text())");
@@ -255,7 +253,7 @@ public sealed class PageTroubleTests
         await keys.TypeAsync("echo $((6 * 7))\n");
         await page.Locator(".xterm-rows").GetByText("42", new() { Exact = true }).WaitForAsync();
 
-        // A shell needs the key Tab itself, so the way out is backwards.
+        // The shell captures Tab, so leave it with Shift+Tab.
         await TabToAsync(Link("Stacks"), "Shift+Tab");
         await PressAsync(Link("Stacks"));
         await PressAsync(page.Locator("main a[href='stacks/shop']"));

@@ -1,8 +1,7 @@
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// One lab of three machines for the tests of a class, each of which leaves every machine as it found it or has the
-/// next one mend it.
+/// A three-machine lab shared by the tests of a class. Each test restores the machines, or the next test repairs them.
 /// </summary>
 public sealed class SharedLab : IAsyncLifetime
 {

@@ -7,9 +7,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// A real sshd on a machine of a lab, and a home with a key that it lets in as root. Who logs in sees folders of its
-/// own where a node keeps things, and the machine's engine at the usual socket: on disk all machines of a lab are this
-/// one.
+/// A real sshd on a lab machine, and a home folder with a key for root. Because lab machines share one disk, sessions
+/// get private node folders, and the machine's engine at the default socket path.
 /// </summary>
 internal sealed class SshServer : IAsyncDisposable
 {
@@ -55,7 +54,7 @@ internal sealed class SshServer : IAsyncDisposable
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>Of whoever logs in there: ssh's own files are in it.</summary>
+    /// <summary>The client's home folder, which holds the SSH files.</summary>
     public string Home { get; }
 
     public string Identity => Path.Combine(Home, ".ssh", "id");
@@ -93,13 +92,13 @@ internal sealed class SshServer : IAsyncDisposable
         return server;
     }
 
-    /// <summary>Reads or does something where who logs in does.</summary>
+    /// <summary>Runs a command in the mount namespace of the SSH sessions.</summary>
     public Task<string> InsideAsync(CancellationToken ct, params string[] command) =>
         HostTool.RunAsync(ct, ["nsenter", $"--mount=/proc/{_process.Id}/ns/mnt", .. command]);
 
     public async ValueTask DisposeAsync()
     {
-        // With the machine's last process its folders go.
+        // The private folders disappear when the machine's last process exits.
         _process.Kill();
         await _process.WaitForExitAsync();
         _process.Dispose();

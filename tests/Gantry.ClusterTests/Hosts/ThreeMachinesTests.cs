@@ -3,7 +3,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// What people do first with three machines. <c>./dev test-engines</c> runs it on newer engines, too.
+/// Tests the basic operations on three machines. <c>./dev test-engines</c> runs it on newer engines, too.
 /// </summary>
 public sealed class ThreeMachinesTests
 {

@@ -6,8 +6,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// What docs/cluster.md and the sample say of three machines, and a website on them. <c>./dev test-engines</c> runs it
-/// on newer engines, too.
+/// Follows docs/cluster.md and the sample on three machines, and serves a website on them. <c>./dev test-engines</c>
+/// runs it on newer engines, too.
 /// </summary>
 public sealed class ThreeNodesTourTests
 {
@@ -124,7 +124,7 @@ public sealed class ThreeNodesTourTests
         (await _cluster.GantryAsync(Ct, "stack", "rm", "sample", "hello", "--yes")).Expect(0);
     }
 
-    /// <summary>The ACME server asks a worker on which no task of the website runs.</summary>
+    /// <summary>The ACME server sends its challenge to a worker on which no task of the website runs.</summary>
     private async Task ServeWebsiteAsync(AcmeServer acme)
     {
         acme.Enter = Machines[0].Network.Enter;

@@ -4,8 +4,8 @@ using Gantry.Model.Faults;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// A <c>gantry worker</c> on a machine of a lab. It is started again on the same data; who it is and whom it serves is
-/// in there.
+/// A <c>gantry worker</c> process on a lab machine. Restarts reuse the data folder, which holds its identity and its
+/// manager's address.
 /// </summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
@@ -26,15 +26,15 @@ internal sealed class WorkerProcess : IAsyncDisposable
 
     public LabMachine Machine { get; }
 
-    /// <summary>Where a service manager listens, from the next start on.</summary>
+    /// <summary>The notification socket of a service manager. Applies from the next start.</summary>
     public string? NotifySocket { get; set; }
 
-    /// <summary>From the next start on, it is not told its address.</summary>
+    /// <summary>Whether the worker detects its own address. Applies from the next start.</summary>
     public bool DetectsAddress { get; set; }
 
     public string DataDirectory => Path.Combine(_folder.FullName, "data");
 
-    /// <summary>All that it wrote, over all its starts.</summary>
+    /// <summary>The output of the process, across all restarts.</summary>
     public string Log => _process.Log;
 
     /// <inheritdoc cref="GantryProcess.Threads"/>
@@ -53,17 +53,17 @@ internal sealed class WorkerProcess : IAsyncDisposable
         _failpoint = "";
     }
 
-    /// <summary>As <see cref="StartAgain"/>, with the token of the first start, as a unit file has it.</summary>
+    /// <summary>Like <see cref="StartAgain"/>, but passes the original join token, as a unit file would.</summary>
     public void StartAgainAsAtFirst() => Launch(_first);
 
-    /// <summary>As at first, with another token.</summary>
+    /// <summary>Starts the worker with its original arguments and a different token.</summary>
     public void StartWith(string token) => Launch([.. _first[..^1], token]);
 
     public Task KillAsync(CancellationToken ct) => _process.KillAsync(ct);
 
     public Task<(int ExitCode, TimeSpan After)> TerminateAsync(CancellationToken ct) => _process.TerminateAsync(ct);
 
-    /// <returns>The exit code of one that ends by itself.</returns>
+    /// <returns>Waits for the worker to exit and returns its exit code.</returns>
     public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(Eventually.WaitTimeout, ct);
 
     public Task FreezeAsync(CancellationToken ct) => _process.FreezeAsync(ct);

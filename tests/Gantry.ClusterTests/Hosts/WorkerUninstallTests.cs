@@ -27,7 +27,7 @@ public sealed class WorkerUninstallTests
         await cluster.Server.DeployAndWaitAsync(RandomStack.Named("web"), Web, ct);
         Assert.NotEqual(before, await StateAsync());
 
-        // Put there by hand: the engines of a lab do not see what a worker mounts.
+        // Create the file manually, because lab engines do not see a worker's mounts.
         var files = TaskSecretFiles.GetFolder(
             (await cluster.Server.Api.NodesAsync(ct)).Items.Single(n => n.Name == machine.Name).Id
         );

@@ -193,7 +193,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
     private Task<string> DeployAsync(LabMachine laptop, params string[] options) =>
         RunAsync(laptop, ["deploy", "shop", "-f", ComposeFile, "--yes", .. options]);
 
-    /// <summary>Runs gantry where this machine's docker is the one that images come from.</summary>
+    /// <summary>Runs gantry with this machine's Docker as the source of local images.</summary>
     private async Task<string> RunAsync(LabMachine laptop, params string[] args)
     {
         var command = new GantryCommand(_home.FullName) { ["DOCKER_HOST"] = $"unix://{laptop.Engine.SocketPath}" };

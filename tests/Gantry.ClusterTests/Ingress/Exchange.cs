@@ -14,7 +14,7 @@ internal sealed record Exchange(bool IsHttp2, string Host, string Method, string
     public ExchangePattern Pattern { get; init; }
 }
 
-/// <param name="Body">Null: none.</param>
+/// <param name="Body">Null if there is no body.</param>
 /// <param name="IsChunked">The length is not announced.</param>
 internal sealed record Message(
     IReadOnlyList<(string Name, string Value)> Headers,

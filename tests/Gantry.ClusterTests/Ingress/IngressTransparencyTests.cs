@@ -2,7 +2,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Ingress;
 
-/// <summary>A service gets what the client has sent, and the other way round. Caddy is the reference.</summary>
+/// <summary>Tests that the ingress forwards requests and responses unchanged. Caddy is the reference.</summary>
 public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<ProxyPair>
 {
     private const int Exchanges = 3_000;

@@ -52,7 +52,7 @@ internal static class KnownDifferences
 }
 
 /// <param name="Aspect">A key of <see cref="ExchangeRun.Seen"/>.</param>
-/// <param name="Caddy">Null: it was not there.</param>
+/// <param name="Caddy">The value seen through Caddy, or null if it was absent.</param>
 internal sealed record Difference(Exchange Exchange, string Aspect, string? Caddy, string? Gantry)
 {
     public override string ToString() =>

@@ -15,7 +15,7 @@ internal sealed class ProxyProcess : IAsyncDisposable
     private ProxyProcess(Process process) => _process = process;
 
     /// <summary>Starts Gantry's ingress alone, with the configuration that a worker would give it.</summary>
-    /// <param name="folder">For its files and its access log.</param>
+    /// <param name="folder">The folder for the ingress's files and access log.</param>
     public static async Task<ProxyProcess> StartGantryAsync(
         string binary,
         DirectoryInfo folder,
@@ -44,7 +44,7 @@ internal sealed class ProxyProcess : IAsyncDisposable
     }
 
     /// <summary>Starts Caddy with these sites, and a certificate that it shows for <c>localhost</c>.</summary>
-    /// <param name="host">Of a site that answers over plain HTTP.</param>
+    /// <param name="host">The host name of a site that responds over plain HTTP.</param>
     public static async Task<ProxyProcess> StartCaddyAsync(
         DirectoryInfo folder,
         string sites,

@@ -3,7 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>Certificates come from an ACME server that really asks the host.</summary>
+/// <summary>Tests obtaining certificates from an ACME server that validates challenges.</summary>
 public sealed class AcmeTests(LocalEngine engine) : IDisposable
 {
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-acme-");

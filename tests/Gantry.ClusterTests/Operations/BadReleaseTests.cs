@@ -33,8 +33,8 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         _project.Delete(recursive: true);
     }
 
-    /// <param name="change">What the new version has in place of the old one's.</param>
-    /// <param name="reason">Begins the last line that a user reads after the name of the task.</param>
+    /// <param name="change">The setting that differs in the new version.</param>
+    /// <param name="reason">The expected text after the task name in the last output line.</param>
     /// <param name="recorded">What <c>gantry deployment inspect</c> shows beside the reason.</param>
     [Theory]
     [InlineData(

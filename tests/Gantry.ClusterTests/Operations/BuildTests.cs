@@ -51,7 +51,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
         var first = Assert.Single(await Server.Cluster.RunningAsync(_stack, Ct));
         Assert.Equal("one ok", await PageAsync(first.Id));
 
-        // Neither a deploy without building nor one that builds the same touches it.
+        // A deploy without a build, or with an identical build, changes nothing.
         Assert.Contains("already up to date", (await DeployAsync()).Expect(0).Output, StringComparison.Ordinal);
         Assert.Contains(
             "already up to date",

@@ -19,7 +19,7 @@ public sealed class CaRotationTests
         await using var cluster = await LabCluster.StartAsync(workers: 3, ct);
         var stack = RandomStack.Named("rotated");
 
-        // The one that is away keeps its tasks: what is asked here is the certificates alone.
+        // Let the offline node keep its tasks, because only certificates are under test.
         (await GantryAsync(cluster, ct, "cluster", "update", "--down-after", "10m")).Expect(0);
         await cluster.Server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 8), ct);
         var (containers, first) = (Ids(cluster), (await CaAsync(cluster, ct)).Fingerprint);

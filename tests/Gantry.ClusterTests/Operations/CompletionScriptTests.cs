@@ -4,13 +4,12 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>
-/// The completion scripts in the shells that they are for. PowerShell is no Debian package: nobody runs its script
-/// here.
+/// Runs the completion scripts in their shells. PowerShell is not tested, because Debian does not package it.
 /// </summary>
 public sealed class CompletionScriptTests : IDisposable
 {
-    // What zsh has only at a prompt: the words so far, the number of the one under the cursor, and who is told the
-    // candidates.
+    // Stubs what zsh provides only at a prompt: the typed words, the index of the current word, and the functions that
+    // receive candidates.
     private const string ZshPrompt =
         "compdef() { :; }; compadd() { while [[ $1 == -* ]]; do [[ $1 == -S ]] && shift; shift; done; print -l -- ${(P)1}; }; _files() { print files; }; ";
 

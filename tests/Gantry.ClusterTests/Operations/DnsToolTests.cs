@@ -97,7 +97,7 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
         Assert.Equal(4, (await QueryAsync([.. inside, "kdig", $"@{gateway}", "SRV", "db"])).Count);
         Assert.Equal(["REFUSED"], await QueryAsync(["kdig", $"@{gateway}", "web"]));
 
-        // Each of these was answered above: all but the name that does not exist without an error.
+        // All of these queries were answered above, and only the nonexistent name returned an error.
         var requested = Path.Combine(_server.Folder, "questions");
         await File.WriteAllLinesAsync(
             requested,

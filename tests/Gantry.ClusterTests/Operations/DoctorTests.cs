@@ -97,7 +97,7 @@ public sealed class DoctorTests
         Assert.StartsWith("fail Cannot reach https://10.99.0.1:4000: Connection refused", engine["manager"]);
     }
 
-    /// <returns>Of each check the result, what was found and what to do.</returns>
+    /// <returns>The result, finding and advice of each check.</returns>
     private static async Task<Dictionary<string, string>> RunDoctorAsync(
         LabCluster cluster,
         LabMachine machine,
@@ -122,7 +122,7 @@ public sealed class DoctorTests
         return $"{check.GetProperty("result").GetString()} {check.GetProperty("detail").GetString()}{(fix is null ? "" : $" -> {fix}")}";
     }
 
-    // The same node, which was told another CA when it joined.
+    // Copies the node's data folder, with a different trusted CA.
     private static string CopyWithForeignCa(WorkerProcess worker)
     {
         var copy = Directory

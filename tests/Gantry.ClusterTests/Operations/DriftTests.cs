@@ -3,9 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>
-/// What a file asks of a network or volume that exists already, with the command line as people use it.
-/// </summary>
+/// <summary>Tests, through the CLI, compose files that differ from an existing network or volume.</summary>
 public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;
@@ -19,7 +17,7 @@ public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer
         await _server.Api.DeployAsync(stack, File("driver_opts: {com.docker.network.driver.mtu: '1400'}", "{}"), Ct);
         await WhenMadeAsync(stack);
 
-        // What was removed from the file counts as much as what it adds.
+        // Options removed from the file count as drift, as do added ones.
         await WriteAsync(stack, File("internal: true", "{labels: {tier: gold}}"));
         var network =
             $"Network {stack}_back exists with options that differ from the compose file on here (internal: false → true; options: -com.docker.network.driver.mtu)";
@@ -84,7 +82,7 @@ public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer
               data: {{volume}}
             """;
 
-    // The worker tells with a heartbeat what its engine has.
+    // The worker reports the engine's objects with a heartbeat.
     private Task<TimeSpan> WhenMadeAsync(string stack) =>
         _server.UntilAsync(
             async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 1,

@@ -8,7 +8,7 @@ using Gantry.Tests.Compose.EngineKeys;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>All rows in one file, deployed once, and what is seen of them.</summary>
+/// <summary>Deploys all rows once as one stack, and collects the observed values.</summary>
 public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
 {
     private const string Between = "@@@";
@@ -29,8 +29,8 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
     {
         _server = await ServerProcess.StartAsync(engine, Ct);
 
-        // The one address of this machine that no other test's server answers questions on.
-        // Asked of the kernel: an engine that has just made the bridge does not tell its own address.
+        // Use the only local address on which no other test's server serves DNS. Read it from the kernel, because an
+        // engine that has just created the bridge does not report it.
         var bridge = (await HostTool.RunAsync(Ct, "ip", "-o", "-4", "addr", "show", "docker0")).Split(
             [' ', '/'],
             StringSplitOptions.RemoveEmptyEntries
@@ -54,7 +54,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
 
     internal string GetObserved(EngineRow row) => _seen[row];
 
-    /// <summary>What stands in a row, as it is in this run.</summary>
+    /// <summary>Replaces the placeholders of a row with the values of this run.</summary>
     internal string Chosen(string text) =>
         _chosen.Aggregate(text, (t, c) => t.Replace(c.Key, c.Value, StringComparison.Ordinal));
 
@@ -86,7 +86,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
             _ => throw new ArgumentOutOfRangeException(nameof(need), need, "No such need."),
         };
 
-    // The engine is taken to have what this process has.
+    // Assumes that the engine has the same capabilities as this process.
     private static bool EngineMayAll()
     {
         var last = int.Parse(File.ReadAllText("/proc/sys/kernel/cap_last_cap"), CultureInfo.InvariantCulture);
@@ -112,7 +112,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
         _chosen["@BRIDGE"] = bridge;
         _chosen["@NET"] = $"10.{random[0] / 2}.{random[1]}";
 
-        // Nobody else's port on this machine, whatever its number.
+        // A random loopback address avoids port conflicts.
         _chosen["@IP"] = $"127.{random[0]}.{random[1]}.{(random[2] / 2) + 2}";
     }
 
@@ -139,7 +139,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
     internal Task FileAsync(string path, string text) =>
         File.WriteAllTextAsync(Path.Combine(Server.Folder, path), text, Ct);
 
-    // One call of docker for all rows of a container: each takes longer than what it asks for.
+    // Uses one docker call for all rows of a container, because the call overhead dominates.
     private async Task InspectAsync()
     {
         var containers = (await Server.Cluster.RunningAsync(_stack, Ct))
@@ -171,7 +171,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
         }
     }
 
-    // Whose container: of the row's own service, unless another's is named before the $.
+    // Returns the service to inspect: the one named before the $, or else the row's own.
     private static string GetPlace(EngineRow row) =>
         row.Looked[0] is not ('{' or '!' or '$')
             ? row.Looked[..row.Looked.IndexOf('$', StringComparison.Ordinal)]

@@ -6,8 +6,8 @@ using Gantry.Tests.Compose.EngineKeys;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>
-/// Every key that reaches a container, from a file to a real one: seen from inside where that can be, else as the
-/// engine has it.
+/// Tests every compose key that affects a container, from inside the container where possible and otherwise through the
+/// engine.
 /// </summary>
 public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineKeyStack>
 {

@@ -4,9 +4,7 @@ namespace Gantry.ClusterTests.Operations;
 
 public sealed class FirstLookupTests(SharedServer shared) : IClassFixture<SharedServer>
 {
-    /// <summary>
-    /// As nginx does, each replica asks once, as the first thing that it does, and ends if a name is unknown.
-    /// </summary>
+    /// <summary>Like nginx, each replica resolves names once at startup and exits if one is unknown.</summary>
     private const string Compose = """
         services:
           web: {image: "busybox:1.36", command: sleep infinity, stop_signal: SIGKILL, networks: [front]}

@@ -49,7 +49,7 @@ public sealed class FirstStartTests(LocalEngine engine)
         }
     }
 
-    /// <summary>After a power loss, a file that was only written is empty.</summary>
+    /// <summary>After a power loss, a file that was not flushed is empty.</summary>
     [Fact]
     public async Task The_id_of_the_node_is_flushed_to_the_disk()
     {

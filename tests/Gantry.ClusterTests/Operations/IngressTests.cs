@@ -8,7 +8,9 @@ using Gantry.Model.Ingress;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>Requests from outside reach ready tasks by host and path, whatever ends or starts beside them.</summary>
+/// <summary>
+/// Tests that external requests reach ready tasks by host and path while other processes stop and start.
+/// </summary>
 [Collection(nameof(Alone))]
 public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
@@ -121,7 +123,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         Assert.Equal("v1", await GetAsync("/"));
         Assert.Equal(old, GetProcess(folder));
 
-        // A binary with another time counts as an upgrade.
+        // A binary with a different modification time counts as an upgrade.
         await shared.Process.TerminateAsync(Ct);
         await HostTool.RunAsync(Ct, "touch", GantryBinary.Path);
         await shared.Process.StartAgainAsync(Ct);

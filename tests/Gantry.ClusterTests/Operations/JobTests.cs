@@ -43,7 +43,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
             x-gantry: {cron: {schedule: '@yearly'}}
         """;
 
-    // Two tasks of "in-turn" at once would find each other's folder.
+    // If two tasks of "in-turn" ran at once, one would find the other's folder.
     private const string Several = """
         services:
           at-once:
@@ -198,7 +198,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
     private async Task<string> LogsAsync(string job, params string[] more) =>
         (await RunAsync(["job", "logs", $"{_stack}_{job}", "--no-prefix", .. more])).Expect(0).Output.Trim();
 
-    /// <param name="command">Both <c>job</c> and <c>cron</c> have it.</param>
+    /// <param name="command"><c>job</c> or <c>cron</c>; both have this subcommand.</param>
     private async Task<IReadOnlyList<JobRun>> HistoryAsync(string command, string job) =>
         await ListAsync(ApiJsonContext.Default.ListResponseJobRun, command, "history", $"{_stack}_{job}");
 

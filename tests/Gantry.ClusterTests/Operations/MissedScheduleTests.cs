@@ -4,7 +4,7 @@ using Gantry.Model.Jobs;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>A server that is off at night, as its clock says.</summary>
+/// <summary>Tests schedules missed while the server was off, by shifting its clock.</summary>
 public sealed class MissedScheduleTests(LocalEngine engine)
 {
     private const string Compose = """

@@ -108,7 +108,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         {
             var created = await IdentityAsync("volume", volume);
 
-            // The worker tells with its next heartbeat what there is.
+            // The worker reports its volumes with the next heartbeat.
             var used =
                 $"volume {volume}: uses the existing volume on here, which was not created by Gantry and is never removed";
             await _server.UntilAsync(
@@ -214,7 +214,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         }
     }
 
-    /// <returns>What is told of its volume; empty when it is not listed.</returns>
+    /// <returns>Returns the API's entry for the stack's volume, or an empty string if it is not listed.</returns>
     private async Task<string> VolumesAsync(string stack)
     {
         using var list = JsonDocument.Parse(await _server.Api.GetTextAsync("/v1/volumes", Ct));
@@ -225,7 +225,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         );
     }
 
-    // A heartbeat that was on its way may know less than the stack's removal.
+    // Polls, because a heartbeat in flight may predate the stack's removal.
     private Task<TimeSpan> ListsAsync(string stack, Func<string, bool> claim, string message) =>
         _server.UntilAsync(async _ => claim(await VolumesAsync(stack)), Eventually.WaitTimeout, message, Ct);
 
@@ -266,7 +266,9 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         return (container.Id, mark);
     }
 
-    /// <returns>What another one of the same name would not have; null when there is none.</returns>
+    /// <returns>
+    /// Returns a value that distinguishes the object from another of the same name, or null if it does not exist.
+    /// </returns>
     private static async Task<string?> IdentityAsync(string kind, string name)
     {
         var (exitCode, output, _) = await HostTool.TryRunAsync(

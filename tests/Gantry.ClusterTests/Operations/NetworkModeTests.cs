@@ -3,7 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>Networks that are the node's, none, or the engine's own.</summary>
+/// <summary>Tests the network modes that use the host's network, no network, or the engine's default network.</summary>
 public sealed class NetworkModeTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -4,8 +4,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>
-/// A network whose file says which addresses it has, with IPv6: names still answer, at the address that the file gives
-/// the node.
+/// Tests that DNS works on a network with custom subnets and IPv6, at the gateway address from the file.
 /// </summary>
 public sealed class NetworkSubnetCalculatorTests(SharedServer shared) : IClassFixture<SharedServer>
 {
@@ -49,7 +48,7 @@ public sealed class NetworkSubnetCalculatorTests(SharedServer shared) : IClassFi
         Assert.Contains("inet6 fd77:1:2:3:", addresses, StringComparison.Ordinal);
         Assert.Equal(2, addresses.Split('\n').Count(l => l.Contains("inet6 fd", StringComparison.Ordinal)));
 
-        // Here nobody but the node's address on this network can answer names.
+        // For this container, only the node's address on this network can serve DNS.
         var other = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct), c => c.Slot == $"{stack}_other.1").Id;
         Assert.Contains(
             "via 10.211.77.254",
@@ -59,7 +58,7 @@ public sealed class NetworkSubnetCalculatorTests(SharedServer shared) : IClassFi
         await HostTool.RunAsync(Ct, "docker", "exec", other, "ping", "-c", "1", "-W", "5", "main");
         await HostTool.RunAsync(Ct, "docker", "exec", other, "ping", "-c", "1", "-W", "5", "fd77:1:2:3::9");
 
-        // What is as the file has it is told of by nobody.
+        // A network that matches the file causes no warning.
         var again = await _server.Api.DeployAsync(stack, Compose, Ct);
         Assert.Empty(again.Warnings);
     }

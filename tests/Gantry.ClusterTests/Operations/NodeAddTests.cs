@@ -100,7 +100,7 @@ public sealed class NodeAddTests
         Assert.Equal("", await ssh.InsideAsync(ct, "ls", "/usr/local/bin", "-A"));
         Assert.Single((await cluster.NodesAsync(ct))!);
 
-        // The same with the right one, so that nothing else is what was missing.
+        // Repeat with the correct host key, to show that the key was the only problem.
         (await AddAsync(cluster, ssh, ct, "--host-key", ssh.Fingerprint, "--dry-run")).Expect(0);
     }
 
@@ -147,7 +147,7 @@ public sealed class NodeAddTests
         params string[] arguments
     )
     {
-        // Of a build for development not the many files are copied but the way to them.
+        // A development build has many files, so copy a wrapper script instead.
         var binary = Path.Combine(ssh.Home, "gantry");
         await File.WriteAllTextAsync(binary, $"#!/bin/sh\nexec {GantryBinary.Path} \"$@\"\n", ct);
 

@@ -3,7 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>A key that this engine is too old for and that a service does well without.</summary>
+/// <summary>Tests an optional key that this engine is too old to support.</summary>
 public sealed class OlderEngineTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -44,7 +44,7 @@ public sealed class OtherMachineTests : IAsyncLifetime
 
         await _cluster.Workers[0].Machine.CutAsync(Ct);
 
-        // Nobody knows yet that it is away.
+        // The manager has not yet noticed that the node is unreachable.
         Assert.Equal(["m1", "m3"], await UsedOnAsync(exitCode: 12));
         await Eventually.HoldsAsync(
             async token => (await _cluster.NodesAsync(token))?["m2"] == NodeState.Down,
@@ -56,7 +56,7 @@ public sealed class OtherMachineTests : IAsyncLifetime
         Assert.True(Lines(logs, exitCode: 12) >= 2, logs.Output);
         Assert.StartsWith($"error: Some logs of {there} are missing: Node m2, ", logs.Errors, StringComparison.Ordinal);
 
-        // Once another task has its slot nothing of what runs is missing.
+        // Once the task is replaced, the output covers all running tasks again.
         await Eventually.HoldsAsync(
             async token =>
                 (await _cluster.Server.Api.TasksAsync(_stack, all: false, token)).Count(t => t.InService) == 3,
@@ -70,7 +70,7 @@ public sealed class OtherMachineTests : IAsyncLifetime
     private static int Lines(CommandOutcome logs, int exitCode) =>
         logs.Expect(exitCode).Output.Split('\n').Count(l => l.EndsWith("| works", StringComparison.Ordinal));
 
-    /// <returns>The node of each task that is shown; of those that are not m2 must be named.</returns>
+    /// <returns>Returns the node of each listed task. If tasks are missing, the output must name m2.</returns>
     private async Task<IEnumerable<string>> UsedOnAsync(int exitCode)
     {
         var top = (await RunAsync("top", _stack, "-o", "json")).Expect(exitCode);

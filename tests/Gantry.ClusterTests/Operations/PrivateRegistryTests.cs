@@ -111,7 +111,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         (await RunAsync("deploy", _stack, "--yes")).Expect(0);
         var before = await Server.Cluster.StartsAsync(_stack, Ct);
 
-        // A deploy brings along what docker's own configuration knows, and that is out of date.
+        // A deploy sends the credentials from Docker's configuration, which are outdated here.
         var stale = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:an-old-one"));
         var configuration = Directory.CreateDirectory(Path.Combine(Home, "stale")).FullName;
         await File.WriteAllTextAsync(
@@ -175,7 +175,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         }
     }
 
-    // By another program: the server holds locks that only .NET heeds.
+    // Uses grep, because the server holds file locks that only .NET respects.
     private async Task<string> HoldersOfPasswordAsync(string folder)
     {
         var (_, holders, errors) = await HostTool.TryRunAsync(

@@ -8,8 +8,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>
-/// S31: who may only deploy cannot choose where nodes send requests, and a registry's name is judged by the address
-/// that it has on the node.
+/// S31: a deployer cannot choose where nodes send requests. A registry name is checked by the address that it resolves
+/// to on the node.
 /// </summary>
 public sealed class RegistryAddressTests(LocalEngine engine)
 {
@@ -136,7 +136,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
         );
         Assert.False(registry.Pending() || program.Pending());
 
-        // That is what the rule is for: the engine follows a registry that an operator has named.
+        // This shows why the rule is needed: when an operator names the registry, the engine follows its redirect.
         await File.WriteAllTextAsync(
             compose,
             (await File.ReadAllTextAsync(compose, Ct)).Replace(

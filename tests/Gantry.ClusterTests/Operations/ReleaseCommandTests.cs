@@ -90,7 +90,7 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
     }
 
     /// <param name="update">
-    /// Of <c>update_config</c>. By default a command comes in time before the second task is replaced.
+    /// The <c>update_config</c> settings. The default leaves time to run a command before the second task is replaced.
     /// </param>
     private static string Compose(string version, string update = "delay: 3s") =>
         $$$"""

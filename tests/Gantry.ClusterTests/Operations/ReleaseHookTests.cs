@@ -5,7 +5,7 @@ using Gantry.Tests.Compose.EngineKeys;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>Commands of a file around a release, and the end of the tasks that it replaces, on a real engine.</summary>
+/// <summary>Tests release hooks and the shutdown of replaced tasks on a real engine.</summary>
 public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private static readonly string[] Drains = ["0s", "2s", "10m"];
@@ -62,7 +62,7 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
         ];
         Assert.Equal(story, await LogAsync());
 
-        // The version that goes on needs no migration of the one that was given up.
+        // Restarting the current version does not run the migration of the abandoned one.
         (await _project.RunAsync("service", "restart", $"{_project.Name}_web")).Expect(0);
         story.AddRange(["start v2", "start v2"]);
         Assert.Equal(story, await LogAsync());

@@ -28,7 +28,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
 
         (await _project.DeployAsync(Compose("v2", Canary), "--detach")).Expect(0);
 
-        // Following it ends where only a person can go on.
+        // The watch ends when the deployment needs manual action.
         Assert.Contains(
             "canary at 30 %",
             (await _project.RunAsync("deployment", "watch", _project.Name)).Expect(0).Output,
@@ -136,7 +136,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
 
         (await _project.DeployAsync(Compose("bad3", Rules))).Expect(4);
 
-        // Of each of the first two slots: the old one, the new one, and the old version again.
+        // Each of the first two slots ran the old version, the new version, and the old version again.
         var containers = await _project.ContainersAsync(Ct);
         var slots = containers.Where(c => c.Slot != "3").GroupBy(c => c.Slot).Select(g => g.ToList()).ToList();
         Assert.All(slots, slot => Assert.Equal(["v1", "bad3", "v1"], slot.Select(c => c.Version)));
@@ -166,7 +166,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
         );
     }
 
-    /// <param name="rule">With each the rollback goes on although the first task that is restored fails.</param>
+    /// <param name="rule">A rule that lets the rollback continue although the first restored task fails.</param>
     [Theory]
     [InlineData("failure_action: continue")]
     [InlineData("max_failure_ratio: 0.4")]
@@ -202,7 +202,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
     }
 
     /// <summary>Three tasks; of a version <c>bad2</c> the second never gets healthy.</summary>
-    /// <param name="more">Further keys of the service, one a line.</param>
+    /// <param name="more">Additional service keys, one per line, without indentation.</param>
     private static string Compose(string version, params string[] more) =>
         $$$"""
             services:
@@ -245,7 +245,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
         return answers;
     }
 
-    /// <summary>Over a connection of its own, so that each may reach another task.</summary>
+    /// <summary>Uses a new connection, so that each request may reach a different task.</summary>
     private static async Task<string> GetAsync(int port, CancellationToken ct)
     {
         using var client = new HttpClient();

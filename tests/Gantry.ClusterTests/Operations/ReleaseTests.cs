@@ -9,7 +9,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
 {
     private const int Clients = 4;
 
-    /// <summary>A client whose connection was cut without a word would wait for ever.</summary>
+    /// <summary>Without a timeout, a client would wait forever on a silently dropped connection.</summary>
     private static readonly TimeSpan MaxAnswer = TimeSpan.FromSeconds(30);
 
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-release-");

@@ -3,7 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>A tag that is pushed anew, and deploys that ask what it means, or do not.</summary>
+/// <summary>Tests deploys that do or do not resolve a tag after it is pushed again.</summary>
 public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     /// <summary>Random bytes: no two pushes are alike.</summary>

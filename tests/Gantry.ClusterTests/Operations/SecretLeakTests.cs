@@ -29,7 +29,7 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    // As text, as the API and the store write bytes, and as a debugger would show them.
+    // The secret as plain text, as Base64 (used by the API and the store) and as hex.
     private static string[] Forms =>
         [
             Canary,

@@ -393,8 +393,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
     }
 
     /// <summary>
-    /// In what the server keeps, and in what the engine keeps of the stack's containers: their files, logs and
-    /// settings.
+    /// Searches the server's data, and the engine's files, logs and settings for the stack's containers.
     /// </summary>
     private async Task<string> FilesWithAsync(string text)
     {

@@ -76,7 +76,7 @@ public sealed class ServiceSortKeyTests(SharedServer shared) : IClassFixture<Sha
         (await RunAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);
     }
 
-    // A service that calls itself by its name meets itself every time.
+    // A service that connects to its own name reaches itself every time.
     [Theory]
     [InlineData("")]
     [InlineData("networks: {default: {ipam: {config: [{subnet: 10.74.93.0/24}]}}}")]

@@ -4,9 +4,9 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>
-/// What <c>gantry node add</c> runs on a machine that this one is not: without Docker, or with systemd. The shell and
-/// its files are real, in a mount namespace of their own; the package manager and the service manager write down what
-/// they are asked.
+/// Tests the setup script of <c>gantry node add</c> on simulated machines without Docker or with systemd. The shell and
+/// files are real, in a separate mount namespace. The package manager and service manager are stubs that record their
+/// calls.
 /// </summary>
 public sealed class SetUpScriptTests : IDisposable
 {
@@ -85,7 +85,7 @@ public sealed class SetUpScriptTests : IDisposable
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
-    /// <param name="before">Makes the machine what it should be; gone afterwards.</param>
+    /// <param name="before">A script that prepares the machine. Its changes are discarded afterwards.</param>
     private async Task<string> RunAsync(
         RemoteScript script,
         string before,

@@ -2,7 +2,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>A release of several services waits and goes back as a whole, on a real engine.</summary>
+/// <summary>Tests on a real engine that a release of several services waits and rolls back as a unit.</summary>
 public sealed class StackReleaseTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly StackProject _project = new(shared.Process, "whole");

@@ -5,7 +5,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>What the telemetry port of the built program answers, the API's documentation from within it too.</summary>
+/// <summary>Tests the telemetry port of the built binary, including the embedded API documentation.</summary>
 public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixture<SharedServer>, IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
@@ -55,7 +55,7 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
         var address = page.RequestMessage!.RequestUri!;
         Assert.Equal(HttpStatusCode.OK, page.StatusCode);
 
-        // What it would fetch from elsewhere, a browser refuses.
+        // The content security policy blocks resources from other origins.
         Assert.StartsWith(
             "default-src 'self';",
             Assert.Single(page.Headers.GetValues("Content-Security-Policy")),

@@ -4,7 +4,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>Every <c>GANTRY_*</c> that a person may set, and what wins over it.</summary>
+/// <summary>Tests every user-facing <c>GANTRY_*</c> variable and its precedence.</summary>
 public sealed class VariableTests(SharedServer shared, LocalEngine engine) : IClassFixture<SharedServer>
 {
     private const string Nowhere = "unix:///nowhere/gantry.sock";

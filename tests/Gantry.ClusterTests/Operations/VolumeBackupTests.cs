@@ -211,7 +211,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
         await HostTool.RunAsync(Ct, "docker", "volume", "create", _volume);
         try
         {
-            // The worker tells with its next heartbeat what there is.
+            // The worker reports its volumes with the next heartbeat.
             await _server.UntilAsync(
                 async _ => (await RunAsync("volume", "backup", _volume, "first.tar")).ExitCode == 0,
                 Eventually.WaitTimeout,

@@ -15,7 +15,7 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
     [Fact]
     public async Task The_package_installs_the_binary_its_units_and_the_group_and_can_be_removed()
     {
-        // This machine with a layer on top, which takes all that dpkg writes and is thrown away.
+        // Installs into a temporary overlay of this machine's file system, so that dpkg's changes are discarded.
         const string Install = """
             set -e
             cd "$1"
@@ -132,7 +132,7 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
 
             await HostTool.RunAsync(Ct, "docker", "exec", name, "gantry-healthcheck");
 
-            // What a secret with `uid` needs.
+            // A secret with `uid` needs chown.
             await HostTool.RunAsync(
                 Ct,
                 "docker",

@@ -14,7 +14,7 @@ public sealed class SystemdUnitTests
         var folder = Directory.CreateTempSubdirectory("gantry-unit-");
         try
         {
-            // verify looks whether the program exists: name the one that was built with this test.
+            // `systemd-analyze verify` checks that the program exists, so point the unit at the test binary.
             var unit = await File.ReadAllTextAsync(UnitFile(name), TestContext.Current.CancellationToken);
             var copy = Path.Combine(folder.FullName, name);
             var binary = GantryBinary.Path;

@@ -77,7 +77,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
         await cluster.UntilReadyAsync(Deadline, ct);
         await WaitAsync(HasAllReplicasAsync, () => "all replicas are in service", ct);
 
-        // The first may have been on its way before.
+        // The first order may already have been in flight.
         var desired = _writers.ToDictionary(w => w, w => w.Acknowledged.Count + 3);
         await WaitAsync(
             _ => Task.FromResult(_writers.All(w => w.Acknowledged.Count >= desired[w])),
@@ -91,7 +91,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
         Eventually.HoldsAsync(condition, Deadline, () => cluster.StoryAsync(claim()), ct);
 
     /// <summary>Fails unless the database has every order that was acknowledged so far.</summary>
-    /// <returns>Their number.</returns>
+    /// <returns>The number of acknowledged orders.</returns>
     public async Task<int> AssertOrdersKeptAsync(CancellationToken ct)
     {
         var acknowledged = _writers.SelectMany(w => w.Acknowledged).ToList();
@@ -123,7 +123,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    // By the store and by the kernel: the store learns of a killed container a moment later.
+    // Checks both the store and the kernel, because the store learns of a killed container with a delay.
     private async Task<bool> HasAllReplicasAsync(CancellationToken ct)
     {
         var running = cluster.Running().Select(c => c.TaskId).ToHashSet();

@@ -3,7 +3,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Shop;
 
-/// <summary>What happens to the shop. Each step ends with all machines up and connected.</summary>
+/// <summary>The faults and operations applied to the shop. Each step ends with all machines up and connected.</summary>
 /// <param name="random">Chooses the victims, the targets and the length of outages.</param>
 internal sealed class ShopSteps(ShopCluster shop, Random random)
 {
@@ -30,7 +30,7 @@ internal sealed class ShopSteps(ShopCluster shop, Random random)
 
     private async Task KillContainerAsync(CancellationToken ct)
     {
-        // Not the scheduled report, which may end by itself meanwhile.
+        // Exclude the scheduled report, which may exit by itself.
         var victims = Cluster
             .Lab.Machines.SelectMany(machine =>
                 machine.Engine.Running().Select(container => (Machine: machine, Container: container))
@@ -74,7 +74,7 @@ internal sealed class ShopSteps(ShopCluster shop, Random random)
         await machine.HealAsync(ct);
     }
 
-    // A restore drill leaves an older copy on another node. The crash after it must not lead there.
+    // A restore drill leaves an older copy on another node. The crash after it must not move the database to that copy.
     private async Task RestoreElsewhereAsync(CancellationToken ct)
     {
         var (home, other) = (shop.DatabaseMachine, ChooseOtherThanDatabase());
@@ -143,7 +143,7 @@ internal sealed class ShopSteps(ShopCluster shop, Random random)
     private async Task<string> GetVersionAsync(string service, CancellationToken ct) =>
         (await shop.RunAsync(ct, "exec", $"{ShopCluster.Stack}_{service}", "printenv", "VERSION")).Trim();
 
-    // Either long enough for its tasks to be replaced, or not.
+    // Chooses at random whether to wait long enough for the machine's tasks to be replaced.
     private Task WaitUntilMissedAsync(LabMachine machine, CancellationToken ct)
     {
         var isLong = random.Next(2) == 0;

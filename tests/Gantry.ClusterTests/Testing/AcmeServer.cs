@@ -8,7 +8,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// Debian's <c>pebble</c>: an ACME server that checks hosts for real, with a name server that leads every name to this
+/// Debian's <c>pebble</c>: an ACME server that validates challenges, with a DNS server that resolves every name to this
 /// machine.
 /// </summary>
 internal sealed class AcmeServer : IDisposable
@@ -47,16 +47,15 @@ internal sealed class AcmeServer : IDisposable
             ["GANTRY_ACME_EMAIL"] = "ann@example.com",
         };
 
-    /// <summary>What stands before a command that runs in its network; set it before the start.</summary>
+    /// <summary>The command prefix that enters the server's network namespace. Set it before starting.</summary>
     public IReadOnlyList<string> Enter { get; set; } = [];
 
     /// <summary>
-    /// Tells it where to expect hosts to answer, and returns when it listens: who finds nobody tries again after a
-    /// minute.
+    /// Starts the server and waits until it listens, because a client that cannot connect retries only after a minute.
     /// </summary>
-    /// <param name="httpPort">1: nobody answers there.</param>
-    /// <param name="tlsPort">As <paramref name="httpPort"/>.</param>
-    /// <param name="address">To which every name leads.</param>
+    /// <param name="httpPort">The port for HTTP challenges. Pass 1 for a port with no listener.</param>
+    /// <param name="tlsPort">Like <paramref name="httpPort"/>, for TLS challenges.</param>
+    /// <param name="address">The address that every name resolves to.</param>
     public async Task StartAsync(int httpPort, int tlsPort, CancellationToken ct, string address = "127.0.0.1")
     {
         var config = new JsonObject
@@ -149,7 +148,7 @@ internal sealed class AcmeServer : IDisposable
     {
         string[] command = [.. Enter, program, .. arguments];
 
-        // It rejects a part of all nonces, as servers may, and waits before it checks a host, by default up to 15 s.
+        // Pebble rejects some nonces, as ACME allows. By default it also waits up to 15 s before a validation.
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             Environment = { ["PEBBLE_VA_NOSLEEP"] = "1" },

@@ -1,9 +1,9 @@
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// Classes with <c>[Collection(nameof(Alone))]</c> run one after the other after all others: they hold a short time
-/// against the clock, keep all cores busy, or look at all that this run has on the machine. <see cref="FaultsFirst"/>
-/// has the whole order.
+/// Classes with <c>[Collection(nameof(Alone))]</c> run sequentially after all others, because they have tight
+/// deadlines, use all cores, or inspect all resources of the test run. See <see cref="FaultsFirst"/> for the full
+/// order.
 /// </summary>
 [CollectionDefinition(nameof(Alone), DisableParallelization = true)]
 public sealed class Alone;

@@ -96,7 +96,7 @@ internal static class ClusterCalls
                 )
             ).Found;
 
-        /// <summary>For failure messages: what server and engine say, and the log.</summary>
+        /// <summary>Collects the server state, engine state and log for a failure message.</summary>
         public async Task<string> StoryAsync(string claim)
         {
             using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(10));

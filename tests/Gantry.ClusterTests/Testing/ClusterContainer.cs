@@ -4,7 +4,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>A container of a cluster as the engine has it.</summary>
+/// <summary>A container of a cluster, as reported by the engine.</summary>
 /// <param name="Slot"><c>stack_service.slot</c>.</param>
 internal sealed record ClusterContainer(string Id, string Name, string Stack, string Slot, string TaskId, string State)
 {
@@ -19,9 +19,9 @@ internal sealed record ClusterContainer(string Id, string Name, string Stack, st
         );
 
     /// <summary>
-    /// What the engine wrote down of a container whose processes are there, for an engine that does not answer.
+    /// Reads a running container from the engine's state file, which works while the engine is unresponsive.
     /// </summary>
-    /// <returns>Null when it is none of a cluster, or is being removed.</returns>
+    /// <returns>Null if the container does not belong to a cluster or is being removed.</returns>
     public static ClusterContainer? FromFile(string id, string path)
     {
         try

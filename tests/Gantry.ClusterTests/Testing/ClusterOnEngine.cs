@@ -28,7 +28,7 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
         [.. (await engine.Networks.ListAsync(Ours, ct)).Select(n => n.Name)];
 
     /// <summary>
-    /// When each running container of the stack started: what must be the same after a restart of the server.
+    /// Returns the start times of the stack's running containers. A server restart must not change them.
     /// </summary>
     public async Task<IReadOnlyList<string>> StartsAsync(string stack, CancellationToken ct)
     {
@@ -51,11 +51,11 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
 
     private string Rules { get; } = $"gantry_{clusterId[..RandomId.ShownLength]}";
 
-    /// <summary>Takes everything of the cluster off this machine, its network rules too.</summary>
-    /// <param name="engineGoesToo">The engine is thrown away next: files of containers go with it.</param>
+    /// <summary>Removes all of the cluster's objects and network rules from this machine.</summary>
+    /// <param name="engineGoesToo">Whether the engine is discarded next, together with its container files.</param>
     public async Task RemoveAllAsync(bool engineGoesToo, CancellationToken ct)
     {
-        // First: nothing that an engine refuses may keep them.
+        // Remove the rules first, so that an engine error cannot leave them behind.
         await new PortRouteReconciler(
             clusterId[..RandomId.ShownLength],
             NullLogger<PortRouteReconciler>.Instance
@@ -68,9 +68,8 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
             }
             catch (EngineException ex) when (engineGoesToo && ex.Failure == EngineFailureReason.Refused)
             {
-                // A dockerd 20.10 that is stopped leaves the file system of a container mounted now and then. The next
-                // one mounts it over that, takes away one of the two when the container ends, and cannot remove it as
-                // long as it runs.
+                // A stopped dockerd 20.10 sometimes leaves a container's file system mounted. The next dockerd mounts
+                // it again, unmounts it only once, and then cannot remove the container.
             }
         }
 
@@ -105,7 +104,7 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
         }
         catch (EngineException ex) when (ex.IsNotFound)
         {
-            // Somebody was faster.
+            // Already removed.
         }
     }
 }

@@ -1,9 +1,9 @@
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>What a command wrote and how it ended.</summary>
+/// <summary>The output and exit code of a command.</summary>
 internal sealed record CommandOutcome(int ExitCode, string Output, string Errors)
 {
-    /// <summary>Fails with the whole story when it ended otherwise.</summary>
+    /// <summary>Asserts the exit code, and includes the full output on failure.</summary>
     public CommandOutcome Expect(int exitCode)
     {
         Assert.True(

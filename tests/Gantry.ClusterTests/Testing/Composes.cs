@@ -3,10 +3,10 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>Compose texts that several tests deploy.</summary>
 internal static class Composes
 {
-    /// <summary>Process 1 ignores TERM unless it says otherwise, and each stop would take its whole grace.</summary>
+    /// <summary>PID 1 ignores SIGTERM by default, so each stop would take the full grace period.</summary>
     private const string StopsAtOnce = "stop_signal: SIGKILL";
 
-    /// <summary>One task of a slot at a time, so that two of them at once are a fault.</summary>
+    /// <summary>A service that runs one task per slot at a time, so any overlap is an error.</summary>
     public static string Sleeper(int replicas = 1, string tag = "1") =>
         $$"""
             services:
@@ -44,7 +44,7 @@ internal static class Composes
             """;
 
     /// <summary>One service that runs this shell text.</summary>
-    /// <param name="more">Further keys of the service, one a line, without indent.</param>
+    /// <param name="more">Additional service keys, one per line, without indentation.</param>
     public static string Shell(string script, params string[] more)
     {
         var text = script

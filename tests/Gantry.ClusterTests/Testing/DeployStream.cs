@@ -5,10 +5,9 @@ using Gantry.Model.Ids;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// A client that deploys and removes without end and remembers what was acknowledged. One change is under way at a
-/// time, so after a crash the truth is what was acknowledged last, or the one change that was asked for after it. Some
-/// versions cannot start, so that the server also dies while it rolls one back; the truth is then a version from before
-/// that can.
+/// A client that continuously deploys and removes stacks and records the acknowledged changes. It sends one change at a
+/// time, so after a crash the state must match the last acknowledged change or the one sent after it. Some versions
+/// cannot start, so that the server also dies during rollbacks; an earlier working version must then run.
 /// </summary>
 internal sealed class DeployStream(ServerApi api)
 {
@@ -17,7 +16,7 @@ internal sealed class DeployStream(ServerApi api)
     private static readonly string Moving = RandomStack.Named("moving");
     private static readonly string Passing = RandomStack.Named("passing");
 
-    // Long enough for most changes to be carried out, so that every step comes to pass; short enough to interrupt some.
+    // Long enough for most changes to complete, so that every step is reached, and short enough to interrupt some.
     private static readonly TimeSpan[] Pauses =
     [
         TimeSpan.FromMilliseconds(50),
@@ -31,12 +30,12 @@ internal sealed class DeployStream(ServerApi api)
     private Claim _moving = new(null, null);
     private Claim _passing = new(null, null);
 
-    /// <summary>How many changes the server said yes to.</summary>
+    /// <summary>The number of changes that the server acknowledged.</summary>
     public int Acknowledged { get; private set; }
 
     public string Words => string.Join("; ", _words.TakeLast(6));
 
-    /// <summary>Changes one thing after the other until the server is dead.</summary>
+    /// <summary>Sends changes one at a time until the server dies.</summary>
     public async Task RunUntilAsync(Func<bool> isDead, CancellationToken ct)
     {
         while (!isDead())
@@ -58,8 +57,7 @@ internal sealed class DeployStream(ServerApi api)
     }
 
     /// <summary>
-    /// True when what was acknowledged last (or what was asked for after it) runs, is in service, and is all that there
-    /// is.
+    /// Whether the last acknowledged change, or a later unanswered one, is in service and nothing else exists.
     /// </summary>
     public async Task<bool> IsKeptAsync(ServerProcess server, CancellationToken ct) =>
         await IsOnRecordAsync(server, _moving, ct)
@@ -106,9 +104,7 @@ internal sealed class DeployStream(ServerApi api)
     private bool IsAllowed(Claim claim, string tag) =>
         claim.Allows(tag) || (claim.MayBeRolledBack && _working.Contains(tag));
 
-    /// <summary>
-    /// A version that cannot start, and after which nothing was asked for, must be on record as that.
-    /// </summary>
+    /// <summary>If the last requested version cannot start, its deployment must record the failure.</summary>
     private static async Task<bool> IsOnRecordAsync(ServerProcess server, Claim claim, CancellationToken ct) =>
         claim is not { Unanswered: null, Deployment: { } id }
         || !IsBroken(claim.Acknowledged)
@@ -151,7 +147,7 @@ internal sealed class DeployStream(ServerApi api)
         }
         catch (HttpRequestException)
         {
-            // Dead, or not alive yet: whether the change was made nobody can tell.
+            // The server is dead or still starting, so the change may or may not be stored.
             _words.Add($"{stack} {tag ?? "removed"}: no answer");
             return claim.OrPerhaps(tag);
         }
@@ -164,10 +160,12 @@ internal sealed class DeployStream(ServerApi api)
     }
 
     /// <param name="Acknowledged">The tag that was deployed; null is removed, or never deployed.</param>
-    /// <param name="Unanswered">Asked for since, in any of which the server may have died.</param>
+    /// <param name="Unanswered">
+    /// Later changes that got no response. The server may have died during any of them.
+    /// </param>
     private sealed record Claim(string? Acknowledged, IReadOnlyList<string?>? Unanswered)
     {
-        /// <summary>That of the acknowledged change.</summary>
+        /// <summary>The deployment of the acknowledged change.</summary>
         public DeploymentId? Deployment { get; init; }
 
         public bool MayBeRolledBack => IsBroken(Acknowledged) || (Unanswered?.Any(IsBroken) ?? false);

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>Stands between a server and the engine, and can make the engine look dead, hung or forgetful.</summary>
+/// <summary>A proxy between a server and the engine that simulates outages, hangs and lost responses.</summary>
 internal sealed class EngineProxy : IAsyncDisposable
 {
     private readonly string _engine;

@@ -1,6 +1,6 @@
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>Waits for a condition with a deadline, for the parts of the world that send no signal.</summary>
+/// <summary>Polls a condition until a deadline, for state that has no change notification.</summary>
 internal static class Eventually
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
@@ -11,8 +11,8 @@ internal static class Eventually
     /// </summary>
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
-    /// <param name="selector">Null: not so yet.</param>
-    /// <param name="claim">What was waited for, and for a failure how it is instead.</param>
+    /// <param name="selector">Returns null until the condition holds.</param>
+    /// <param name="claim">Describes the expected and the actual state for the failure message.</param>
     /// <returns>What was found, and after how long.</returns>
     public static async Task<(T Found, TimeSpan After)> FindAsync<T>(
         Func<CancellationToken, Task<T?>> selector,
@@ -38,7 +38,7 @@ internal static class Eventually
         }
     }
 
-    /// <returns>After how long it was so.</returns>
+    /// <returns>The time until the condition held.</returns>
     public static async Task<TimeSpan> HoldsAsync(
         Func<CancellationToken, Task<bool>> condition,
         TimeSpan timeout,

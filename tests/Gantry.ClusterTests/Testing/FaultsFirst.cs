@@ -5,9 +5,9 @@ using Xunit.v3;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// The order of a run on few cores. First the classes on a <see cref="Hosts.FaultCluster"/>, side by side: they wait
-/// most of the time, and hold what they wait for against the clock. Then everything else side by side, which keeps the
-/// cores busy. In the end, one after the other, those of <see cref="Alone"/>.
+/// Orders the tests for machines with few cores. Classes that use a <see cref="Hosts.FaultCluster"/> run first, in
+/// parallel, because they mostly wait and have deadlines. The other, CPU-heavy classes follow in parallel. Those in
+/// <see cref="Alone"/> run last, sequentially.
 /// </summary>
 public sealed class FaultsFirst : XunitTestFramework
 {
@@ -26,7 +26,7 @@ public sealed class FaultsFirst : XunitTestFramework
 
     private sealed class Runner : XunitTestAssemblyRunner
     {
-        /// <summary>Each takes minutes: begun last, it would run on with a core idle.</summary>
+        /// <summary>These classes take minutes. Starting them last would leave a core idle.</summary>
         private static readonly Type[] Longest =
         [
             typeof(Transcripts.TranscriptTests),

@@ -3,22 +3,20 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>
-/// A container, a volume and a network of somebody else on the engine, which no server may ever touch.
-/// </summary>
+/// <summary>A container, a volume and a network that Gantry does not own and must never modify.</summary>
 internal sealed class ForeignThings : IAsyncDisposable
 {
     private readonly EngineScope _scope;
 
     private ForeignThings(EngineScope scope) => _scope = scope;
 
-    /// <summary>The container's.</summary>
+    /// <summary>The container ID.</summary>
     public string Id { get; private init; } = "";
 
     public (string Container, string Volume, string Network) Names =>
         (_scope.Name("foreign"), _scope.Name("data"), _scope.Name("net"));
 
-    /// <summary>Where a machine was off, its container is so too.</summary>
+    /// <summary>Restarts the container after its machine was powered off.</summary>
     public Task StartAgainAsync(CancellationToken ct) => _scope.Engine.Containers.StartAsync(Id, ct);
 
     public bool Has(VolumeDetails volume) => volume.Name == _scope.Name("data");
@@ -44,7 +42,9 @@ internal sealed class ForeignThings : IAsyncDisposable
         return things;
     }
 
-    /// <returns>A line for each; another one as soon as it was restarted, made anew or removed.</returns>
+    /// <returns>
+    /// Returns one line per object. The line changes if the object is restarted, recreated or removed.
+    /// </returns>
     public async Task<IReadOnlyList<string>> ListAsync(CancellationToken ct)
     {
         var engine = _scope.Engine;
@@ -58,7 +58,7 @@ internal sealed class ForeignThings : IAsyncDisposable
         return seen;
     }
 
-    /// <returns>The same of an engine that died meanwhile: what is there, running or not.</returns>
+    /// <returns>Lists the objects without start times, for comparison across an engine crash.</returns>
     public async Task<IReadOnlyList<string>> PresentAsync(CancellationToken ct) =>
         [.. (await ListAsync(ct)).Select(line => line.Split(" started at ")[0])];
 

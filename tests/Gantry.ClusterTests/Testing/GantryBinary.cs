@@ -11,12 +11,12 @@ internal static class GantryBinary
             ? named
             : System.IO.Path.Combine(AppContext.BaseDirectory, "gantry");
 
-    /// <summary>Not the published binary: it compiles itself while it starts.</summary>
+    /// <summary>Whether this is a JIT-compiled build instead of the published native binary.</summary>
     public static bool IsDebugBuild { get; } =
         File.Exists(System.IO.Path.ChangeExtension(Path, ".dll")) || File.Exists(Path + ".dll");
 
     /// <summary>
-    /// Of machines that only work: <c>GANTRY_WORKER_BINARY</c> names that of an earlier release, to see both get along.
+    /// The binary for worker nodes. Set <c>GANTRY_WORKER_BINARY</c> to an earlier release to test compatibility.
     /// </summary>
     public static string Worker { get; } =
         Environment.GetEnvironmentVariable("GANTRY_WORKER_BINARY") is { Length: > 0 } named ? named : Path;

@@ -4,8 +4,8 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>The built program as a person runs it, with a home of its own.</summary>
-/// <param name="home">A folder; also the working directory.</param>
+/// <summary>Runs the built CLI with its own home folder.</summary>
+/// <param name="home">The home folder, which is also the working directory.</param>
 internal sealed class GantryCommand(string home)
 {
     /// <summary>
@@ -20,10 +20,10 @@ internal sealed class GantryCommand(string home)
         set => _variables[variable] = value;
     }
 
-    /// <summary>The network that it runs in; null: that of this machine.</summary>
+    /// <summary>The network namespace to run in, or null for that of the test host.</summary>
     public HostNamespace? Host { get; init; }
 
-    /// <summary>What is typed into it.</summary>
+    /// <summary>The standard input of the command.</summary>
     public string Input { get; init; } = "";
 
     public async Task<CommandOutcome> RunAsync(CancellationToken ct, params string[] args)
@@ -45,9 +45,9 @@ internal sealed class GantryCommand(string home)
     }
 
     /// <summary>
-    /// Lets it run, shows its lines until the reader has seen enough, and interrupts it as Ctrl-C does.
+    /// Runs a command, passes its output lines to a callback until that returns true, and then sends SIGINT.
     /// </summary>
-    /// <param name="isEnough">Asked for each line of its output.</param>
+    /// <param name="isEnough">Called for each output line.</param>
     /// <returns>The exit code.</returns>
     public async Task<int> WatchAsync(string[] args, Func<string, Task<bool>> isEnough, CancellationToken ct)
     {
@@ -80,7 +80,7 @@ internal sealed class GantryCommand(string home)
 
     private Process Start(string[] args)
     {
-        // Tests that run in the background of a shell have inherited that SIGINT is ignored; env becomes the program.
+        // Tests run as a background job inherit an ignored SIGINT. env resets the signal and executes the program.
         IReadOnlyList<string> program =
         [
             .. Host?.Enter ?? [],

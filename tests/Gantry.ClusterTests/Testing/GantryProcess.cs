@@ -6,11 +6,10 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// A <c>gantry</c> that stays: it can be killed, frozen and started again, and what it wrote is kept over all its
-/// starts.
+/// A long-running <c>gantry</c> process that can be killed, frozen and restarted. Its output is kept across restarts.
 /// </summary>
-/// <param name="host">The network that it runs in; null: that of this machine.</param>
-/// <param name="workingDirectory">Null: where the tests are.</param>
+/// <param name="host">The network namespace to run in, or null for that of the test host.</param>
+/// <param name="workingDirectory">The working directory, or null for that of the tests.</param>
 internal sealed class GantryProcess(HostNamespace? host, string? workingDirectory) : IDisposable
 {
     private readonly StringBuilder _log = new();
@@ -25,7 +24,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
         }
     }
 
-    /// <summary>A command that becomes the program, which follows its words.</summary>
+    /// <summary>A command prefix that executes the program in the same process.</summary>
     public IReadOnlyList<string> Tracer { get; init; } = [];
 
     public bool HasExited => _process is null or { HasExited: true };
@@ -33,9 +32,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
     /// <summary>Null: it was never started.</summary>
     public int? ExitCode => _process?.ExitCode;
 
-    /// <summary>
-    /// How many threads are in which state and where in the kernel: what a process does that says nothing.
-    /// </summary>
+    /// <summary>Thread counts by state and kernel wait location, for diagnosing a hung process.</summary>
     public string Threads
     {
         get
@@ -51,7 +48,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
 
     private Process Started => _process ?? throw new InvalidOperationException("It was never started.");
 
-    /// <param name="environment">Instead of every <c>GANTRY_</c> variable that the tests were started with.</param>
+    /// <param name="environment">Replaces all inherited <c>GANTRY_</c> variables.</param>
     public void Start(IReadOnlyList<string> args, IReadOnlyDictionary<string, string> environment)
     {
         if (!HasExited)
@@ -85,7 +82,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
         _process.BeginErrorReadLine();
     }
 
-    /// <summary>As <c>kill -9</c>; of one that is gone nothing is left to do.</summary>
+    /// <summary>Sends SIGKILL, unless the process has already exited.</summary>
     public async Task KillAsync(CancellationToken ct)
     {
         if (_process is not { HasExited: false } process)
@@ -94,7 +91,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
         await process.WaitForExitAsync(ct);
     }
 
-    /// <returns>The exit code, and how long it took to go.</returns>
+    /// <returns>The exit code and the shutdown duration.</returns>
     public async Task<(int ExitCode, TimeSpan After)> TerminateAsync(CancellationToken ct)
     {
         var process = Started;
@@ -104,7 +101,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
         return (process.ExitCode, TimeProvider.System.GetElapsedTime(start));
     }
 
-    /// <summary>It is there and does nothing.</summary>
+    /// <summary>Suspends the process with SIGSTOP.</summary>
     public Task FreezeAsync(CancellationToken ct) => SignalAsync("STOP", ct);
 
     public Task ThawAsync(CancellationToken ct) => SignalAsync("CONT", ct);

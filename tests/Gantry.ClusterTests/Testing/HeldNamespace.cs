@@ -13,10 +13,10 @@ internal sealed class HeldNamespace : IDisposable
         Id = id;
     }
 
-    /// <summary>As <c>/proc/PID/ns</c> has it.</summary>
+    /// <summary>The namespace ID, as shown in <c>/proc/PID/ns</c>.</summary>
     public string Id { get; }
 
-    /// <returns>Null when the process is gone, or still lives where the tests do.</returns>
+    /// <returns>Null if the process has exited or is still in the tests' namespace.</returns>
     public static HeldNamespace? FromMounts(int pid)
     {
         try

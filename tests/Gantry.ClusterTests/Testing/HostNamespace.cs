@@ -3,29 +3,29 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>A network of its own, as another machine has: ports and packet rules in it meet nobody else's.</summary>
+/// <summary>A network namespace that simulates another machine, with isolated ports and packet rules.</summary>
 internal sealed class HostNamespace : IAsyncDisposable
 {
-    /// <summary>What all names of this run of the tests begin with.</summary>
+    /// <summary>The prefix of all names in this test run.</summary>
     public static readonly string Prefix = "gc" + RandomNumberGenerator.GetHexString(4, lowercase: true);
 
-    // Null once it is deleted: the number may be another's then.
+    // Null after deletion, because the kernel may reuse the ID.
     private string? _network;
 
     private HostNamespace() { }
 
-    /// <summary>
-    /// A name that nobody else on this machine has: also of the folder and the cgroups of an engine there.
-    /// </summary>
+    /// <summary>A unique name, also used for the folder and cgroups of an engine in this namespace.</summary>
     public string Name { get; } = Prefix + RandomNumberGenerator.GetHexString(8, lowercase: true);
 
     /// <summary>
-    /// What stands before a command that is to run in there. Not `ip netns exec`, which mounts /sys anew, without the
-    /// cgroups that an engine needs.
+    /// The command prefix that enters the namespace. `ip netns exec` would remount /sys without the cgroups that an
+    /// engine needs.
     /// </summary>
     public IReadOnlyList<string> Enter => ["nsenter", $"--net=/run/netns/{Name}"];
 
-    /// <summary>Everybody whose network it is: engine and gantry, and no container that has one of its own.</summary>
+    /// <summary>
+    /// The processes in this namespace: the engine and gantry, but not containers with their own network.
+    /// </summary>
     public IReadOnlyList<int> Processes => HostProcesses.InNamespace("net", _network);
 
     public static async Task<HostNamespace> CreateAsync(CancellationToken ct)
@@ -47,7 +47,7 @@ internal sealed class HostNamespace : IAsyncDisposable
         HostTool.RunAsync(ct, [.. Enter, .. command]);
 
     /// <summary>
-    /// As a machine that was off and on again: no interface, no rule, no socket of before. Nobody may live in it.
+    /// Recreates the namespace without interfaces, rules or sockets, as after a reboot. It must have no processes.
     /// </summary>
     public async Task RenewAsync(CancellationToken ct)
     {

@@ -10,14 +10,15 @@ internal static class HostProcesses
     public const int Continue = 18;
     public const int Stop = 19;
 
-    // Version 1 has one for each controller, and an engine makes the same folders in all; version 2 has one.
+    // Cgroup v1 has one hierarchy per controller, and the engine creates the same folders in each. Cgroup v2 has only
+    // one.
     private static readonly string Hierarchy = Directory.Exists("/sys/fs/cgroup/pids")
         ? "/sys/fs/cgroup/pids"
         : "/sys/fs/cgroup";
 
     /// <param name="kind"><c>net</c> or <c>mnt</c>.</param>
-    /// <param name="id">As the link has it; null: nobody is meant.</param>
-    /// <returns>Never a process of the namespace that the tests themselves live in.</returns>
+    /// <param name="id">The target of the namespace link. Null matches no process.</param>
+    /// <returns>The process IDs. Always empty for the tests' own namespace.</returns>
     public static IReadOnlyList<int> InNamespace(string kind, string? id) =>
         id is null || id == GetNamespace(kind, Environment.ProcessId)
             ? []
@@ -36,7 +37,9 @@ internal static class HostProcesses
         }
     }
 
-    /// <returns>For each process in a cgroup under this one, which: with an engine, the id of its container.</returns>
+    /// <returns>
+    /// Lists the processes below a cgroup with their child cgroup, which for an engine is the container ID.
+    /// </returns>
     public static IReadOnlyList<(int Pid, string Container)> Under(string cgroup)
     {
         var found = new List<(int, string)>();
@@ -48,7 +51,9 @@ internal static class HostProcesses
         return found;
     }
 
-    /// <summary><c>kill -9</c> until there is nobody: one that is starting just now is not in the first list.</summary>
+    /// <summary>
+    /// Repeats <c>kill -9</c> until no process is left, because the first list misses those that are just starting.
+    /// </summary>
     public static Task EndAsync(Func<IReadOnlyList<int>> who, CancellationToken ct) =>
         Eventually.HoldsAsync(
             _ =>
@@ -62,9 +67,7 @@ internal static class HostProcesses
             ct
         );
 
-    /// <summary>
-    /// At once, for a number that was looked up may be another process's soon. Some may have gone by themselves.
-    /// </summary>
+    /// <summary>Signals immediately, because PIDs can be reused. Ignores processes that have exited.</summary>
     public static void Signal(int signal, IReadOnlyList<int> pids)
     {
         foreach (var pid in pids)
@@ -97,7 +100,7 @@ internal static class HostProcesses
         }
         catch (IOException)
         {
-            // Removed meanwhile.
+            // Already removed.
             return [];
         }
     }

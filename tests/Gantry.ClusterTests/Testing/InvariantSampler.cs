@@ -23,7 +23,9 @@ internal sealed class InvariantSampler : IAsyncDisposable
     private string? _last;
     private int _samples;
 
-    /// <param name="unchanging">What must be the same in every look; null: slots are all that is looked at.</param>
+    /// <param name="unchanging">
+    /// Returns values that must be equal in every sample. If null, only slots are checked.
+    /// </param>
     public InvariantSampler(
         ClusterOnEngine cluster,
         Func<CancellationToken, Task<IReadOnlyList<string>>>? unchanging = null
@@ -34,8 +36,8 @@ internal sealed class InvariantSampler : IAsyncDisposable
             _ => Task.FromResult<string?>(null)
         ) { }
 
-    /// <param name="running">All over the cluster, in one look.</param>
-    /// <param name="revision">What the server says its state is; null while it does not answer.</param>
+    /// <param name="running">Returns the running containers of the whole cluster.</param>
+    /// <param name="revision">Returns the server's state revision, or null if it does not respond.</param>
     public InvariantSampler(
         Func<CancellationToken, Task<IReadOnlyList<ClusterContainer>>> running,
         Func<CancellationToken, Task<IReadOnlyList<string>>> unchanging,
@@ -48,13 +50,13 @@ internal sealed class InvariantSampler : IAsyncDisposable
         _sampling = SampleAsync(_end.Token);
     }
 
-    /// <summary>How many may run for one slot, from now on.</summary>
+    /// <summary>The current limit of running containers per slot.</summary>
     public int AtMost { get; set; } = 1;
 
-    /// <summary>Of which slots one must always run, from now on.</summary>
+    /// <summary>The slots that currently must have a running container.</summary>
     public IReadOnlyList<string> Needed { get; set; } = [];
 
-    /// <summary>Ends the sampling and fails when anything was ever otherwise.</summary>
+    /// <summary>Stops sampling and fails if any invariant was violated.</summary>
     public async Task AssertHeldAsync()
     {
         await StopAsync();
@@ -79,7 +81,7 @@ internal sealed class InvariantSampler : IAsyncDisposable
         {
             while (await timer.WaitForNextTickAsync(ct))
             {
-                // Before the look: what is allowed meanwhile may have been seen before it was forbidden.
+                // Read the limits first, so that a sample is not checked against limits tightened after it was taken.
                 var (max, needed) = (AtMost, Needed);
                 var slots = (await _running(ct)).ToLookup(c => c.Slot);
                 foreach (var slot in slots.Where(s => s.Count() > Math.Max(max, AtMost)))
@@ -93,7 +95,7 @@ internal sealed class InvariantSampler : IAsyncDisposable
         }
         catch (Exception ex) when (ex is OperationCanceledException or EngineException && ct.IsCancellationRequested)
         {
-            // It has seen enough.
+            // Sampling was stopped.
         }
     }
 
@@ -112,7 +114,7 @@ internal sealed class InvariantSampler : IAsyncDisposable
     {
         if (now is null)
             return;
-        // An epoch and a number in it, as a version is made.
+        // A revision is an epoch and a number, so it parses as a version.
         if (_last is not null && Version.Parse(now) < Version.Parse(_last))
             Remember($"revision {_last} was followed by {now}");
         _last = now;

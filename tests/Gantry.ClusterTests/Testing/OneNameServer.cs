@@ -16,7 +16,7 @@ internal sealed class OneNameServer : IAsyncDisposable
 
     public OneNameServer(IPAddress address, string name, IPAddress means)
     {
-        // Another run of the tests on this machine has the same one there, and either may answer.
+        // A concurrent test run binds an identical server to this address, and either may answer.
         _socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
         _socket.Bind(new IPEndPoint(address, DnsPort));
         _loop = AnswerAsync(name, means);

@@ -8,17 +8,16 @@ using Gantry.Worker.Docker;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// A dockerd of the test's own beside the one of this machine: own data, own containerd, own bridge, and no hand on the
-/// packet filter, which is the other one's; on a host of its own it has all of that network. It can be stopped, or
-/// killed or frozen there, and started again on the same data.
+/// A private dockerd with its own data, containerd and bridge. On the test host's network it leaves the packet filter
+/// to the main engine. In its own network namespace it manages the filter, and can also be killed or frozen. It can be
+/// stopped and restarted on the same data.
 /// </summary>
-/// <remarks>Never <c>--bridge none</c>: dockerd then removes docker0, whosever it is.</remarks>
+/// <remarks>Never pass <c>--bridge none</c>: dockerd would remove docker0, even if another engine owns it.</remarks>
 internal sealed class OwnEngine : IAsyncDisposable
 {
     /// <summary>
-    /// On a host of its own it sees what is mounted here and keeps what it mounts itself: that goes with its last
-    /// process, as at a power cut. It has no /run/containerd but an empty one, for a containerd of this machine would
-    /// be used by all.
+    /// On its own host, the engine sees the test host's mounts but keeps its own private, so they vanish with its last
+    /// process, as in a power loss. /run/containerd is empty, or all engines would share the test host's containerd.
     /// </summary>
     private const string OwnMounts = "mkdir -p /run/containerd && mount -t tmpfs tmpfs /run/containerd && exec \"$@\"";
 
@@ -45,22 +44,20 @@ internal sealed class OwnEngine : IAsyncDisposable
 
     public string Folder => _folder.FullName;
 
-    /// <summary>
-    /// What is mounted where it runs: what is mounted here, and on a host of its own what it mounted itself.
-    /// </summary>
+    /// <summary>The path of the engine's mount table, which includes its private mounts.</summary>
     public string MountsPath =>
         $"/proc/{(_process ?? throw new InvalidOperationException("It was never started.")).Id}/mounts";
 
     public bool HasExited => _process is null or { HasExited: true };
 
     /// <summary>
-    /// Dockerd, its containerd, the shims and all that runs in containers. On a host of its own only.
+    /// The processes of dockerd, containerd, the shims and the containers. Requires a host namespace.
     /// </summary>
     public IReadOnlyList<int> Processes
     {
         get
         {
-            // Asked late: a dockerd that has just begun is still where the tests are.
+            // Look up the namespace lazily: a dockerd that has just started is still in that of the tests.
             int[] dockerd = _process is { HasExited: false } process ? [process.Id] : [];
             if (dockerd is [var pid])
                 _mounts ??= HeldNamespace.FromMounts(pid);
@@ -83,9 +80,9 @@ internal sealed class OwnEngine : IAsyncDisposable
         _host ?? throw new InvalidOperationException("This engine shares the cgroups of this machine.");
 
     /// <param name="dataRoot">Where it keeps images and containers; null: in a folder of its own.</param>
-    /// <param name="host">Where it runs; null: in the network of this machine.</param>
+    /// <param name="host">The network namespace to run in, or null for that of the test host.</param>
     /// <param name="images">
-    /// A file as <c>docker save</c> writes it, so that the ids are the same elsewhere; null: busybox, made anew.
+    /// An archive from <c>docker save</c>, which keeps image IDs equal across engines. If null, busybox is built.
     /// </param>
     public static async Task<OwnEngine> StartAsync(
         CancellationToken ct,
@@ -123,7 +120,7 @@ internal sealed class OwnEngine : IAsyncDisposable
         _mounts?.Dispose();
         _mounts = null;
 
-        // Through a shell that becomes dockerd: a pipe that nobody reads would stop it.
+        // Redirect the output through a shell, because an unread pipe would block dockerd.
         _process = Process.Start(
             new ProcessStartInfo(
                 "/bin/sh",
@@ -143,7 +140,7 @@ internal sealed class OwnEngine : IAsyncDisposable
             _mounts = HeldNamespace.FromMounts(_process.Id);
     }
 
-    /// <summary>As <c>systemctl stop docker</c>: its containers end with it.</summary>
+    /// <summary>Stops the engine and its containers, like <c>systemctl stop docker</c>.</summary>
     public async Task StopAsync(CancellationToken ct)
     {
         if (_process is not { HasExited: false } process)
@@ -152,7 +149,7 @@ internal sealed class OwnEngine : IAsyncDisposable
         await process.WaitForExitAsync(ct);
     }
 
-    /// <summary><c>kill -9</c> of the engine with all its containers. On a host of its own only.</summary>
+    /// <summary>Kills the engine and its containers with <c>kill -9</c>. Requires a host namespace.</summary>
     public async Task KillAsync(CancellationToken ct)
     {
         await HostProcesses.EndAsync(() => Processes, ct);
@@ -161,21 +158,21 @@ internal sealed class OwnEngine : IAsyncDisposable
         _mounts?.Dispose();
         _mounts = null;
 
-        // What a machine has in /run: the next dockerd would wait for the containerd that this tells of.
+        // Clear the runtime state that normally lives in /run, or the next dockerd would wait for the old containerd.
         if (Directory.Exists(ExecRoot))
             Directory.Delete(ExecRoot, recursive: true);
         File.Delete(PidPath);
         File.Delete(SocketPath);
     }
 
-    /// <summary>It takes calls and answers none; its containers run on.</summary>
+    /// <summary>Suspends the engine, so that calls hang. Its containers keep running.</summary>
     public void Freeze() => Signal(HostProcesses.Stop);
 
     public void Thaw() => Signal(HostProcesses.Continue);
 
-    /// <summary>The docker command, asking this engine.</summary>
+    /// <summary>Runs the docker CLI against this engine.</summary>
     /// <exception cref="TimeoutException">
-    /// With where the engine waits. Later commands fail with it at once: they would wait as long.
+    /// The engine hangs; the message shows where. Later commands fail immediately with the same message.
     /// </exception>
     public async Task<string> DockerAsync(CancellationToken ct, params string[] command)
     {
@@ -192,7 +189,7 @@ internal sealed class OwnEngine : IAsyncDisposable
         }
     }
 
-    /// <returns>Of its goroutines that wait for a lock, how many do so in which functions.</returns>
+    /// <returns>Counts the engine's goroutines that wait for a lock, by function.</returns>
     private async Task<string> WaitingForLocksAsync(CancellationToken ct)
     {
         const int DumpStacks = 10;
@@ -224,12 +221,12 @@ internal sealed class OwnEngine : IAsyncDisposable
     }
 
     /// <returns>
-    /// The ids of all containers that run, whether the engine answers or not. On a host of its own only.
+    /// The ids of all containers that run, whether the engine answers or not. Requires a host namespace.
     /// </returns>
     public IReadOnlyList<string> RunningIds() =>
         [.. HostProcesses.Under(Host.Name).Select(p => p.Container).Distinct()];
 
-    /// <returns>Those of clusters.</returns>
+    /// <returns>Returns the running containers that belong to a cluster.</returns>
     public IReadOnlyList<ClusterContainer> Running() => [.. RunningIds().Select(Known).OfType<ClusterContainer>()];
 
     public async ValueTask DisposeAsync()
@@ -257,7 +254,7 @@ internal sealed class OwnEngine : IAsyncDisposable
 
     private ClusterContainer? Known(string id)
     {
-        // Read once: what a container is for never changes, and samplers ask five times a second.
+        // Cache the result: a container's labels never change, and samplers call this five times a second.
         if (
             !_known.TryGetValue(id, out var container)
             && ClusterContainer.FromFile(id, Path.Combine(_dataRoot, "containers", id, "config.v2.json")) is { } read
@@ -268,7 +265,7 @@ internal sealed class OwnEngine : IAsyncDisposable
 
     private static void RemoveCgroups(string name)
     {
-        // Version 1 has one for each controller, version 2 one.
+        // Cgroup v1 has one hierarchy per controller; v2 has only one.
         var roots = Directory
             .GetDirectories("/sys/fs/cgroup")
             .Append("/sys/fs/cgroup")

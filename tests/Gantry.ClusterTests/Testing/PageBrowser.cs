@@ -8,8 +8,8 @@ using Microsoft.Playwright;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// A real browser that shows the web UI, on a machine of its own: browsers start over when the networks beside them
-/// change.
+/// A real browser for the web UI. It runs in a separate network namespace, because browsers abort requests when network
+/// interfaces change.
 /// </summary>
 internal sealed class PageBrowser : IAsyncDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     private const int Width = 1280;
     private const int Height = 800;
 
-    /// <summary>What axe-core finds. The themes only differ in their colours.</summary>
+    /// <summary>Runs axe-core and returns its violations. The themes only differ in their colours.</summary>
     private const string Check = """
         async isDark => (await axe.run({ resultTypes: ['violations'], ...(isDark ? { runOnly: ['color-contrast'] } : {}) })).violations
             .filter(v => v.impact === 'serious' || v.impact === 'critical')
@@ -55,7 +55,7 @@ internal sealed class PageBrowser : IAsyncDisposable
         setInterval(collect, 200);
         """;
 
-    /// <summary>Far from that of servers, and not by whole hours.</summary>
+    /// <summary>A time zone far from that of the servers, with an offset that is not a whole hour.</summary>
     private const string Zone = "Asia/Kolkata";
 
     private readonly IPlaywright _playwright;
@@ -80,12 +80,10 @@ internal sealed class PageBrowser : IAsyncDisposable
     /// <summary>What went wrong in the page itself.</summary>
     public List<string> Errors => _errors;
 
-    /// <summary>
-    /// The commands that the pages offered as doing the same, since <see cref="CollectCommandsAsync"/>.
-    /// </summary>
+    /// <summary>The equivalent CLI commands that pages have shown since <see cref="CollectCommandsAsync"/>.</summary>
     public ConcurrentDictionary<string, bool> Commands { get; } = [];
 
-    /// <summary>What the command line would say against them, one line each.</summary>
+    /// <summary>The errors that the CLI would report for the collected commands, one per line.</summary>
     public IEnumerable<string> CommandProblems =>
         from command in Commands.Keys
         let words = command.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..]
@@ -96,7 +94,7 @@ internal sealed class PageBrowser : IAsyncDisposable
             .Errors
         select $"{command}: {error.Message}";
 
-    /// <summary>Where the pictures of this run are.</summary>
+    /// <summary>The folder for this run's screenshots.</summary>
     public static string Pictures { get; } =
         Directory.CreateDirectory(Path.Combine(AppContext.BaseDirectory, "pictures")).FullName;
 
@@ -121,7 +119,7 @@ internal sealed class PageBrowser : IAsyncDisposable
         return new PageBrowser(playwright, browser, page, folder);
     }
 
-    /// <summary>Before the first visit.</summary>
+    /// <summary>Starts collecting the CLI commands that pages show. Call it before the first visit.</summary>
     public async Task CollectCommandsAsync()
     {
         await Page.ExposeFunctionAsync("offerCommand", (string command) => Commands.TryAdd(command, true));
@@ -129,7 +127,9 @@ internal sealed class PageBrowser : IAsyncDisposable
     }
 
     /// <summary>The first visit of a new cluster, at the address that its machine prints.</summary>
-    /// <param name="typed">What a person makes of that address; null: they use it as it is.</param>
+    /// <param name="typed">
+    /// Converts the printed address to the one that the user types. Null leaves it unchanged.
+    /// </param>
     /// <returns>The address as it was printed.</returns>
     public async Task<string> VisitAsync(ServerProcess server, CancellationToken ct, Func<string, string>? typed = null)
     {
@@ -156,8 +156,8 @@ internal sealed class PageBrowser : IAsyncDisposable
             .First.WaitForAsync();
 
     /// <summary>
-    /// Chromium gives up every request when an interface comes or goes on its machine, as each container's does; people
-    /// are shown a page that loads again by itself.
+    /// Navigates with retries. Chromium aborts all requests when a network interface, such as a container's, is added
+    /// or removed. Real users get an error page that reloads itself.
     /// </summary>
     private async Task GotoAsync(string address)
     {
@@ -197,8 +197,8 @@ internal sealed class PageBrowser : IAsyncDisposable
     public Task OpenAsync(string path) => Page.EvaluateAsync("path => Blazor.navigateTo('/' + path)", path);
 
     /// <summary>
-    /// Looks at the page that is shown in both themes and on a phone, and keeps pictures: nothing may hinder people who
-    /// use a keyboard or a screen reader, and nothing may be wider than the window.
+    /// Checks the current page for accessibility problems and horizontal overflow, in both themes and at phone width,
+    /// and saves screenshots.
     /// </summary>
     /// <returns>What is wrong, one line each.</returns>
     public async Task<IReadOnlyList<string>> InspectAsync(string name)
@@ -230,7 +230,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     {
         try
         {
-            // Where a test fails, this says what the person saw.
+            // Save a final screenshot for diagnosing failures.
             await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, "last.png") });
         }
         catch (Exception ex) when (ex is PlaywrightException or TimeoutException)
@@ -245,8 +245,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     }
 
     /// <summary>
-    /// Takes a picture when the page has loaded, has the colours that were asked for, and is at rest but for a cursor
-    /// that blinks.
+    /// Takes a screenshot once the page has loaded, uses the requested theme, and animates nothing but a cursor.
     /// </summary>
     public async Task KeepPictureAsync(string name)
     {

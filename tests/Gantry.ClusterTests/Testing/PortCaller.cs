@@ -2,9 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>
-/// Asks a published port for its page again and again, each time on a new connection, and remembers who did not answer.
-/// </summary>
+/// <summary>Polls a published port, with a new connection for each request, and records failures.</summary>
 internal sealed class PortCaller : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
@@ -28,7 +26,7 @@ internal sealed class PortCaller : IAsyncDisposable
 
     public IReadOnlyCollection<string> Failures => _failures;
 
-    /// <summary>Waits for so many more answers.</summary>
+    /// <summary>Waits for the given number of additional responses.</summary>
     public async Task UntilAnsweredAsync(int answers, CancellationToken ct)
     {
         var from = Volatile.Read(ref _answers);
@@ -58,7 +56,7 @@ internal sealed class PortCaller : IAsyncDisposable
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            // Enough was asked.
+            // Polling was stopped.
         }
     }
 

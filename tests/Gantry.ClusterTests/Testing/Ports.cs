@@ -5,8 +5,8 @@ using System.Security.Cryptography;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// TCP ports that nobody on this machine listens on. They lie below those that the kernel gives to callers, so that
-/// none of them is taken before a server begins to listen there, and each is given out once.
+/// Allocates free TCP ports, each only once. They are below the ephemeral range, so an outgoing connection cannot take
+/// one before the server binds it.
 /// </summary>
 internal static class Ports
 {
@@ -30,7 +30,7 @@ internal static class Ports
             }
             catch (SocketException)
             {
-                // Somebody else's.
+                // The port is in use.
             }
         }
     }

@@ -1,8 +1,6 @@
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>
-/// Names that nobody else has on this engine: a run that was cut off leaves networks behind, and the next one goes on.
-/// </summary>
+/// <summary>Generates unique stack names, so that networks left by an aborted run do not affect the next run.</summary>
 internal static class RandomStack
 {
     public static string Named(string description) => $"{description}-{Path.GetRandomFileName()[..6]}";

@@ -39,7 +39,7 @@ internal sealed class S3Server : IDisposable
 
     public const string Bucket = "backups";
 
-    /// <summary>What its clients have in their environment.</summary>
+    /// <summary>The environment variables for clients.</summary>
     public IReadOnlyDictionary<string, string> Variables =>
         new Dictionary<string, string>
         {

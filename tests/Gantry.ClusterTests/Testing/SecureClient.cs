@@ -5,7 +5,7 @@ using Gantry.Model.Certificates;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>Asks a server's ingress over HTTPS for hosts that no name server knows.</summary>
+/// <summary>Sends HTTPS requests to a server's ingress for host names that are not in DNS.</summary>
 internal static class SecureClient
 {
     /// <returns>A certificate for the host, valid for a month, and its key, both as PEM.</returns>

@@ -13,8 +13,8 @@ using Gantry.Model.Stacks;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// The control API on a server's unix socket. What it throws while no server is there:
-/// <see cref="HttpRequestException"/>.
+/// A client for the control API on a server's unix socket. Throws <see cref="HttpRequestException"/> while the server
+/// is down.
 /// </summary>
 internal sealed class ServerApi(string socketPath) : IDisposable
 {
@@ -24,11 +24,11 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         Timeout = Eventually.WaitTimeout,
     };
 
-    /// <summary>An answer that goes on.</summary>
+    /// <summary>Opens a streaming response.</summary>
     public Task<HttpResponseMessage> OpenAsync(string path, CancellationToken ct) =>
         _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, ct);
 
-    /// <summary>A command in a task's container, to whose end nobody listens.</summary>
+    /// <summary>Starts a command in a task's container without waiting for it to exit.</summary>
     public async Task<WebSocket> ExecAsync(string task, IReadOnlyList<string> command, CancellationToken ct)
     {
         var socket = new ClientWebSocket();
@@ -51,7 +51,7 @@ internal sealed class ServerApi(string socketPath) : IDisposable
     public Task<ListResponse<StackItem>> StacksAsync(CancellationToken ct) =>
         GetAsync("/v1/stacks", ApiJsonContext.Default.ListResponseStackItem, ct);
 
-    /// <returns>Empty when the stack has gone meanwhile, of which the server's own filter would say 404.</returns>
+    /// <returns>Empty if the stack was removed. The server-side filter would return 404 instead.</returns>
     public async Task<IReadOnlyList<ServiceItem>> ServicesAsync(string stack, CancellationToken ct) =>
         [
             .. (await GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, ct)).Items.Where(s =>
@@ -59,7 +59,7 @@ internal sealed class ServerApi(string socketPath) : IDisposable
             ),
         ];
 
-    /// <param name="all">Those that ended long ago too.</param>
+    /// <param name="all">Whether to include tasks that ended long ago.</param>
     /// <returns>As <see cref="ServicesAsync"/>.</returns>
     public async Task<IReadOnlyList<TaskItem>> TasksAsync(string? stack, bool all, CancellationToken ct) =>
         [
@@ -141,7 +141,7 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         Assert.True(result.IsAccepted, Describe(result.Problem));
     }
 
-    /// <returns>The answer as it came.</returns>
+    /// <returns>Returns the raw response body.</returns>
     public Task<string> GetTextAsync(string path, CancellationToken ct) =>
         _http.GetStringAsync(new Uri(path, UriKind.Relative), ct);
 

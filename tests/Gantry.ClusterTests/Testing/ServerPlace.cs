@@ -3,17 +3,17 @@ using Gantry.Worker.Docker;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>The environment in which a test server runs.</summary>
-/// <param name="Engine">For looking from beside.</param>
-/// <param name="EngineSocket">Its own way to the engine.</param>
+/// <param name="Engine">The client with which the test inspects the engine.</param>
+/// <param name="EngineSocket">The engine socket that the server uses.</param>
 internal sealed record ServerPlace(DockerEngine Engine, string EngineSocket)
 {
-    /// <summary>Null: in the server's folder.</summary>
+    /// <summary>The data directory, or null for one in the server's folder.</summary>
     public string? DataDirectory { get; init; }
 
-    /// <summary>Where it is started; null: where the tests are.</summary>
+    /// <summary>The working directory, or null for that of the tests.</summary>
     public string? WorkingDirectory { get; init; }
 
-    /// <summary>The network that it runs in; null: that of this machine.</summary>
+    /// <summary>The network namespace to run in, or null for that of the test host.</summary>
     public HostNamespace? Host { get; init; }
 
     public string Advertise { get; init; } = "127.0.0.1";
@@ -23,7 +23,7 @@ internal sealed record ServerPlace(DockerEngine Engine, string EngineSocket)
 
     public bool HasWebUi { get; init; }
 
-    /// <summary>Of its node.</summary>
+    /// <summary>The name of the server's node.</summary>
     public string Name { get; init; } = "here";
 
     /// <summary>The engine was started for this one test and is thrown away with all that it has.</summary>
@@ -35,6 +35,6 @@ internal sealed record ServerPlace(DockerEngine Engine, string EngineSocket)
     /// <inheritdoc cref="GantryProcess.Tracer"/>
     public IReadOnlyList<string> Tracer { get; init; } = [];
 
-    /// <summary>Where a service manager listens; null: nobody does.</summary>
+    /// <summary>The notification socket of a service manager, or null for none.</summary>
     public string? NotifySocket { get; init; }
 }

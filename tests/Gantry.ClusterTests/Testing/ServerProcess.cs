@@ -8,8 +8,8 @@ using Gantry.Worker.Tasks;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// A <c>gantry server</c> of its own: real process, own data, own socket, own ports. It can be killed and started again
-/// on the same data; with disposal all that its cluster made on this machine goes.
+/// A real <c>gantry server</c> process with its own data, socket and ports. It can be killed and restarted on the same
+/// data. Disposing it removes everything that its cluster created on this machine.
 /// </summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
@@ -45,21 +45,21 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public Uri IngressTls => new($"https://127.0.0.1:{_ports[3]}");
 
-    /// <summary>What its next start gets as <c>--secrets-passphrase-file</c>; null: nothing.</summary>
+    /// <summary>The <c>--secrets-passphrase-file</c> for the next start, or null for none.</summary>
     public string? PassphraseFile { get; set; }
 
     /// <summary>How far the clock of its next start is ahead of this machine's.</summary>
     public TimeSpan ClockAhead { get; set; }
 
-    /// <summary>A folder that goes with the server.</summary>
+    /// <summary>A folder that is deleted when the server is disposed.</summary>
     public string Folder => _folder.FullName;
 
-    /// <summary>All that it wrote, over all its starts.</summary>
+    /// <summary>The output of the process, across all restarts.</summary>
     public string Log => _process.Log;
 
     public bool HasExited => _process.HasExited;
 
-    /// <param name="engineSocket">Another way to the engine than the usual one.</param>
+    /// <param name="engineSocket">Overrides the default engine socket.</param>
     public static Task<ServerProcess> StartAsync(
         LocalEngine engine,
         CancellationToken ct,
@@ -100,17 +100,17 @@ internal sealed class ServerProcess : IAsyncDisposable
     /// <param name="failpoint"><c>name:n</c>.</param>
     public void StartToDie(string failpoint) => Launch(failpoint);
 
-    /// <summary>As <c>kill -9</c>.</summary>
+    /// <summary>Kills the server with <c>kill -9</c>.</summary>
     public Task KillAsync(CancellationToken ct) => _process.KillAsync(ct);
 
-    /// <returns>The exit code, and how long it took to go.</returns>
+    /// <returns>The exit code and the shutdown duration.</returns>
     public Task<(int ExitCode, TimeSpan After)> TerminateAsync(CancellationToken ct) => _process.TerminateAsync(ct);
 
     /// <returns>The exit code.</returns>
     public Task<int> ExitAsync(CancellationToken ct) => _process.ExitAsync(Eventually.WaitTimeout, ct);
 
     /// <summary>Creates the user ci with the role deployer.</summary>
-    /// <returns>Their command line, which speaks HTTPS to this server.</returns>
+    /// <returns>A CLI that connects to this server over HTTPS as that user.</returns>
     public async Task<GantryCommand> DeployerAsync(CancellationToken ct)
     {
         var admin = new GantryCommand(Folder) { ["GANTRY_HOST"] = $"unix://{SocketPath}" };
@@ -148,14 +148,14 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // Not the test's token: a test that was cancelled must leave nothing behind either.
+        // Do not use the test's token: cleanup must also run after cancellation.
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await KillAsync(timeoutCts.Token);
         _process.Dispose();
         Api.Dispose();
         try
         {
-            // On a host of its own all goes with the host.
+            // If the server has its own host, disposing that host removes everything.
             if (_cluster is not null && _place.Host is null)
                 await _cluster.RemoveAllAsync(_place.EngineGoesToo, timeoutCts.Token);
             if (
@@ -182,8 +182,8 @@ internal sealed class ServerProcess : IAsyncDisposable
             environment["GANTRY_SECRETS_PASSPHRASE_FILE"] = PassphraseFile;
         if (ClockAhead > TimeSpan.Zero)
         {
-            // The loader puts the machine's library folder for $LIB. Only the time of day may change: threads wait by
-            // the other clocks.
+            // The loader expands $LIB to the library folder. Fake only the wall clock, because threads use the other
+            // clocks to wait.
             environment["LD_PRELOAD"] = "/usr/$LIB/faketime/libfaketime.so.1";
             environment["FAKETIME"] = $"+{ClockAhead.TotalSeconds:0}s";
             environment["FAKETIME_DONT_FAKE_MONOTONIC"] = "1";
@@ -207,7 +207,7 @@ internal sealed class ServerProcess : IAsyncDisposable
                 $"127.0.0.1:{_ports[1]}",
                 "--dns-listen",
                 "off",
-                // On its usual port, which only a machine of its own has free.
+                // The web UI uses its default port, which is only free on a separate host.
                 .. _place.HasWebUi ? (string[])[] : ["--ui-listen", "off"],
                 "--ingress-listen",
                 $"127.0.0.1:{_ports[2]}",

@@ -12,8 +12,8 @@ public sealed class SharedServer(LocalEngine engine) : IAsyncLifetime
     internal ServerProcess Process => _process ?? throw new InvalidOperationException("Not started yet.");
 
     /// <summary>
-    /// Its own: servers on one engine otherwise choose the same subnets, and answer each other's DNS questions until
-    /// they notice.
+    /// A separate pool for each server. Servers on one engine otherwise choose the same subnets, and answer each
+    /// other's DNS questions until they notice.
     /// </summary>
     internal string AddressPool { get; } = $"10.{16 + (Interlocked.Increment(ref _started) % 32)}.0.0/16";
 

@@ -38,7 +38,7 @@ internal sealed class SmallDisk : IAsyncDisposable
         }
         catch (IOException)
         {
-            // Full: that was the purpose.
+            // The disk is full, as intended.
         }
     }
 

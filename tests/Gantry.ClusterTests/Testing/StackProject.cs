@@ -2,9 +2,7 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>
-/// A folder with a compose file that is deployed with the built program, as a stack that nobody else has.
-/// </summary>
+/// <summary>A folder with a compose file that the built CLI deploys under a unique stack name.</summary>
 internal sealed class StackProject(ServerProcess server, string description) : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory($"gt-{description}-");
@@ -31,7 +29,7 @@ internal sealed class StackProject(ServerProcess server, string description) : I
     public async Task<IReadOnlyList<string>> RunningAsync(CancellationToken ct) =>
         [.. (await ContainersAsync(ct)).Where(c => c.IsRunning).Select(c => $"{c.Slot} {c.Version}")];
 
-    /// <returns>By slot, then by their start; also those that have ended and are still there.</returns>
+    /// <returns>Lists the containers, including exited ones, ordered by slot and start time.</returns>
     public async Task<IReadOnlyList<VersionContainer>> ContainersAsync(CancellationToken ct)
     {
         var found = new List<VersionContainer>();
@@ -70,7 +68,7 @@ internal sealed class StackProject(ServerProcess server, string description) : I
     }
 }
 
-/// <param name="EndedAt">Year 1 while it runs.</param>
+/// <param name="EndedAt">The default date (year 1) while the container runs.</param>
 internal sealed record VersionContainer(
     string Id,
     string Slot,

@@ -5,7 +5,7 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>HTTP over a unix socket.</summary>
 internal static class UnixSocketHttp
 {
-    /// <summary>Whatever host an address names, it is this socket that is dialled.</summary>
+    /// <summary>Creates a handler that connects to this socket regardless of the host in the URL.</summary>
     public static SocketsHttpHandler HandlerFor(string socketPath) =>
         new()
         {

@@ -3,10 +3,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <summary>
-/// A person's shell with <c>gantry</c> in its path, a home of its own, and nothing else of this machine's environment
-/// that matters.
-/// </summary>
+/// <summary>A user's shell with <c>gantry</c> on its path, its own home folder and an isolated environment.</summary>
 internal sealed class Client(ServerProcess server, string home)
 {
     public string Home => home;
@@ -34,7 +31,7 @@ internal sealed class Client(ServerProcess server, string home)
         return new Said(exitCode, Screen.Render(process.Printed), "");
     }
 
-    /// <summary><c>gantry</c> itself on a terminal, to be typed to.</summary>
+    /// <summary>Starts <c>gantry</c> on a terminal for interactive input.</summary>
     public Task<TerminalProcess> AtTerminalAsync(CancellationToken ct, params string[] arguments) =>
         TerminalProcess.StartAsync(CreateStartInfo(GantryBinary.Path, arguments), ct);
 

@@ -7,9 +7,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <summary>
-/// A terminal without a screen: what is written here is typed there, and what is printed there can be read here.
-/// </summary>
+/// <summary>A pseudo-terminal through which a test types input and reads a program's output.</summary>
 internal sealed partial class PseudoTerminal : IDisposable
 {
     private const int MaxNameLength = 128;
@@ -29,12 +27,12 @@ internal sealed partial class PseudoTerminal : IDisposable
         var descriptor = (int)master.DangerousGetHandle();
         (_keys, _paper) = (new FileDescriptorStream(descriptor), new FileDescriptorStream(descriptor));
 
-        // Held until all is printed: a terminal that the last program has left ends every read, even before the first
-        // one came.
+        // Keep the slave open until all output is written. While no process has it open, reads end immediately, even
+        // before the first program starts.
         _slave = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
     }
 
-    /// <summary>The end that programs are started on.</summary>
+    /// <summary>The path of the slave device, on which programs run.</summary>
     public string Path { get; }
 
     public static async Task<PseudoTerminal> OpenAsync(int rows, int columns, CancellationToken ct)
@@ -45,7 +43,7 @@ internal sealed partial class PseudoTerminal : IDisposable
         return terminal;
     }
 
-    /// <summary>Whoever has it as controlling terminal gets SIGWINCH.</summary>
+    /// <summary>Resizes the terminal, which sends SIGWINCH to the programs that it controls.</summary>
     public Task ResizeAsync(int rows, int columns, CancellationToken ct) =>
         SttyAsync(
             ct,
@@ -60,7 +58,7 @@ internal sealed partial class PseudoTerminal : IDisposable
 
     public ValueTask TypeAsync(string keys, CancellationToken ct) => _keys.WriteAsync(Encoding.UTF8.GetBytes(keys), ct);
 
-    /// <returns>0 when nobody is left who could print.</returns>
+    /// <returns>The number of bytes read, or 0 when no writer is left.</returns>
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken ct)
     {
         try
@@ -69,12 +67,12 @@ internal sealed partial class PseudoTerminal : IDisposable
         }
         catch (IOException)
         {
-            // EIO is how the kernel says that the other end has no program any more.
+            // The kernel returns EIO when no process has the slave open.
             return 0;
         }
     }
 
-    /// <summary>From here on reading ends with what was printed so far.</summary>
+    /// <summary>Closes the slave, so that reading ends after the remaining output.</summary>
     public void Leave() => _slave.Dispose();
 
     public void Dispose()

@@ -2,7 +2,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <summary>Alone: twelve containers are checked each second, and each check has two seconds.</summary>
+/// <summary>Runs alone, because twelve containers are checked every second with a two-second timeout.</summary>
 [Collection(nameof(Alone))]
 public sealed class ReadmeTourTests(Stages stages) : IClassFixture<Stages>
 {

@@ -6,7 +6,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <summary>A server of its own on which a story is played, on pipes or on a terminal.</summary>
+/// <summary>A dedicated server that runs stories, on pipes or on a terminal.</summary>
 internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IAsyncDisposable
 {
     // All ids that a command may show. Events remember those of what was removed.
@@ -26,7 +26,7 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
         return new Stage(server, hasTerminal);
     }
 
-    /// <summary>Afterwards the server has neither stacks nor volumes, as before.</summary>
+    /// <summary>Runs a story, and leaves the server without stacks or volumes.</summary>
     public async Task<IReadOnlyList<Said>> PlayAsync(Story story, CancellationToken ct)
     {
         var home = Directory.CreateDirectory(Path.Combine(server.Folder, RandomStack.Named("home")));
@@ -92,7 +92,7 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
         clock.Rename(system.Version, "1.0.0");
     }
 
-    // A copy: stories may edit them.
+    // Copies the samples, because stories may edit them.
     private static void CopySamples(string home)
     {
         var samples = Path.Combine(RepositoryRoot(), "samples");

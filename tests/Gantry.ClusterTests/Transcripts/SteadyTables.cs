@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>
-/// Tables whose cells were made steady are padded anew: an age that is a letter longer would move every column after
-/// it. A row that does not stand under its headers is left as it is, so that a crooked table is seen in the transcript.
+/// Realigns tables after their cells are normalized, because a longer age would shift every later column. Rows that
+/// were already misaligned are left unchanged, so that the transcript shows the defect.
 /// </summary>
 internal static partial class SteadyTables
 {

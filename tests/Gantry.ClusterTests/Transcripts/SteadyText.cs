@@ -15,7 +15,7 @@ internal sealed partial class SteadyText
     private readonly HashSet<string> _ids = [];
     private readonly Dictionary<string, string> _steadyIds = [];
 
-    /// <summary>This text is that one in the transcript.</summary>
+    /// <summary>Registers a replacement for a text in the transcript.</summary>
     public void Rename(string text, string clock) => _names[text] = clock;
 
     public void KnowIds(IEnumerable<string> ids)
@@ -67,7 +67,7 @@ internal sealed partial class SteadyText
         return Size().Replace(line, "4MiB");
     }
 
-    // Zeros at its end are not written: seven digits are six on some days.
+    // Trailing zeros are omitted, so a seven-digit fraction sometimes has only six digits.
     private static string Fraction(int length) =>
         length switch
         {
@@ -90,7 +90,7 @@ internal sealed partial class SteadyText
         return clock[..text.Length];
     }
 
-    /// <summary>The n-th id of a story, as any other looks.</summary>
+    /// <summary>Returns a stable, realistic value for the n-th ID of a story.</summary>
     private static string GetId(int number)
     {
         var bits = (ulong)number * 0x9E3779B97F4A7C15;
@@ -147,11 +147,11 @@ internal sealed partial class SteadyText
     [GeneratedRegex(@"(?<before>""kernel"": "")[^""]+")]
     private static partial Regex Kernel();
 
-    // A machine's own: as many as it has.
+    // Matches a machine's addresses, whose number varies.
     [GeneratedRegex(@"(?<before>""addresses"": )\[\s*""[0-9a-f.:]+""(,\s*""[0-9a-f.:]+"")*\s*\]")]
     private static partial Regex Addresses();
 
-    // What was measured since the server's start, if anything.
+    // Matches usage data collected since the server started, which may be absent.
     [GeneratedRegex(@"(?<before>""(io|cpuLastHour)"": )(null|\{[^}]*\}|\[[^\]]*\])")]
     private static partial Regex Recent();
 

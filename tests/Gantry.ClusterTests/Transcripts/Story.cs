@@ -3,10 +3,10 @@ using System.Text;
 namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>
-/// A file of commands and what they answer. Not indented: <c>stack NAME</c> (a name that is another one in every run),
-/// <c>write FILE</c> with its text indented below, <c># what a reader should know</c>, and <c>$ a command line</c>.
-/// Below a command, indented: what it printed to pipes, <c>stderr:</c>, <c>terminal:</c> where that differs (of one
-/// that differs by its colours alone, the lines that have them), and an exit code that is not 0.
+/// A file of commands and their expected output. Unindented lines are <c>stack NAME</c> (a name that is randomized in
+/// each run), <c>write FILE</c> with its content indented below, <c># a remark</c>, or <c>$ a command line</c>.
+/// Indented below a command are its output on pipes, <c>stderr:</c>, <c>terminal:</c> if that output differs (only the
+/// coloured lines if only colours differ), and any non-zero exit code.
 /// </summary>
 internal sealed record Story(IReadOnlyList<StoryStep> Steps)
 {
@@ -42,7 +42,7 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
         }
     }
 
-    /// <param name="pipes">What each command said, in order.</param>
+    /// <param name="pipes">The output of each command on pipes, in order.</param>
     /// <param name="terminals">The same on a terminal.</param>
     public string Render(IReadOnlyList<Said> pipes, IReadOnlyList<Said> terminals)
     {
@@ -51,7 +51,7 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
         StoryStepKind? before = null;
         foreach (var step in Steps)
         {
-            // What is said before a command belongs to it.
+            // Keep a remark together with the command that follows it.
             if (
                 before is not (null or StoryStepKind.Remark)
                 || (before is StoryStepKind.Remark && step.Kind is StoryStepKind.Stack)
@@ -68,7 +68,7 @@ internal sealed record Story(IReadOnlyList<StoryStep> Steps)
         return reported.ToString();
     }
 
-    /// <summary>For a reader who has never seen Gantry: remarks as text, and what a terminal showed.</summary>
+    /// <summary>Renders the story as documentation: remarks as text, with the terminal output.</summary>
     public string AsMarkdown(IReadOnlyList<Said> terminals)
     {
         var text = new StringBuilder();

@@ -1,7 +1,7 @@
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <param name="Text">Without the mark that says what kind it is.</param>
-/// <param name="Line">As written.</param>
+/// <param name="Text">The text without the prefix that marks the kind of step.</param>
+/// <param name="Line">The original line.</param>
 internal sealed record StoryStep(StoryStepKind Kind, string Text, string Line)
 {
     /// <summary>What is to be written into a file.</summary>

@@ -5,8 +5,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>
-/// A program on a terminal of its own, in a session of its own: Ctrl-C and a change of size reach it as they reach it
-/// at a desk.
+/// Runs a program in its own session on a pseudo-terminal, so that Ctrl-C and resizing work as in a real terminal.
 /// </summary>
 internal sealed class TerminalProcess : IDisposable
 {
@@ -27,7 +26,7 @@ internal sealed class TerminalProcess : IDisposable
         _reading = ReadAsync(ct);
     }
 
-    /// <summary>All that it printed, as it was sent.</summary>
+    /// <summary>The raw output so far.</summary>
     public string Printed
     {
         get
@@ -42,10 +41,9 @@ internal sealed class TerminalProcess : IDisposable
     {
         var terminal = await PseudoTerminal.OpenAsync(Rows, Columns, ct);
 
-        // .NET starts programs on pipes or on its own terminal only. The shell opens ours three times, setsid makes it
-        // the controlling one, and both then become the program: its process id and exit code are the ones seen here.
-        // Tests that run in the background of a shell have inherited that Ctrl-C is ignored, which no terminal of a
-        // person does.
+        // .NET can start programs only on pipes or on its own terminal. The shell redirects all three streams to the
+        // pseudo-terminal, and setsid makes it the controlling terminal. Both exec the program, which preserves the PID
+        // and exit code. env resets SIGINT, which is ignored when the tests run as a background job.
         string[] words =
         [
             "-c",

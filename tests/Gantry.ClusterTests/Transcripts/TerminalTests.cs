@@ -5,7 +5,7 @@ using Gantry.Model.Ids;
 
 namespace Gantry.ClusterTests.Transcripts;
 
-/// <summary>What happens between a person at a terminal, <c>gantry</c>, and a command in a container.</summary>
+/// <summary>Tests interactive use of a command in a container through <c>gantry</c> on a terminal.</summary>
 public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningShell>
 {
     private const string CtrlC = "\u0003";

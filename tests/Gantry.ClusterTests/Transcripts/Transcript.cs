@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>
-/// Each file tells what people and scripts see of <c>gantry</c>: the same commands with their output on pipes and on a
-/// terminal. <c>UPDATE=1</c> writes what was seen into the file: read it before it is committed.
+/// Each file records the output of <c>gantry</c>: the same commands with their output on pipes and on a terminal.
+/// <c>UPDATE=1</c> writes what was seen into the file: read it before it is committed.
 /// </summary>
 internal static class Transcript
 {
@@ -39,7 +39,8 @@ internal static class Transcript
             );
     }
 
-    // Up to the next command: the first line that differs may be a mere heading, and the run may not be repeatable.
+    // Shows the difference up to the next command, because the first line that differs may be a mere heading, and the
+    // run may not be repeatable.
     private static string FirstDifference(string expected, string seen)
     {
         var (reported, shown) = (expected.Split('\n'), seen.Split('\n'));

@@ -90,7 +90,7 @@ public sealed class VolumeCluster : IAsyncLifetime
         )!;
 
     /// <summary>
-    /// Waits until one task of the stack runs, by the store and by the kernel, and has written its start.
+    /// Waits until both the store and the kernel show one running task of the stack, and the task has logged its start.
     /// </summary>
     internal async Task<(string Node, ClusterContainer Container)> WaitForTaskAsync(
         string stack,

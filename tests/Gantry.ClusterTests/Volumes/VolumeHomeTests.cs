@@ -37,7 +37,8 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
         Assert.Equal("log\n", await lab.ExecAsync(service, "ls /d"));
         await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
 
-        // While the worker is away, so that the next task is on its way before the manager can know.
+        // Delete the data while the worker is down, so that the next task is assigned before the manager learns of the
+        // loss.
         async Task DeleteDataAsync()
         {
             var (worker, engine) = (lab.Cluster.Workers[0], lab.GetMachine("m2").Engine);

@@ -95,7 +95,7 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
     }
 
     /// <summary>Restarts a process so that it kills itself at a step.</summary>
-    /// <returns>Waits for that, and starts it again.</returns>
+    /// <returns>A function that waits for the process to die and restarts it.</returns>
     private async Task<Func<Task>> ArmAsync(string step)
     {
         var (server, worker) = (
