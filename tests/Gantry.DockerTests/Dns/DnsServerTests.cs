@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.DockerTests.Dns;
 
-/// <summary>Real containers ask through the engine's own resolver.</summary>
+/// <summary>Tests DNS queries from real containers through the engine's embedded resolver.</summary>
 public sealed class DnsServerTests : IAsyncDisposable
 {
     private readonly NetworkLab _lab = new();

@@ -33,7 +33,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
     public async Task What_is_sent_comes_back_from_inspect()
     {
         CreateContainerRequest[] bodies = [First(), Second()];
-        // Made beforehand to carry our label: a bind makes one that nobody would remove.
+        // Create the volume with the test's label first. One created implicitly by the bind would not be cleaned up.
         await local.Engine.Volumes.CreateAsync(
             new CreateVolumeRequest(_scope.Name("bound")) { Labels = _scope.Labels },
             Ct
@@ -123,7 +123,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
         Assert.Equal(0, usage.OomKills);
         Assert.Null(new ContainerUsageReader("/proc").Read(Environment.ProcessId, id));
 
-        // Its own ping and the answer, of which the engine's bridge adds some of its own.
+        // The counters include the container's ping, the reply, and some traffic from the engine's bridge.
         var counters = new ContainerUsageReader("/proc").ReadCounters(pid, id, hasNetwork: true) ?? default;
         Assert.InRange(counters.CpuNanos, usage.CpuNanos ?? 0, 600_000_000_000);
         Assert.InRange(counters.Io.Received, 64, 1 << 20);
@@ -307,7 +307,8 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
             },
         };
 
-    // What excludes something in the first: a name of its own and the host's, a share of CPUs and a quota.
+    // Settings that conflict with the first request: the host's name versus a custom one, and a CPU count versus a
+    // quota.
     private CreateContainerRequest Second() =>
         _scope.Shell("true") with
         {

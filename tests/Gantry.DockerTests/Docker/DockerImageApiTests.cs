@@ -62,7 +62,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
         );
         var image = await Images.InspectAsync(LocalEngine.Busybox, Ct);
 
-        // An image that is not here, made from one that is.
+        // Offer an unknown image that is based on a local one.
         var (sender, receiver) = DuplexStream.CreatePair();
         var receiving = transfers.ReceiveAsync(
             receiver,
@@ -109,7 +109,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
         Assert.NotEmpty((await Images.InspectAsync(LocalEngine.Busybox, Ct)).Id);
     }
 
-    /// <summary>S31: nothing is asked there.</summary>
+    /// <summary>S31: no request is sent to these addresses.</summary>
     [Theory]
     [InlineData("169.254.1.1/app:1")]
     [InlineData("169.254.1.1:5000/app")]

@@ -23,7 +23,7 @@ public sealed class DockerRegistryTests(LocalEngine local)
             Assert.Equal([$"{registry.Host}/team/app@{digest}"], (await Images.InspectAsync(image, Ct)).RepoDigests);
             Assert.Contains(progress, p => p.Layer is not null && p.Status == "Pull complete");
 
-            // Containerd's image store tells nothing of a layer that takes less than a tenth of a second.
+            // Containerd's image store reports no progress for a layer that takes less than a tenth of a second.
             Assert.True(local.HasContainerdStore || progress.Exists(p => p.Bytes?.Total > 100_000));
             await PullAsync($"{registry.Host}/team/app@{digest}", registry.Login);
         }

@@ -29,7 +29,7 @@ public abstract class EngineContract : IAsyncDisposable
     /// <summary>Writes <c>one</c>, <c>two</c> and <c>three</c>, a line each, and ends.</summary>
     private protected abstract CreateContainerRequest Writes();
 
-    /// <summary>In a container that runs: writes <c>hi</c> and ends with 5.</summary>
+    /// <summary>A command for a running container that prints <c>hi</c> and exits with 5.</summary>
     private protected abstract CreateExecRequest Command();
 
     [Fact]

@@ -12,15 +12,15 @@ public abstract class EngineRegistryContract : IAsyncLifetime
 
     private protected abstract IEngine Engine { get; }
 
-    /// <summary>For the registry of <see cref="Image"/>.</summary>
+    /// <summary>The login for the registry of <see cref="Image"/>.</summary>
     private protected abstract EngineRegistryAuth Login { get; }
 
     public abstract ValueTask InitializeAsync();
 
-    /// <summary>Another image than ever before under this tag.</summary>
+    /// <summary>Pushes a new, unique image under this tag.</summary>
     private protected abstract Task PushAsync(string tag);
 
-    /// <summary>As a compose file names it.</summary>
+    /// <summary>Returns the image reference as written in a compose file.</summary>
     private protected abstract string Image(string tag);
 
     [Fact]
@@ -80,7 +80,7 @@ public abstract class EngineRegistryContract : IAsyncLifetime
             }
             catch (EngineException ex) when (ex.IsNotFound)
             {
-                // It went with another of its names.
+                // The image was already removed under another name.
             }
         }
 

@@ -4,7 +4,7 @@ namespace Gantry.DockerTests.Docker;
 
 internal static class Events
 {
-    /// <summary>Everything up to this action.</summary>
+    /// <summary>Reads events until this action occurs.</summary>
     public static async Task<List<EngineEvent>> UntilAsync(
         IAsyncEnumerable<EngineEvent> events,
         string action,

@@ -19,7 +19,9 @@ internal sealed class FakeEngineSocket : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly Task _serving;
 
-    /// <param name="answer">By request line; null never answers, an empty text closes the connection.</param>
+    /// <param name="answer">
+    /// Returns the response for a request line. Null never responds, and an empty string closes the connection.
+    /// </param>
     public FakeEngineSocket(Func<string, string?> answer)
     {
         _listener.Bind(new UnixDomainSocketEndPoint(_path));

@@ -4,7 +4,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.DockerTests.Docker;
 
-/// <summary>Engines that are absent, hang, lie, break off or are too old.</summary>
+/// <summary>Tests engines that are missing, hang, send invalid responses, disconnect or are too old.</summary>
 public sealed class SickEngineTests
 {
     private static readonly EngineTimeouts Short = new(

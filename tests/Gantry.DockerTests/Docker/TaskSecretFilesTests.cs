@@ -10,7 +10,9 @@ namespace Gantry.DockerTests.Docker;
 
 public sealed class TaskSecretFilesTests
 {
-    /// <param name="propagation">Of /run: shared under systemd, private as a container's volume.</param>
+    /// <param name="propagation">
+    /// The mount propagation of /run: shared under systemd, private as a container's volume.
+    /// </param>
     [Theory]
     [InlineData("--make-shared", "ramfs")]
     [InlineData("--make-private", "tmpfs")]

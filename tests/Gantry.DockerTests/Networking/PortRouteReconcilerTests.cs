@@ -201,7 +201,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         using var client = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         await client.ConnectAsync(new IPEndPoint(Lab.HostAddress, _port), Ct);
 
-        // Nobody answers, and the kernel remembers that.
+        // No backend responds, and conntrack keeps an entry for the flow.
         await SendAsync(client);
 
         await PublishAsync(first.EndPoint);
@@ -239,7 +239,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
             return true;
         });
 
-        // Only the kernel's memory leads the open connection now.
+        // Only the conntrack entry routes the open connection now.
         await ApplyAsync([_backends[0]]);
         Assert.StartsWith("web2", Request(after!), StringComparison.Ordinal);
 

@@ -6,9 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.DockerTests.State;
 
-/// <summary>
-/// A disk that runs full, as a small tmpfs. Here since mounting needs root, as the rest of this tier.
-/// </summary>
+/// <summary>Tests a full disk on a small tmpfs. It is in this tier because mounting requires root.</summary>
 public sealed class FullDiskTests : IAsyncLifetime
 {
     private readonly string _mount = Directory.CreateTempSubdirectory("gantry-full-disk-").FullName;
@@ -35,7 +33,7 @@ public sealed class FullDiskTests : IAsyncLifetime
             Fill(ballast);
             var before = store.Current;
 
-            // What fits into pages that the log has already may still go through; a megabyte does not.
+            // Small writes may fit into pages already allocated to the log, but a megabyte does not.
             var rejected = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
                 WriteAsync(store, "large", new string('x', 1 << 20))
             );
@@ -78,7 +76,7 @@ public sealed class FullDiskTests : IAsyncLifetime
         }
         catch (IOException)
         {
-            // Full: that was the purpose.
+            // The disk is full, as intended.
         }
     }
 }

@@ -6,7 +6,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.DockerTests.Testing;
 
-/// <summary>Everything that one test makes carries its label and goes when it is disposed, whatever happened.</summary>
+/// <summary>Labels the engine objects that a test creates, and removes them on disposal.</summary>
 internal sealed class EngineScope(IEngine engine, string prefix) : IAsyncDisposable
 {
     private const string LabelKey = "dev.gantry.test";
@@ -19,9 +19,7 @@ internal sealed class EngineScope(IEngine engine, string prefix) : IAsyncDisposa
 
     public EngineObjectFilter Ours => EngineObjectFilter.FromLabel($"{LabelKey}={prefix}");
 
-    /// <summary>
-    /// A subnet of 13 addresses that hardly anybody else has: engines refuse two networks that overlap.
-    /// </summary>
+    /// <summary>A random subnet of 13 addresses, because engines reject overlapping networks.</summary>
     public string Subnet { get; } =
         string.Create(
             CultureInfo.InvariantCulture,
@@ -38,7 +36,7 @@ internal sealed class EngineScope(IEngine engine, string prefix) : IAsyncDisposa
 
     public string Name(string suffix) => $"{prefix}-{suffix}";
 
-    /// <summary>A body for a container that runs this shell text.</summary>
+    /// <summary>Returns a create request for a container that runs this shell script.</summary>
     public CreateContainerRequest Shell(string script) =>
         new()
         {
@@ -65,7 +63,7 @@ internal sealed class EngineScope(IEngine engine, string prefix) : IAsyncDisposa
 
     public async ValueTask DisposeAsync()
     {
-        // Not the test's token: a test that was cancelled must leave nothing behind either.
+        // Do not use the test's token: cleanup must also run after cancellation.
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var ct = timeoutCts.Token;
         foreach (var container in await engine.Containers.ListAsync(Ours, all: true, ct))

@@ -1,6 +1,6 @@
 namespace Gantry.DockerTests.Testing;
 
-/// <summary>Waits for a condition with a deadline, for the parts of the world that send no signal.</summary>
+/// <summary>Polls a condition until a deadline, for state that has no change notification.</summary>
 internal static class Eventually
 {
     // Far above what anything takes, for a machine that is busy with other things too.

@@ -2,13 +2,13 @@ using System.Diagnostics;
 
 namespace Gantry.DockerTests.Testing;
 
-/// <summary>Runs a command of this host, for the world around the tested code: the docker and ip commands.</summary>
+/// <summary>Runs commands such as docker and ip on the test host.</summary>
 internal static class HostTool
 {
-    /// <summary>Longer than any of them takes. A <c>docker exec</c> whose container is killed may never end.</summary>
+    /// <summary>The timeout for every command. A <c>docker exec</c> whose container is killed may never end.</summary>
     private static readonly TimeSpan MaxRun = TimeSpan.FromMinutes(5);
 
-    /// <returns>What it wrote, without the last line end.</returns>
+    /// <returns>The output, without the trailing newline.</returns>
     public static async Task<string> RunAsync(CancellationToken ct, params string[] command)
     {
         var (exitCode, output, errors) = await TryRunAsync(ct, command);

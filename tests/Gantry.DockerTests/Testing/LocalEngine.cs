@@ -55,9 +55,7 @@ public sealed class LocalEngine : IAsyncLifetime
         await MakeBusyboxAsync(ct);
     }
 
-    /// <summary>
-    /// A test's own corner of the engine: names and a label that no other run has, all removed in the end.
-    /// </summary>
+    /// <summary>Creates a scope with unique names and a unique label, whose objects are removed on disposal.</summary>
     internal EngineScope NewScope() => new(Engine, "gt-" + RandomNumberGenerator.GetHexString(10, lowercase: true));
 
     public ValueTask DisposeAsync()

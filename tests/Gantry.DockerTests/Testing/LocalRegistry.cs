@@ -52,7 +52,7 @@ internal sealed class LocalRegistry : IAsyncDisposable
                 RedirectStandardOutput = true,
             }
         ) ?? throw new InvalidOperationException("docker-registry did not start.");
-        // Unread pipes fill up and stop it.
+        // Drain the pipes, or the registry blocks when they fill up.
         _process.ErrorDataReceived += (_, _) => { };
         _process.OutputDataReceived += (_, _) => { };
         _process.BeginErrorReadLine();
@@ -80,8 +80,8 @@ internal sealed class LocalRegistry : IAsyncDisposable
         return registry;
     }
 
-    /// <summary>Puts busybox there as one layer.</summary>
-    /// <param name="ballastBytes">So much that nothing can compress comes as a second layer.</param>
+    /// <summary>Pushes busybox as a single layer.</summary>
+    /// <param name="ballastBytes">The size of a second layer of incompressible data.</param>
     /// <returns>The digest of its manifest.</returns>
     public async Task<string> PushAsync(string repository, string tag, CancellationToken ct, int ballastBytes = 0)
     {
@@ -119,7 +119,7 @@ internal sealed class LocalRegistry : IAsyncDisposable
         return Digest(manifest);
     }
 
-    /// <summary>From now on nobody answers there.</summary>
+    /// <summary>Stops the registry.</summary>
     public async Task StopAsync()
     {
         _process.Kill();
@@ -128,7 +128,7 @@ internal sealed class LocalRegistry : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // Killing what has ended is no error.
+        // Killing a process that has already exited is harmless.
         await StopAsync();
         _process.Dispose();
         _http.Dispose();

@@ -12,7 +12,7 @@ internal sealed class NetworkLab : IAsyncDisposable
 {
     private const string Image = "busybox:1.36";
 
-    // Prints who was asked and who asks.
+    // Prints the server's host name and the client's address.
     private const string WhoScript = "#!/bin/sh\\necho\\necho $(hostname) $REMOTE_ADDR\\n";
 
     private readonly string _name = $"gantry-lab-{Convert.ToHexStringLower(RandomBytes(4))}";
@@ -29,7 +29,7 @@ internal sealed class NetworkLab : IAsyncDisposable
 
     public IPAddress ClientAddress { get; private set; } = IPAddress.None;
 
-    /// <summary>Two random bytes a subnet: 10.128.0.0/9 is the product's pool, so these lie in 10.64.0.0/10.</summary>
+    /// <summary>Returns a random subnet of 10.64.0.0/10, outside Gantry's pool 10.128.0.0/9.</summary>
     public static IPNetwork RandomSubnet()
     {
         var bytes = RandomBytes(2);
@@ -164,7 +164,7 @@ internal sealed class NetworkLab : IAsyncDisposable
 
     public static async Task<string> GetFromContainerAsync(string container, string url, CancellationToken ct)
     {
-        // Not "wget -T": Debian's busybox-static dies of it.
+        // Avoid "wget -T", which crashes Debian's busybox-static.
         var run = await HostTool.TryRunAsync(ct, "docker", "exec", container, "timeout", "3", "wget", "-qO-", url);
         return run.ExitCode == 0 ? run.Output.Trim() : run.Errors.Trim();
     }
@@ -173,7 +173,7 @@ internal sealed class NetworkLab : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // Not the test's token: it may be cancelled, and this must happen all the same.
+        // Do not use the test's token: cleanup must also run after cancellation.
         var ct = CancellationToken.None;
         if (_containers.Count > 0)
             await HostTool.TryRunAsync(ct, ["docker", "rm", "-f", "-v", .. _containers]);

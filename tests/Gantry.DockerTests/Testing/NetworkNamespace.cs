@@ -13,7 +13,7 @@ internal static class NetworkNamespace
         Socket? socket = null;
         Exception? failure = null;
 
-        // The namespace belongs to the thread, so a thread of the pool must not change its own.
+        // Use a dedicated thread: namespaces are per thread, and pool threads must keep theirs.
         var thread = new Thread(() =>
         {
             try

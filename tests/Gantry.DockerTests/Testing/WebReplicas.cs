@@ -22,7 +22,7 @@ public sealed class WebReplicas : IAsyncLifetime
         }
         catch
         {
-            // xunit disposes only what was initialized whole.
+            // xunit does not dispose a fixture whose initialization failed.
             await Lab.DisposeAsync();
             throw;
         }
