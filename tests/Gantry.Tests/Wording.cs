@@ -4,7 +4,7 @@ using Xunit.v3;
 namespace Gantry.Tests;
 
 /// <summary>
-/// Holds the exact English of a message against its line <c>KEY => TEXT</c> in Fixtures/wording.txt, so that the test
+/// Compares the exact text of a message with its line <c>KEY => TEXT</c> in Fixtures/wording.txt, so that the test
 /// itself asserts only values. <c>UPDATE=1</c> writes the line. To lose the lines of tests that are gone, empty the
 /// file and run all tests with it.
 /// </summary>
@@ -36,8 +36,8 @@ internal static class Wording
         bool IsOfKey(string other) => other.StartsWith(start, StringComparison.Ordinal);
     }
 
-    // Not the display name: xunit cuts off the ends of long arguments, where cases differ. Only plain arguments are
-    // short and stable.
+    // Does not use the display name, because xunit cuts off the ends of long arguments, where cases differ. Only plain
+    // arguments are short and stable.
     private static string GetKey(string part)
     {
         var test = Assert.IsType<IXunitTest>(TestContext.Current.Test, exactMatch: false);

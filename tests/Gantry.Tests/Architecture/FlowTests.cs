@@ -51,7 +51,7 @@ public sealed partial class FlowTests
         }
     }
 
-    // Members, which stand without their type.
+    // Member names that the documents mention without their type.
     private static readonly HashSet<string> Known = ["LostAt", "RestartGrace"];
 
     [System.Text.RegularExpressions.GeneratedRegex(@"`([A-Z][a-z]+[A-Z][A-Za-z]+)(?:\.[A-Za-z]+)?`")]

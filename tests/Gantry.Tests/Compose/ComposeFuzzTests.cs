@@ -5,7 +5,7 @@ using Gantry.Model.Stacks;
 namespace Gantry.Tests.Compose;
 
 /// <summary>
-/// Texts that were damaged at random: a stack or a list of problems, never an exception, never much work.
+/// Tests that randomly corrupted files yield a stack or a list of problems, without exceptions or excessive work.
 /// </summary>
 public sealed class ComposeFuzzTests
 {
@@ -86,7 +86,7 @@ public sealed class ComposeFuzzTests
     [Fact]
     public void Damaged_files_give_a_stack_or_problems()
     {
-        // The first few tell enough, and together more than the first alone.
+        // Report the first few failures, which are more informative than only one.
         const int mostTold = 5;
 
         var random = new Random(20261121);

@@ -3,8 +3,8 @@ namespace Gantry.Tests.Compose;
 /// <summary>One row for every key that a compose file may have.</summary>
 internal static class ComposeKeyRows
 {
-    // Place and key; what to write in the service, or in the file where the place is not in a service; what the model
-    // then holds.
+    // Each row has the key path, the YAML to add to the service (or to the file, for other keys), and the expected
+    // model content.
     public static readonly (string Key, string Written, string Held)[] All =
     [
         (".name", "FILE name: other", "\"name\":\"s\""),

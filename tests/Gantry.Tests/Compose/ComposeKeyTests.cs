@@ -5,22 +5,20 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>
-/// Nothing is dropped in silence: every key that is accepted reaches the model, or is listed here with the reason.
-/// </summary>
+/// <summary>Tests that every key that is accepted reaches the model, or is listed here with the reason.</summary>
 public sealed class ComposeKeyTests
 {
     private const string Not = "NOT ";
 
-    // Accepted, and rightly without a trace in the model.
+    // Keys that are accepted but intentionally not stored in the model.
     private static readonly string[] WithoutTrace =
     [
         ".version", // obsolete: a warning says that it has no effect
         "services.*.attach", // a warning says that it has no effect
         "services.*.develop", // a warning says that it has no effect
         "services.*.volumes[].consistency", // a warning says that it has no effect
-        "networks.*.enable_ipv4", // only true is accepted, which is what there is
-        "networks.*.ipam.driver", // only "default" is accepted, which is what there is
+        "networks.*.enable_ipv4", // only true is accepted, which is the default
+        "networks.*.ipam.driver", // only "default" is accepted, which changes nothing
     ];
 
     public static TheoryData<string, string, string> Table => [.. ComposeKeyRows.All];

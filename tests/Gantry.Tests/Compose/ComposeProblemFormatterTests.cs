@@ -5,7 +5,7 @@ using Gantry.Tests.Testing;
 namespace Gantry.Tests.Compose;
 
 /// <summary>
-/// Each file of Golden holds a compose text, a line of dashes, and what a person is told. UPDATE=1 rewrites them.
+/// Each file of Golden holds a compose text, a line of dashes, and the expected message. UPDATE=1 rewrites them.
 /// </summary>
 public sealed class ComposeProblemFormatterTests
 {

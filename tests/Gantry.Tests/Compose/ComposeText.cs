@@ -40,7 +40,7 @@ internal static class ComposeText
     public static ServiceSpec Service(this ComposeReadResult result, string name = "web") =>
         result.AssertAccepted().Services.Single(s => s.Name == name);
 
-    /// <summary>The reading of a file with one service, <c>web</c>, and these lines in it.</summary>
+    /// <summary>Reads a file with one service, <c>web</c>, and these lines in it.</summary>
     public static ComposeReadResult Web(string lines) =>
         Read(
             "services:\n  web:\n    image: busybox:1.36\n"

@@ -3,7 +3,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>Keys of a container beyond its process: what they mean together, and what is refused by name.</summary>
+/// <summary>Tests how container keys other than process settings combine, and which are rejected.</summary>
 public sealed class ContainerKeyTests
 {
     [Theory]
@@ -103,7 +103,7 @@ public sealed class ContainerKeyTests
         Assert.Equal(mode.Length == 0 ? null : mode, namespaces?.User ?? namespaces?.Pid ?? namespaces?.Uts);
     }
 
-    // source: compose-go types/mapping.go; a name without a value is what is set outside, or nothing.
+    // source: compose-go types/mapping.go; a name without a value takes it from the environment, if set.
     [Fact]
     public void A_boolean_in_the_environment_is_written_small_and_a_name_alone_takes_the_place_of_a_value()
     {

@@ -36,7 +36,7 @@ internal sealed class Corpus(string root)
         return cases.RootElement.GetProperty("cases").Clone();
     }
 
-    // As the expected outputs were made: nothing in the environment but the required variables.
+    // Uses only the required variables, as when the expected outputs were generated.
     private Bundle Bundle(string path, IEnumerable<string> required, bool readsDotenv)
     {
         var folder = Path.GetDirectoryName(Path.Combine(root, path))!;

@@ -2,5 +2,5 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Tests.Compose;
 
-/// <param name="Oracles">Expected outputs, by who accepted the file.</param>
+/// <param name="Oracles">The expected output of each tool that accepted the file.</param>
 internal sealed record CorpusFile(string Path, Bundle Bundle, IReadOnlyDictionary<string, string> Oracles);

@@ -7,7 +7,7 @@ namespace Gantry.Tests.Compose;
 /// </summary>
 internal static class CorpusRoot
 {
-    /// <returns>Null when there is none; a variable that names none is a failure.</returns>
+    /// <returns>Null if there is no corpus. Fails if the variable is set but does not point to one.</returns>
     public static string? Find([CallerFilePath] string here = "")
     {
         var beside = Path.GetFullPath(

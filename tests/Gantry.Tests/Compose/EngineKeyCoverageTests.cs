@@ -12,7 +12,7 @@ public sealed class EngineKeyCoverageTests
     private static IEnumerable<string> Taken =>
         SupportedComposeKeys.Tables.SelectMany(t => t.Keys.Select(k => $"{t.Place}.{k}"));
 
-    // Refused counts: the engine's own words, or the deploy's, say that the key was understood.
+    // Rejected keys count too, because the error from the engine or the deploy shows that the key was understood.
     private static HashSet<string> Deployed { get; } =
     [.. EngineRows.All.Concat<KeyRow>(RefusedRows.ByEngine).Concat(RefusedRows.AtDeploy).SelectMany(r => r.FullKeys)];
 
@@ -40,7 +40,7 @@ public sealed class EngineKeyCoverageTests
                 .Where(t => Directory.GetFiles(Tests(), t, SearchOption.AllDirectories).Length == 0)
         );
 
-    /// <summary>A section is shown when a key in it is.</summary>
+    /// <summary>A section is covered if any key in it is covered.</summary>
     internal static bool IsShownBy(KeyRow row, string key) => row.FullKeys.Any(k => k == key || IsBelow(k, key));
 
     private static bool IsDeployed(string key) => Deployed.Any(d => d == key || IsBelow(d, key));

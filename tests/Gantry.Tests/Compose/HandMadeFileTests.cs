@@ -5,12 +5,12 @@ using Gantry.Tests.Testing;
 namespace Gantry.Tests.Compose;
 
 /// <summary>
-/// Files for what nobody in the corpus writes: the file, a line of dashes, and what <c>stack config</c> says of it, or
-/// why it is refused.
+/// Tests features that the corpus does not cover. Each file has a compose text, a line of dashes, and the output or
+/// error of <c>stack config</c>.
 /// </summary>
 public sealed class HandMadeFileTests
 {
-    // Not of three dashes: that begins another YAML document.
+    // Longer than three dashes, which would start another YAML document.
     private const string Separator = "\n----------\n";
 
     public static TheoryData<string> Files =>

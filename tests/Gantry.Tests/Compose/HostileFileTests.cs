@@ -2,7 +2,7 @@ using Gantry.Compose;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>S21 to S24, S27 and S56 where other files than the compose file itself come in.</summary>
+/// <summary>Tests S21 to S24, S27 and S56 for files that the compose file references.</summary>
 public sealed class HostileFileTests
 {
     public static TheoryData<int> Bombs => [.. Enumerable.Range(0, ComposeBombs.NamedFiles.Count)];

@@ -3,8 +3,8 @@ using Gantry.Compose;
 namespace Gantry.Tests.Compose;
 
 /// <summary>
-/// S21, S22 and S23: texts made to cost time or memory, or to reach what is not theirs. <c>./dev bench compose</c>
-/// measures the cost.
+/// S21, S22 and S23: files crafted to exhaust time or memory, or to gain unauthorized access.
+/// <c>./dev bench compose</c> measures the cost.
 /// </summary>
 public sealed class HostileYamlTests
 {

@@ -2,7 +2,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary><c>x-gantry.ingress</c>: what is taken, and what is refused by name.</summary>
+/// <summary>Tests which <c>x-gantry.ingress</c> settings are accepted and rejected.</summary>
 public sealed class IngressKeyTests
 {
     [Theory]

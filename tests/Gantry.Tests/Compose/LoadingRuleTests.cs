@@ -3,7 +3,7 @@ using Gantry.Compose.Interpolation;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>Rules of loading that compose-go's own cases showed; each names its rule.</summary>
+/// <summary>Tests loading rules derived from compose-go's test cases.</summary>
 public sealed class LoadingRuleTests
 {
     [Theory]
@@ -110,7 +110,7 @@ public sealed class LoadingRuleTests
         Assert.Equal(device, Assert.Single(stack.Volumes).Options["device"]);
     }
 
-    // The client's variables, then `environment`, then the latest line: of this file, then of those before it.
+    // Precedence: the client's variables, then `environment`, then the latest line of this file, then earlier files.
     [Theory]
     [InlineData("HOST=base\nURL=$HOST", "HOST=override\nURL=$HOST", "", "", "override")]
     [InlineData("HOST=base", "URL=$HOST", "", "", "base")]
@@ -142,7 +142,7 @@ public sealed class LoadingRuleTests
             ComposeText.Web("extra_hosts: ['db=10.0.0.5,[10.0.0.6]', 'six=[::1]']").Service().Container.ExtraHosts
         );
 
-    // As compose-go reads several: each knows what those before it gave, until it says otherwise itself.
+    // As in compose-go, each file sees the variables of earlier files until it overrides them.
     [Fact]
     public void A_later_dotenv_file_knows_the_earlier_and_its_own_lines_first()
     {

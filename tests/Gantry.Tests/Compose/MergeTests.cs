@@ -134,13 +134,13 @@ public sealed class MergeTests
         return merged!;
     }
 
-    // Which address of a host comes first says nothing; compose-go groups them by host.
+    // Ignore the order of a host's addresses, because compose-go groups them by host.
     private static string Format(YamlMappingEntry entry) =>
         entry is { Key: "extra_hosts", Value: YamlNode.Sequence list }
             ? $"{entry.Key}: {Format(list with { Items = [.. list.Items.OrderBy(i => (i as YamlNode.Scalar)?.Text, StringComparer.Ordinal)] })}"
             : $"{entry.Key}: {Format(entry.Value)}";
 
-    // Members sorted: their order says nothing. Null and the empty list of a mapping's member stay apart.
+    // Sorts members, because their order is irrelevant. Distinguishes a null member from an empty list.
     private static string Format(YamlNode node) =>
         node switch
         {

@@ -3,7 +3,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>Swarm's templates: what a file may hold, and what each becomes.</summary>
+/// <summary>Tests which Swarm templates are allowed and how they expand.</summary>
 public sealed class SwarmTemplateTests
 {
     private static readonly Dictionary<string, string> Values = SwarmPlaceholderExpander.Fields.ToDictionary(

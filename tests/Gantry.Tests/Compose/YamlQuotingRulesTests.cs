@@ -3,7 +3,7 @@ using Gantry.Compose.Writing;
 
 namespace Gantry.Tests.Compose;
 
-/// <summary>Quotes stand where a reader could take a text for something else, and nowhere else.</summary>
+/// <summary>Tests that strings are quoted only where a parser could misread them.</summary>
 public sealed class YamlQuotingRulesTests
 {
     [Theory]

@@ -6,9 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Dns;
 
-/// <summary>
-/// Packets that were damaged at random: a correct reply or none, never an exception, and the server goes on.
-/// </summary>
+/// <summary>Tests that randomly corrupted packets get a valid reply or none, and never crash the server.</summary>
 public sealed class DnsFuzzTests
 {
     // ./dev test-fuzz sets it to 200,000, for the compose files too.
@@ -172,7 +170,7 @@ public sealed class DnsFuzzTests
         return socket;
     }
 
-    /// <param name="from">Bytes before it stay.</param>
+    /// <param name="from">Bytes before this offset are left unchanged.</param>
     private static byte[] Damage(byte[] seed, int from, Random random)
     {
         var packet = random.Next(8) == 0 ? [.. seed, .. Noise(random, 600)] : (byte[])seed.Clone();

@@ -2,7 +2,7 @@ using Gantry.Worker.Dns;
 
 namespace Gantry.Tests.Dns;
 
-/// <summary>What a client reads out of a reply.</summary>
+/// <summary>A parsed DNS reply.</summary>
 internal sealed record DnsReplyText(
     ushort Id,
     string Name,

@@ -136,7 +136,7 @@ public sealed class UpstreamQueryForwarderTests
         Assert.Null(await QueryAsync(new UpstreamQueryForwarder(() => [], _time)));
     }
 
-    // The clock is ours, the sockets are real: move time only while the question is really waiting.
+    // The clock is simulated but the sockets are real, so advance time only while the query is pending.
     private async Task AdvanceUntilAsync(Task task)
     {
         while (!task.IsCompleted)

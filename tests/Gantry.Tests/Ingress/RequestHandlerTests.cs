@@ -55,7 +55,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
         Task("127.0.0.3", port, "hello");
         Use(new IngressRoute(port), "127.0.0.2", "127.0.0.3");
 
-        // Whoever is first this time: of two requests one meets the task that drops it.
+        // Whichever task is chosen first, one of two requests reaches the task that drops it.
         var answers = new[] { await RequestAsync(method, body), await RequestAsync(method, body) };
 
         Assert.Contains(expected, answers);

@@ -369,7 +369,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
         );
     }
 
-    /// <returns>The tasks that answered so many requests; the status where none did.</returns>
+    /// <returns>Sends requests and returns the tasks that responded, or the status code where none did.</returns>
     private async Task<HashSet<string>> TasksAsync(int requests, params (string, string)[] headers)
     {
         HashSet<string> tasks = [];

@@ -49,7 +49,7 @@ public sealed class SshSettingsTests
             ).BuildArguments(Machine)
         );
 
-        // Of an option that is given twice ssh takes the first.
+        // If an option is given twice, ssh uses the first value.
         Assert.True(
             arguments.IndexOf("UserKnownHostsFile=/t/known_hosts", StringComparison.Ordinal) is > 0 and var ours
                 && ours < arguments.IndexOf("UserKnownHostsFile=other", StringComparison.Ordinal),

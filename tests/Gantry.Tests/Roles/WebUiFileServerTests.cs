@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Tests.Roles;
 
-/// <summary>S42 and S43: what browsers are told about the web UI.</summary>
+/// <summary>S42 and S43: tests the response headers of the web UI.</summary>
 public sealed class WebUiFileServerTests
 {
     [Theory]

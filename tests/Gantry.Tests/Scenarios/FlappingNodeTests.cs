@@ -30,7 +30,7 @@ public sealed class FlappingNodeTests
         {
             for (var i = 0; i < flapping.Length; i++)
             {
-                // One after the other where there are several: what left the one has nowhere to go but the other.
+                // Stagger the outages, so that tasks leaving one flapping node can only move to the other.
                 var isSilent = (second + (i * Period / flapping.Length)) % Period < SilentSeconds;
                 await ActAsync(cluster, $"{(isSilent ? "silence" : "hear")} {flapping[i]}");
             }

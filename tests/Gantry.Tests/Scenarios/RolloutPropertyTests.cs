@@ -14,7 +14,7 @@ public sealed class RolloutPropertyTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    /// <param name="release">Of <c>x-gantry</c>.</param>
+    /// <param name="release">The release settings under <c>x-gantry</c>.</param>
     [Theory]
     [InlineData("")]
     [InlineData("strategy: canary, steps: [{percent: 30, pause: 3s}, {percent: 60, pause: 2s}]")]
@@ -57,7 +57,7 @@ public sealed class RolloutPropertyTests
         Assert.Equal(Enumerable.Repeat<int?>(1, 30), deployment.Failures.Select(f => f.ExitCode));
     }
 
-    /// <param name="restarts">Gets the service as it is at each restart of the manager; null: there are none.</param>
+    /// <param name="restarts">Receives the service at each manager restart. Null disables restarts.</param>
     private static async Task UpdateAsync(int seed, string release, List<Service>? restarts = null)
     {
         var random = new Random(seed);

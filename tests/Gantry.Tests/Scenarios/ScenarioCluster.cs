@@ -30,7 +30,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.Tests.Scenarios;
 
 /// <summary>
-/// A whole cluster in one process: real store, real deciding, workers that do what the image's name says, time by hand.
+/// A whole cluster in one process, with the real store and reconcilers, a manual clock, and simulated workers
+/// controlled by image names.
 /// </summary>
 internal sealed class ScenarioCluster : IAsyncDisposable
 {
@@ -69,7 +70,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
 
     private DateTimeOffset Now => _manager.Clock.GetUtcNow();
 
-    /// <param name="limits">Null: as large as the memory backend takes them.</param>
+    /// <param name="limits">The transaction limits, or null for those of the memory backend.</param>
     public static async Task<ScenarioCluster> StartAsync(CancellationToken ct, CommitSizeLimits? limits = null)
     {
         var time = new ManualTime();
@@ -165,7 +166,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// All that the store holds and all that happened, with every id: one letter differs when one decision does.
+    /// Dumps the full state and history, including IDs, so that any differing decision changes the text.
     /// </summary>
     public async Task<string> TraceAsync(CancellationToken ct)
     {
@@ -401,7 +402,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         await SettleAsync(ct);
     }
 
-    /// <summary>As a worker tells it of its machine.</summary>
+    /// <summary>Submits a node report as a worker would.</summary>
     private async Task ReportAsync(string name, Func<NodeReport, NodeReport> say, CancellationToken ct)
     {
         var node = _store.Current.Nodes.Single(n => n.Name == name);
@@ -438,7 +439,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         switch (verb)
         {
             case "away":
-                // The manager is stopped, and started again after so long.
+                // Simulate a manager that is down for this long.
                 _time.Advance(TimeSpan.FromSeconds(seconds));
                 RestartManager();
                 break;
@@ -461,7 +462,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
 
     private async Task AdvanceAsync(double seconds, CancellationToken ct)
     {
-        // In steps, so that what comes due on the way happens when it is due.
+        // Advance in steps, so that timed actions happen when they are due.
         for (var left = seconds; left > 0; left -= 0.5)
         {
             _time.Advance(TimeSpan.FromSeconds(Math.Min(0.5, left)));
@@ -469,7 +470,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Decide, carry out, decide again, until nothing moves at this moment.</summary>
+    /// <summary>Runs reconcile rounds and workers until the state stops changing.</summary>
     private async Task SettleAsync(CancellationToken ct)
     {
         for (var round = 0; round < 200; round++)
@@ -620,7 +621,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         return $"{deployment.State.ToString().ToLowerInvariant()}{reason}\n{string.Concat(notes.Concat(retained))}";
     }
 
-    /// <summary>The tasks whose addresses each service's name gives.</summary>
+    /// <summary>Lists each network with its subnet on each node.</summary>
     private string Networks()
     {
         var state = _store.Current;

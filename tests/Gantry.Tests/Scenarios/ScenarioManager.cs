@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Scenarios;
 
-/// <summary>All that a manager keeps in memory: one that is started again begins without it.</summary>
+/// <summary>The in-memory state of a manager, which is lost on restart.</summary>
 internal sealed class ScenarioManager : IDisposable
 {
     private readonly StateStore _store;
@@ -28,7 +28,7 @@ internal sealed class ScenarioManager : IDisposable
 
     public ScenarioRounds Rounds { get; }
 
-    /// <param name="silent">Names of nodes that are not heard.</param>
+    /// <param name="silent">The names of nodes that send no heartbeats.</param>
     public async Task ListenAsync(IReadOnlySet<string> silent, CancellationToken ct)
     {
         foreach (var node in _store.Current.Nodes.Where(n => !silent.Contains(n.Name)))

@@ -8,7 +8,7 @@ using Gantry.Model.Settings;
 namespace Gantry.Tests.Scenarios;
 
 /// <summary>
-/// Decides as the leader does: looks at what changed and at what came due, and at everything every thirty seconds.
+/// Reconciles like the leader: changed and due objects in each round, and everything every thirty seconds.
 /// </summary>
 internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, MonotonicClock time)
 {
@@ -48,7 +48,8 @@ internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, Monotoni
     }
 
     /// <summary>
-    /// What changed says where to look: a look at everything finds nothing more but what the cluster begins by itself.
+    /// Asserts that a full reconciliation finds nothing that the incremental rounds missed. Skipped with automatic
+    /// rebalancing.
     /// </summary>
     public async Task AssertNothingWasMissedAsync(CancellationToken ct)
     {

@@ -36,8 +36,7 @@ public sealed class ScenarioTests
         GeneratedFile.AssertIsCurrent(path, seen);
     }
 
-    // As few operations as etcd takes at once: what does not fit goes on in the next transaction, and nothing else is
-    // different.
+    // With transaction limits as small as etcd's, work continues in the next transaction and the output is the same.
     [Theory]
     [MemberData(nameof(Files))]
     public async Task A_backend_of_small_transactions_tells_the_same(string scenario)
@@ -52,9 +51,8 @@ public sealed class ScenarioTests
         Assert.Equal(text, await PlayAsync(cluster, text, ct));
     }
 
-    // Strings hash differently in every process: what depends on the order of a hash collection is the same twice in
-    // one process and differs in the next. So the test starts itself once more; the second one only writes down what it
-    // saw.
+    // String hashes differ between processes, so a dependency on hash order shows only across processes. The test
+    // therefore starts a second process, which only writes its trace.
     [Fact]
     public async Task One_story_told_in_two_processes_is_the_same_to_the_letter()
     {
@@ -134,8 +132,7 @@ public sealed class ScenarioTests
     }
 
     /// <summary>
-    /// A command is a line that is not indented; indented lines belong to it. What an answer showed before is passed
-    /// over.
+    /// A command is a line that is not indented; indented lines belong to it. Previously recorded output is skipped.
     /// </summary>
     private static IEnumerable<(string Command, string Body)> Commands(string text)
     {

@@ -28,7 +28,7 @@ internal sealed class ScenarioVolumes(
     /// <summary>The marker of each volume, by node name and volume name; null if it has none.</summary>
     private readonly Dictionary<(string Node, string Volume), VolumeCopy?> _markers = [];
 
-    /// <summary>Every node that can be heard creates and marks its volumes, and reports them.</summary>
+    /// <summary>Every reachable node creates and marks its volumes, and reports them.</summary>
     public async Task StepAsync(CancellationToken ct)
     {
         if (
@@ -102,7 +102,7 @@ internal sealed class ScenarioVolumes(
         }
     }
 
-    // What somebody does on a node with docker, or what a later generation of the manager has done.
+    // Simulates a change to a volume made with docker, or by a later generation of the manager.
     private void Tamper(string action, string volume, string node)
     {
         _markers.Remove((node, volume));

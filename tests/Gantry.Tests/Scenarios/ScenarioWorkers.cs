@@ -13,7 +13,7 @@ namespace Gantry.Tests.Scenarios;
 /// <c>kept</c> runs and is known to be on its node from then on, <c>limited</c> runs without a limit that the engine
 /// leaves out, <c>checked</c> has a health check that a scenario answers.
 /// </summary>
-/// <param name="inbox">Of the manager that runs now.</param>
+/// <param name="inbox">The inbox of the current manager.</param>
 /// <param name="answers">Whether a node is connected.</param>
 internal sealed class ScenarioWorkers(
     StateStore store,
@@ -26,7 +26,7 @@ internal sealed class ScenarioWorkers(
 
     private int _addresses;
 
-    /// <summary>Every task goes one step towards what is wanted of it.</summary>
+    /// <summary>Moves every task one step towards its desired state.</summary>
     public async Task StepAsync(CancellationToken ct)
     {
         foreach (var task in store.Current.Tasks.Where(t => t.NodeId is { } node && answers(node)).ToList())
@@ -73,7 +73,7 @@ internal sealed class ScenarioWorkers(
         );
     }
 
-    /// <param name="name">Of a global service that of the service: the last one.</param>
+    /// <param name="name">The task name. For a global service, the service name, which selects its last task.</param>
     private ServiceTask Running(string name, NodeId? on = null) =>
         store
             .Current.GetTasks(store.Current.Tasks.First(t => Is(t, name)).ServiceId)

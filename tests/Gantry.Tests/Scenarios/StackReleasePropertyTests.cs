@@ -12,7 +12,7 @@ public sealed class StackReleasePropertyTests
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    /// <param name="release">Of <c>x-gantry</c>.</param>
+    /// <param name="release">The release settings under <c>x-gantry</c>.</param>
     [Theory]
     [InlineData("strategy: rolling")]
     [InlineData("strategy: canary, steps: [{percent: 30, pause: 9s}, {percent: 60, pause: 4s}]")]

@@ -120,7 +120,7 @@ public sealed class TableRowsTests
 
     private sealed record Item(int Id, string State);
 
-    /// <summary>20 ms have passed whenever it is asked, and every pause ends at once.</summary>
+    /// <summary>A clock that advances 20 ms on every read and completes delays immediately.</summary>
     private sealed class SlowBrowserTime : TimeProvider
     {
         private long _milliseconds;

@@ -252,7 +252,7 @@ public sealed class ImageTransferTests : IAsyncDisposable
         await _other.DisposeAsync();
     }
 
-    /// <returns>The worker's end of a stream whose other end is answered.</returns>
+    /// <returns>Returns the worker's end of a stream, and serves the other end with the callback.</returns>
     private Stream Serve(Func<Stream, ImageTransferRequest, Task> answer)
     {
         var (worker, manager) = DuplexStream.CreatePair();

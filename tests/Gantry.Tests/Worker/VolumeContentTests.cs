@@ -247,7 +247,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
         return names;
     }
 
-    /// <summary>Where a backup goes whose reader acts on what it gets.</summary>
+    /// <summary>A backup destination that runs callbacks on data and at the end.</summary>
     private sealed class WatchedStream(Func<Task>? onData = null, Func<Task>? onEnd = null) : UnseekableStream
     {
         public override async ValueTask WriteAsync(

@@ -77,7 +77,7 @@ internal sealed class WorkerNode : IAsyncDisposable
     /// <summary>Ranges that the machine's interfaces have.</summary>
     public List<string> Interfaces { get; } = [];
 
-    /// <summary>Those that the kernel does not know any more.</summary>
+    /// <summary>The PIDs of processes that no longer exist.</summary>
     public ConcurrentBag<int> DeadProcesses { get; } = [];
 
     /// <summary>What to call when a process has ended, by PID.</summary>
@@ -86,7 +86,7 @@ internal sealed class WorkerNode : IAsyncDisposable
     /// <summary>Open connections to each container.</summary>
     public int Connections { get; set; }
 
-    /// <summary>Where the secrets of a task lie.</summary>
+    /// <summary>Returns the folder with a task's secrets.</summary>
     public string GetFiles(AssignedTask task) => Path.Combine(_files, task.Id.ToString());
 
     /// <summary>Whether a client's first packet is on its way to a container.</summary>
@@ -104,11 +104,11 @@ internal sealed class WorkerNode : IAsyncDisposable
 
     public List<IReadOnlyList<DnsClientContainer>> Moved { get; } = [];
 
-    /// <summary>Ranges of external networks, as told last.</summary>
+    /// <summary>The subnets of external networks, as last reported.</summary>
     public IReadOnlyDictionary<string, ExternalNetworkSubnet> Learned { get; private set; } =
         new Dictionary<string, ExternalNetworkSubnet>();
 
-    /// <summary>Who else is told them.</summary>
+    /// <summary>An additional callback for those subnets.</summary>
     public Action<IReadOnlyDictionary<string, ExternalNetworkSubnet>>? Learning { get; set; }
 
     public List<TaskId> Started { get; } = [];
@@ -150,7 +150,7 @@ internal sealed class WorkerNode : IAsyncDisposable
 
     public Task RunnersEndedAsync() => Task.WhenAll(_loops);
 
-    /// <summary>The newest that the worker would report of the task; null before the first.</summary>
+    /// <summary>Returns the task's latest pending status, or null if there is none yet.</summary>
     public ObservedTaskStatus? FindStatus(TaskId id) =>
         Node.Outbox.TakePending().Reports.FirstOrDefault(r => r.Id == id)?.Observed;
 
@@ -166,7 +166,7 @@ internal sealed class WorkerNode : IAsyncDisposable
     public Task<ObservedTaskStatus> ReachesAsync(AssignedTask task, TaskState state) =>
         SaysAsync(task, o => o.State == state);
 
-    /// <summary>Lets loops go on, without moving the clock.</summary>
+    /// <summary>Waits for the condition without advancing the clock.</summary>
     public static Task UntilAsync(Func<bool> condition, Func<string>? instead = null) =>
         WaitAsync(condition, () => { }, instead);
 
@@ -180,7 +180,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         }
     }
 
-    /// <summary>Moves the clock in small steps until it holds.</summary>
+    /// <summary>Moves the clock in small steps until the condition holds.</summary>
     public Task AdvanceUntilAsync(Func<bool> condition, Func<string>? instead = null) =>
         WaitAsync(condition, () => Time.Advance(TimeSpan.FromMilliseconds(50)), instead);
 
@@ -215,7 +215,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         _stop.Dispose();
     }
 
-    // Everything simulated goes on without a wait: a few turns of the thread pool are enough for it to come to rest.
+    // Simulated work never blocks, so it settles after a few yields to the thread pool.
     private static async Task SettleAsync()
     {
         for (var turn = 0; turn < 20; turn++)

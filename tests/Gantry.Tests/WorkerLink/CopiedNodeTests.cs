@@ -112,7 +112,7 @@ public sealed class CopiedNodeTests
             Address = address,
         };
 
-    /// <returns>Goes on as long as the session of the first process does.</returns>
+    /// <returns>A task that runs as long as the session of the first process.</returns>
     private static async Task<Task> BeginAsync(
         HttpsManagerClient managerClient,
         NodeCredentials node,

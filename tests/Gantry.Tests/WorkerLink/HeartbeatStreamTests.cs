@@ -183,7 +183,7 @@ public sealed class HeartbeatStreamTests
         );
     }
 
-    // Once the pulse waits for its answer.
+    // Advances the clock once the heartbeat is waiting for its response.
     private static async Task AdvanceAsync(ManualTime time)
     {
         while (time.Waiting == 0)

@@ -7,7 +7,7 @@ using Gantry.Worker.Session.Https;
 
 namespace Gantry.Tests.WorkerLink;
 
-/// <summary>Machines that become nodes, and those that do not.</summary>
+/// <summary>Tests successful and rejected joins.</summary>
 public sealed class JoinTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

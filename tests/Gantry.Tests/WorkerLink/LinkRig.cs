@@ -32,7 +32,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.Tests.WorkerLink;
 
 /// <summary>
-/// A manager's HTTPS end with everything behind it that nodes reach, and machines that dial it with real TLS.
+/// A manager's HTTPS endpoint with its node-facing services, and nodes that connect to it over real TLS.
 /// </summary>
 internal sealed class LinkRig : IAsyncDisposable
 {
@@ -82,7 +82,7 @@ internal sealed class LinkRig : IAsyncDisposable
 
     public NodeResourceUsageCache Usages { get; } = new();
 
-    /// <summary>What the cluster knows of registries, by host.</summary>
+    /// <summary>The cluster's registry logins, by host.</summary>
     public Dictionary<string, RegistryLogin> Logins { get; } = [];
 
     /// <summary>An administrator's token.</summary>
@@ -109,9 +109,9 @@ internal sealed class LinkRig : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     /// <param name="time">The manager's clock; null is the machine's.</param>
-    /// <param name="seed">Another one for another cluster.</param>
+    /// <param name="seed">Pass a different seed to get a different cluster.</param>
     /// <param name="isWrong">
-    /// Its own certificate follows that clock too, as where it is the machine's that is wrong.
+    /// Whether the manager's certificate also uses that clock, as on a machine with a wrong system time.
     /// </param>
     public static async Task<LinkRig> StartAsync(TimeProvider? time = null, bool isWrong = false, int seed = 2)
     {
@@ -168,10 +168,10 @@ internal sealed class LinkRig : IAsyncDisposable
         return rejected;
     }
 
-    /// <summary>A connection that shows a certificate, or none.</summary>
+    /// <summary>Opens a connection with an optional client certificate.</summary>
     public ManagerConnection Connect(X509Certificate2? certificate) => Connect(certificate, Authority.CertificatePem);
 
-    /// <param name="folder">That of the node, where it is to be kept what it learns.</param>
+    /// <param name="folder">The node's data folder, if the client should save the updates that it receives.</param>
     public HttpsManagerClient CreateClient(NodeCredentials credentials, NodeCredentialsStore? folder = null)
     {
         var managerClient = new HttpsManagerClient(folder ?? NewFolder(), credentials, TimeProvider.System);
@@ -179,7 +179,9 @@ internal sealed class LinkRig : IAsyncDisposable
         return managerClient;
     }
 
-    /// <summary>Begins to replace the CA, or ends it whoever has not followed, and waits until that is so.</summary>
+    /// <summary>
+    /// Starts a CA rotation, or finishes it even if nodes have not renewed, and waits for the result.
+    /// </summary>
     public async Task RotateAsync(bool finish = false)
     {
         await _rotate.RunAsync(new CaRotateRequest(finish), default, new Actor("ana"), dryRun: false, Ct);
@@ -232,7 +234,7 @@ internal sealed class LinkRig : IAsyncDisposable
         ];
 
     /// <summary>
-    /// Once the refusal of a node is on record: it is written beside the answer, which does not wait for the disk.
+    /// Waits for the event that records a node's rejection. The response is sent without waiting for that write.
     /// </summary>
     public async Task WhenRecordedAsync(string message)
     {

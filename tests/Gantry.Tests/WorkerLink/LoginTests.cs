@@ -7,7 +7,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.WorkerLink;
 
-/// <summary>The cluster's logins at registries go to nodes that pull from there, and to no other.</summary>
+/// <summary>Tests that registry logins are sent only to nodes that pull from that registry.</summary>
 public sealed class LoginTests
 {
     private const string Host = "registry.test:5000";

@@ -13,7 +13,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.WorkerLink;
 
-/// <summary>What a node's certificate opens: that node's own link, as long as it is good, and nothing else.</summary>
+/// <summary>Tests that a node certificate grants access only to that node's link, and only while it is valid.</summary>
 public sealed class NodeCertificateTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.WorkerLink;
 
-/// <summary>A session outlives the certificates that it is held with.</summary>
+/// <summary>Tests that a session survives certificate renewal.</summary>
 public sealed class RenewalTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

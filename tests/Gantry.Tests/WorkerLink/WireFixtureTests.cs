@@ -9,9 +9,9 @@ using Gantry.Model.Wire;
 namespace Gantry.Tests.WorkerLink;
 
 /// <summary>
-/// Messages as a released version sent them, with members and enum texts of one that is still to come: a manager and
-/// its workers are upgraded one after the other, so this version must read each of them. Never write one anew; a change
-/// adds a folder of its own.
+/// Tests that this version reads the messages of released versions, including unknown future members and enum values,
+/// because managers and workers are upgraded separately. Never regenerate a fixture; add a new folder when the format
+/// changes.
 /// </summary>
 public sealed class WireFixtureTests
 {
@@ -114,9 +114,7 @@ public sealed class WireFixtureTests
     private static IEnumerable<string> Messages(string version) =>
         Directory.EnumerateFiles(Fixture(version), "*.json").Order(StringComparer.Ordinal);
 
-    /// <summary>
-    /// A file is called like its type, and where there are several of one like what it is about besides.
-    /// </summary>
+    /// <summary>Each file is named after its message type, with a suffix if the type has several files.</summary>
     private static Type GetMessageType(string file) =>
         typeof(ManagerToWorkerMessage).Assembly.GetType(
             $"{typeof(ManagerToWorkerMessage).Namespace}.{Path.GetFileName(file).Split('.')[0]}",

@@ -3,9 +3,7 @@ using Gantry.Compose.Reading;
 
 namespace Gantry.Tests.Compose.Conformance;
 
-/// <summary>
-/// Whole models, key by key: what we make of a file beside what docker and docker-compose print for it.
-/// </summary>
+/// <summary>Compares Gantry's model of each file, key by key, with the output of docker and docker-compose.</summary>
 public sealed class ConfigComparisonTests(ITestOutputHelper output)
 {
     // What is allowed to differ is in differences.txt.
@@ -84,7 +82,7 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
         return ((equal, all), found);
     }
 
-    // A file that only waits for keys to come is compared in the others.
+    // If a file fails only on keys that are not supported yet, its other keys are still compared.
     private static (YamlNode.Mapping Config, HashSet<string> Later)? Ours(CorpusFile file)
     {
         var problems = new ComposeProblemCollector();
@@ -117,7 +115,8 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
             )
             : [("-", " is missing")];
 
-    // We write what services use, the oracles write all that is declared. A network that nobody declared says nothing.
+    // Gantry prints only resources that services use, while the oracles print all declared ones. Undeclared networks
+    // are ignored.
     private static IEnumerable<(string Name, IEnumerable<(string Key, string Values)> Differences)> ResourceDifferences(
         YamlNode.Mapping ours,
         YamlNode.Mapping theirs,

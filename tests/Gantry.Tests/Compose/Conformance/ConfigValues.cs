@@ -6,11 +6,11 @@ using Gantry.Compose.Values;
 
 namespace Gantry.Tests.Compose.Conformance;
 
-/// <summary>Values of a <c>config</c> output in one spelling.</summary>
+/// <summary>Normalizes the values of a <c>config</c> output.</summary>
 /// <param name="dollars">Whether <c>$$</c> stands for a dollar sign.</param>
 /// <param name="asStack">
-/// Without what `docker stack` drops in silence: the host's address of a port, SELinux labels and `create_host_path` of
-/// mounts.
+/// Whether to omit what `docker stack` silently drops: the host's address of a port, SELinux labels and
+/// `create_host_path` of mounts.
 /// </param>
 internal sealed class ConfigValues(bool dollars, bool asStack)
 {
@@ -53,7 +53,7 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
 
     public static string Join(IEnumerable<string> words) => JsonSerializer.Serialize(words);
 
-    // What every program takes when the file is silent.
+    // Whether the value is the default in all compared programs.
     public static bool SaysNothing(string key, string value) =>
         (key, value) switch
         {
@@ -97,7 +97,7 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
             : text;
     }
 
-    /// <summary>The name that a key of the top level stands for, without the stack's.</summary>
+    /// <summary>Returns the resource name for a top-level key, without the stack prefix.</summary>
     public string GetName(YamlNode.Mapping root, string section, string key)
     {
         var created = (root[section] as YamlNode.Mapping)?[key] as YamlNode.Mapping;
@@ -171,7 +171,9 @@ internal sealed class ConfigValues(bool dollars, bool asStack)
     private string Port(string ip, string published, string target, string protocol, string mode) =>
         $"{(asStack ? "" : ip)}:{published}:{target}/{protocol} {mode}";
 
-    /// <summary>Permission bits in tens: a leading zero means octal; without one programs print them in tens.</summary>
+    /// <summary>
+    /// Converts permission bits to decimal. A leading zero means octal; other values are already decimal.
+    /// </summary>
     public static string Mode(string text) =>
         text.StartsWith('0') && NumberParser.TryMode(text, out var mode)
             ? mode.ToString(CultureInfo.InvariantCulture)

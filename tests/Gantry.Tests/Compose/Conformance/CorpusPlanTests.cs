@@ -10,8 +10,8 @@ namespace Gantry.Tests.Compose.Conformance;
 /// <summary>Tests that third-party compose files can be deployed as well as parsed.</summary>
 public sealed partial class CorpusPlanTests(ITestOutputHelper output)
 {
-    // The score must not fall. Why others are not planned stands below, beside one file whose constraint has an empty
-    // value.
+    // This count must not decrease. The test lists why other files are not planned; one more has a constraint with an
+    // empty value.
     private const int MinPlanned = 392;
     private const string EmptyConstraint = "vegasbrianc/prometheus/pwd-stack.yml";
 

@@ -31,7 +31,7 @@ public sealed class CorpusTests(ITestOutputHelper output)
         Assert.True(accepted >= MinAccepted, $"Only {accepted} files are accepted, fewer than {MinAccepted} before.");
     }
 
-    /// <summary>What docker or docker-compose takes and we do not stands in refused.txt.</summary>
+    /// <summary>Files that docker or docker-compose accepts but Gantry rejects are listed in refused.txt.</summary>
     [Fact]
     public void Every_file_that_an_oracle_accepts_is_accepted_or_refused_by_the_specification()
     {

@@ -3,11 +3,13 @@ using Gantry.Compose.Values;
 
 namespace Gantry.Tests.Compose.Conformance;
 
-/// <summary>A mount as its target and one text; a tmpfs is one too, wherever it is written.</summary>
+/// <summary>
+/// Normalizes a mount to its target and one string. Includes tmpfs mounts, under whichever key they appear.
+/// </summary>
 internal sealed class MountFact(YamlNode.Mapping root, ConfigValues values)
 {
     /// <param name="kind">
-    /// What a path alone is: under <c>volumes</c> a volume without a name, under <c>tmpfs</c> a tmpfs.
+    /// The type of a bare path: an anonymous volume under <c>volumes</c>, or a tmpfs under <c>tmpfs</c>.
     /// </param>
     public (string Target, string Fact) Parse(YamlNode node, string kind) =>
         node is YamlNode.Mapping map ? ParseLong(map) : ParseShort(values.GetText(node), kind);

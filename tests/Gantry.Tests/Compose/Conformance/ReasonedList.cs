@@ -8,8 +8,8 @@ namespace Gantry.Tests.Compose.Conformance;
 /// </summary>
 internal static class ReasonedList
 {
-    /// <summary>Fails with all that is found and not in the list, and all that is in the list and not found.</summary>
-    /// <param name="prefix">Of the entries that are meant.</param>
+    /// <summary>Asserts that the found entries match the list, and reports both extra and missing ones.</summary>
+    /// <param name="prefix">Only entries with this prefix are compared.</param>
     public static void AssertIs(string name, IReadOnlyCollection<string> found, string prefix = "")
     {
         var allowed = Read(name).Keys.Where(e => e.StartsWith(prefix, StringComparison.Ordinal)).ToList();

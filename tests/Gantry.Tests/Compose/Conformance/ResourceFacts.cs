@@ -3,11 +3,11 @@ using Gantry.Compose.Reading;
 namespace Gantry.Tests.Compose.Conformance;
 
 /// <summary>
-/// What a <c>config</c> output says of its networks or volumes, as <see cref="ServiceFacts"/> does of services.
+/// Normalizes the networks or volumes of a <c>config</c> output, as <see cref="ServiceFacts"/> does for services.
 /// </summary>
 internal static class ResourceFacts
 {
-    /// <returns>Facts by key, by the name without the stack's.</returns>
+    /// <returns>The facts of each resource, by its name without the stack prefix.</returns>
     public static Dictionary<string, SortedDictionary<string, string>> Collect(
         YamlNode.Mapping root,
         string section,

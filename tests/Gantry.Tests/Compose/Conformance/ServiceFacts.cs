@@ -5,17 +5,16 @@ using Gantry.Compose.Values;
 namespace Gantry.Tests.Compose.Conformance;
 
 /// <summary>
-/// What a service of some <c>config</c> output says, as facts by key that can be compared between programs. The rules:
-/// short and long forms are the same fact; a default says nothing, written or not, nor does an empty name in a list of
-/// names; the order of mounts, ports and names says nothing, that of the words of a command does; durations, sizes and
-/// processors are compared as amounts, other values as text; volumes, networks, secrets and configs are known by their
-/// names without the stack's; <c>restart</c>, <c>mem_limit</c>, <c>cpus</c>, <c>scale</c> are what <c>deploy</c> says
-/// in other words, and <c>deploy</c> wins.
+/// Normalizes a service of a <c>config</c> output to key-value facts that can be compared between programs. Short and
+/// long forms are equal. Defaults and empty names in lists are ignored. Order matters for command arguments, but not
+/// for mounts, ports and names. Durations, sizes and CPUs are compared as amounts, other values as text. Volumes,
+/// networks, secrets and configs are named without the stack prefix. <c>restart</c>, <c>mem_limit</c>, <c>cpus</c> and
+/// <c>scale</c> map to their <c>deploy</c> equivalents, and <c>deploy</c> takes precedence.
 /// </summary>
 /// <param name="root">The whole output.</param>
 internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
 {
-    // Not about the container: said in other words, or only of interest to the program that printed it.
+    // Keys that are normalized separately, or matter only to the program that printed them.
     private static readonly HashSet<string> Elsewhere =
     [
         "build",
@@ -125,7 +124,7 @@ internal sealed class ServiceFacts(YamlNode.Mapping root, ConfigValues values)
 
     private void ReadDependencies(YamlNode.Mapping service)
     {
-        // A link waits for its service too, and so does who shares a namespace with it (compose-go, normalize.go).
+        // Links and shared namespaces also imply a dependency (compose-go, normalize.go).
         const string shared = "service:";
         var sharing = Namespaces
             .Select(k => values.GetText(service[k]))

@@ -4,12 +4,12 @@ using Gantry.Model.Stacks;
 namespace Gantry.Tests.Compose.Conformance;
 
 /// <summary>
-/// What compose-go's own test says of one of its cases, one paragraph of <c>upstream.txt</c>. The first line: the
-/// test's file and name; then which of its texts are read, by their numbers (<c>0+1</c>: the second is laid over the
-/// first); then <c>NAME=value</c> for variables (<c>%s=value</c> for what the test prints into the text) and
-/// <c>path@N</c> for texts that are other files of the bundle. The lines after it, indented: <c>file PATH TEXT</c>
-/// (with <c>\n</c> for line breaks), <c>over TEXT</c> (a compose file that is laid over, as an output holds only what
-/// services use), <c>PLACE = JSON</c>, <c>PLACE absent</c>, <c>refused CODE</c>, <c>same as N</c>.
+/// The expected result of a compose-go test case: one paragraph of <c>upstream.txt</c>. The first line: the test's file
+/// and name; then which of its texts are read, by their numbers (<c>0+1</c>: the second is laid over the first); then
+/// <c>NAME=value</c> for variables (<c>%s=value</c> for what the test prints into the text) and <c>path@N</c> for texts
+/// that are other files of the bundle. The lines after it, indented: <c>file PATH TEXT</c> (with <c>\n</c> for line
+/// breaks), <c>over TEXT</c> (a compose file that is laid over, as an output holds only what services use),
+/// <c>PLACE = JSON</c>, <c>PLACE absent</c>, <c>refused CODE</c>, <c>same as N</c>.
 /// </summary>
 internal sealed record UpstreamExpectation(string Test, string Texts, Bundle Bundle, IReadOnlyList<string> Lines)
 {
@@ -17,7 +17,7 @@ internal sealed record UpstreamExpectation(string Test, string Texts, Bundle Bun
     private const string OverPrefix = "over ";
     private const string Printed = "%s";
 
-    /// <param name="texts">Of each case, by the file and name of its test.</param>
+    /// <param name="texts">The texts of each case, by test file and test name.</param>
     public static UpstreamExpectation Parse(string paragraph, IReadOnlyDictionary<string, IReadOnlyList<string>> texts)
     {
         var lines = paragraph.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);

@@ -6,14 +6,12 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Tests.Compose.Conformance;
 
-/// <summary>
-/// compose-go's own cases of loading. Those of templates, dotenv files and short forms are in tests of these.
-/// </summary>
+/// <summary>Runs compose-go's loader test cases. Templates, dotenv files and short forms have separate tests.</summary>
 public sealed class UpstreamTests(ITestOutputHelper output)
 {
     private const int MinExpectations = 293;
 
-    // Of 321: 29 more are asked by hand, and 45 are refused alone.
+    // The other cases are tested by hand, or are not valid files on their own.
     private const int MinCases = 257;
 
     // Tables of inputs without a compose file around them: their expected values stand in these tests.
@@ -28,8 +26,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
         "loader/validate_test.go",
     ];
 
-    // Upstream refuses a key without a value, which says nothing here; a stack has the name of its folder when it has
-    // no other.
+    // Intentional differences: Gantry ignores a key without a value, and names an unnamed stack after its folder.
     private static readonly string[] Otherwise =
     [
         "loader/loader_test.go TestLoadSSHWithoutValueInBuildConfig",
@@ -116,7 +113,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
         ReasonedList.AssertIs("upstream-refused.txt", found);
     }
 
-    // By `file test number`: those that upstream.txt says more of.
+    // Returns the cases that have expectations in upstream.txt, as `file test number`.
     private static IEnumerable<string> ReadExpected() =>
         File.ReadAllText(GetSiblingPath("upstream.txt"))
             .Split("\n\n")
@@ -161,7 +158,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
         }
     }
 
-    // Whatever else is wrong with them: what is asked is whether both say the same.
+    // Compares the models of two bundles, ignoring any validation errors.
     private static string? Same(Bundle bundle, Bundle other)
     {
         var (own, should) = (Config(bundle).ToJsonString(), Config(other).ToJsonString());

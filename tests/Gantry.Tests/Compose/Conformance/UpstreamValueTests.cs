@@ -192,8 +192,7 @@ public sealed class UpstreamValueTests
         Assert.Equal(expected, string.Join('|', result.Values.Select(v => $"{v.Key}={v.Value}")));
     }
 
-    // dotenv/godotenv_test.go TestMultipleFiles: what is set outside is found first, then what stands above in the same
-    // file.
+    // dotenv/godotenv_test.go TestMultipleFiles: the environment takes precedence over earlier lines of the same file.
     [Theory]
     [InlineData(null, "http://dev.my-company.com")]
     [InlineData("host.local", "http://host.local")]
@@ -267,7 +266,7 @@ public sealed class UpstreamValueTests
         );
     }
 
-    // format/volume_test.go; what is a path of Windows is refused later, as there is no such engine.
+    // format/volume_test.go. Windows paths are rejected later, because Windows engines are not supported.
     [Theory]
     [InlineData("/path/foo", "volume||/path/foo")]
     [InlineData("./foo:/target", "bind|./foo|/target")]
@@ -327,7 +326,7 @@ public sealed class UpstreamValueTests
         );
     }
 
-    // types/bytes_test.go; a negative one only means something to keys that say so (memswap_limit).
+    // types/bytes_test.go. Negative sizes are valid only for specific keys (memswap_limit).
     [Theory]
     [InlineData("655360", 655_360L)]
     [InlineData("1g", 1_073_741_824L)]

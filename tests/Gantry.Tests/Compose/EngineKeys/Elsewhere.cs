@@ -1,7 +1,7 @@
 namespace Gantry.Tests.Compose.EngineKeys;
 
 /// <summary>A key that no container shows, where it is seen instead, and by which test.</summary>
-/// <param name="Key">Whole; what is below it is meant too.</param>
+/// <param name="Key">The full key path. Includes all keys below it.</param>
 /// <param name="Where">Where it is seen instead.</param>
 /// <param name="Test">The file that has the test, without its folder.</param>
 internal sealed record Elsewhere(string Key, string Where, string Test)

@@ -5,7 +5,7 @@ internal enum EngineNeed
 {
     Nothing,
 
-    /// <summary>Cgroups of the first version: the second has no such setting, and the engine leaves it out.</summary>
+    /// <summary>Cgroup v1. Cgroup v2 has no such setting, and the engine drops it.</summary>
     FirstCgroups,
 
     /// <summary>An engine that may hand out every capability: one inside a sandbox may not.</summary>

@@ -1,6 +1,6 @@
 namespace Gantry.Tests.Compose.EngineKeys;
 
-/// <summary>Every key that reaches a container, with what a real one shows of it.</summary>
+/// <summary>Every key that affects a container, with the value expected on a real engine.</summary>
 internal static class EngineRows
 {
     public static readonly IReadOnlyList<EngineRow> All =

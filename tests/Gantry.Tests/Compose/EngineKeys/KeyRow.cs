@@ -1,8 +1,10 @@
 namespace Gantry.Tests.Compose.EngineKeys;
 
-/// <summary>What a file says of a service. <c>@STACK</c> and the like stand for what each run chooses.</summary>
-/// <param name="Keys">Those that it shows, below <c>services.*.</c>; with <c>^</c> below nothing.</param>
-/// <param name="Service">Rows of one service meet in one container.</param>
+/// <summary>A service setting in a compose file. Placeholders such as <c>@STACK</c> are replaced in each run.</summary>
+/// <param name="Keys">
+/// The keys that the row covers, relative to <c>services.*.</c>, or to the root if prefixed with <c>^</c>.
+/// </param>
+/// <param name="Service">Rows with the same service share one container.</param>
 /// <param name="Written">Lines of the service; after <c>FILE </c>, lines of the file.</param>
 internal abstract record KeyRow(string Keys, string Service, string Written)
 {

@@ -1,6 +1,6 @@
 namespace Gantry.Tests.Compose.EngineKeys;
 
-/// <summary>Where a container is reached, by which names, and whom it asks for names.</summary>
+/// <summary>Rows for a container's addresses, names and DNS servers.</summary>
 internal static class NetworkRows
 {
     // Names are known a moment after the task is in service.

@@ -1,6 +1,6 @@
 namespace Gantry.Tests.Compose.EngineKeys;
 
-/// <summary>What runs in a container, as whom, with which rights, and how it is stopped and watched.</summary>
+/// <summary>Rows for a container's process, user, privileges, shutdown and monitoring.</summary>
 internal static class ProcessRows
 {
     // CAP_CHOWN is bit 0, CAP_NET_BIND_SERVICE bit 10.
@@ -143,7 +143,7 @@ internal static class ProcessRows
             "! docker ps -q --filter label=dev.gantry.stack=@STACK --filter label=dev.gantry.service=deployed | wc -l",
             "2"
         ),
-        // Gantry restarts: an engine that did too would race it.
+        // Gantry restarts containers itself, and an engine restart policy would race with it.
         new("restart", "main", "restart: always", "{{.HostConfig.RestartPolicy.Name}}", "no"),
     ];
 }

@@ -1,6 +1,6 @@
 namespace Gantry.Tests.Compose.EngineKeys;
 
-/// <summary>What a file says of a service, and how it is refused where it cannot be done.</summary>
+/// <summary>A service setting and the error expected where it is not supported.</summary>
 /// <param name="Said">A part of the message.</param>
 internal sealed record RefusedRow(string Keys, string Service, string Written, string Said)
     : KeyRow(Keys, Service, Written)

@@ -1,9 +1,11 @@
 namespace Gantry.Tests.Compose.EngineKeys;
 
-/// <summary>Keys that ask for what this machine has not, or what cannot be done yet.</summary>
+/// <summary>Keys that need features this machine lacks, or that are not supported yet.</summary>
 internal static class RefusedRows
 {
-    /// <summary>By the engine, when it is to start the container: its own words say that it was asked.</summary>
+    /// <summary>
+    /// Rows that the engine rejects when it starts the container. Its error shows that it received the setting.
+    /// </summary>
     public static readonly IReadOnlyList<RefusedRow> ByEngine =
     [
         new("privileged", "strong", "privileged: true", "apply caps") { Needs = EngineNeed.FewerCapabilities },
@@ -43,7 +45,7 @@ internal static class RefusedRows
         ),
     ];
 
-    /// <summary>By the deploy, before anything is changed.</summary>
+    /// <summary>Rows that the deploy rejects before it changes anything.</summary>
     public static readonly IReadOnlyList<RefusedRow> AtDeploy =
     [
         new("annotations", "a", "annotations: {a: b}", "annotations needs Docker API 1.43 (Docker Engine 24.0)")

@@ -1,6 +1,6 @@
 namespace Gantry.Tests.Compose.EngineKeys;
 
-/// <summary>How much a container may have, and what of its node it shares.</summary>
+/// <summary>Rows for a container's resource limits and for what it shares with its node.</summary>
 internal static class ResourceRows
 {
     private const string Same =

@@ -3,7 +3,7 @@ using Gantry.Manager.Crypto;
 
 namespace Gantry.Tests.Manager.Crypto;
 
-/// <summary>The CA in the key folder, whenever the server that replaces it is killed.</summary>
+/// <summary>Tests the CA files when the server is killed at any point of a rotation.</summary>
 public sealed class ClusterCaFilesTests : IDisposable
 {
     private static readonly DateTimeOffset Now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -33,7 +33,7 @@ public sealed class ClusterCaFilesTests : IDisposable
         Assert.Equal(Fingerprint(files["ca.pem"]), Open().Fingerprints);
     }
 
-    /// <summary>In the order in which they are written.</summary>
+    /// <summary>The files are listed in the order in which they are written.</summary>
     [Theory]
     [InlineData()]
     [InlineData("ca-before.pem")]

@@ -4,7 +4,7 @@ using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Manager.Crypto;
 
-/// <summary>S10: guessing passwords is slow, and stops nobody else.</summary>
+/// <summary>S10: password guessing is throttled without blocking other users.</summary>
 public sealed class LoginRateLimiterTests
 {
     [Theory]

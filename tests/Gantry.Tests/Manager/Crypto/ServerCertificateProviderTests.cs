@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Tests.Manager.Crypto;
 
-/// <summary>A real listener whose certificate grows old.</summary>
+/// <summary>Tests a real listener as its certificate ages.</summary>
 public sealed class ServerCertificateProviderTests : IAsyncLifetime
 {
     private readonly ManualTime _time = new();
@@ -100,7 +100,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
     [Fact]
     public async Task A_client_of_TLS_1_1_is_told_that_it_is_too_old()
     {
-        // Its first word by hand, since the machine's own library may not speak it any more: version 3.2 is TLS 1.1.
+        // A handwritten ClientHello, because the system library may no longer support TLS 1.1 (version 3.2).
         const string hello =
             "160301003f0100003b03020000000000000000000000000000000000000000000000000000000000000000000004c00900ff0100000e000a000400020017000b00020100";
         var answer = await ExchangeAsync(Convert.FromHexString(hello));
@@ -120,7 +120,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
             StringComparison.Ordinal
         );
 
-    /// <returns>All that the listener says before it closes.</returns>
+    /// <returns>Everything that the listener sends before it closes the connection.</returns>
     private async Task<byte[]> ExchangeAsync(byte[] reported)
     {
         using var socket = new TcpClient();
@@ -133,7 +133,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
         }
         catch (IOException)
         {
-            // It hung up with something unread.
+            // The listener closed the connection with unread data.
         }
 
         return answer.ToArray();

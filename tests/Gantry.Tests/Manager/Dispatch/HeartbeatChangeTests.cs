@@ -132,7 +132,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
         _lastContactAt = _time.GetUtcNow();
     }
 
-    /// <summary>As a worker does, while the manager looks every second.</summary>
+    /// <summary>Sends heartbeats like a worker, while the manager checks once per second.</summary>
     private async Task BeatAsync(int seconds)
     {
         for (var second = 0; second < seconds; second++)

@@ -87,7 +87,7 @@ public sealed class HeartbeatMonitorTests
         );
     }
 
-    /// <summary>Somebody else's change of the nodes is accepted, but not stored, when the transaction begins.</summary>
+    /// <summary>Starts the transaction while another change to the nodes is accepted but not yet stored.</summary>
     private async Task ForceRetryAsync(HeartbeatMonitor monitor, StateStore store, PausedBackend backend, string label)
     {
         backend.Pause();

@@ -54,7 +54,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
         await Task.WhenAll(await FirstAsync(offers, 3));
         Assert.Equal([source.Id, source.Id, source.Id], Senders());
 
-        // Which three are first is anybody's guess.
+        // Which three receivers are served first is not deterministic.
         var helper = receivers[offers.FindIndex(o => o.IsCompleted)];
         await Store.UpdateAsync(tx => tx.Put(Inventory(helper)), Ct);
         await Task.WhenAll(offers).WaitAsync(TimeSpan.FromSeconds(30), Ct);
@@ -103,7 +103,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
     {
         while (true)
         {
-            // Looked at once: one that completes between two looks would be waited for a second time.
+            // Check only once: an offer that completed between two checks would be waited for again.
             var open = offers.Where(o => !o.IsCompleted).ToList();
             if (offers.Count - open.Count >= count)
                 return offers.Except(open);

@@ -304,7 +304,7 @@ public sealed class NodeAssignmentsTests
         return ClusterWideAssignments.Build(_tx.State);
     }
 
-    /// <returns>What the node here is told of the network.</returns>
+    /// <returns>Returns the network as it is assigned to the local node.</returns>
     private AssignedNetwork OnBack(ClusterWideAssignments before, ClusterWideAssignments now) =>
         Assert
             .IsType<Assignments>(

@@ -63,7 +63,7 @@ public sealed class NodeFailureDetectorTests
         await watching.WaitAsync(WaitTimeout, TimeProvider.System, Ct);
     }
 
-    // The watch writes in threads of its own; when it has nothing more to write it waits for a time.
+    // Waits until the detector, which writes on its own threads, is idle and waiting on a timer.
     private async Task AsleepAsync()
     {
         for (var since = TimeProvider.System.GetTimestamp(); _time.Waiting == 0; await Task.Yield())

@@ -62,7 +62,7 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
                 )
         );
 
-    /// <param name="found">What registries said: a digest by the image's name.</param>
+    /// <param name="found">The digests that registries returned, by image name.</param>
     public async Task<StackChangeOutcome> DeployAsync(
         StackSpec spec,
         ImageTagResolutionMode resolve,
@@ -96,7 +96,7 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
             TestContext.Current.CancellationToken
         );
 
-    /// <summary>As a worker's report does it.</summary>
+    /// <summary>Pins the image, as a worker's report would.</summary>
     public async Task PinAsync(string service, string image) =>
         await store.UpdateAsync(
             tx =>

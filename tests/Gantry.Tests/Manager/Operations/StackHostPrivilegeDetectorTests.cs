@@ -465,7 +465,7 @@ public sealed class StackHostPrivilegeDetectorTests
             await rig.WhenThroughAsync();
         }
 
-        // The one from before may come back with a rollback.
+        // A rollback could restore the previous revision.
         await rig.Store.UpdateAsync(
             tx =>
             {

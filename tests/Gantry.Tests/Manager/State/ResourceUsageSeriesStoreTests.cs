@@ -105,7 +105,7 @@ public sealed class ResourceUsageSeriesStoreTests
             Record(interval);
         var day = GC.GetAllocatedBytesForCurrentThread() - before - first;
 
-        // What the later rounds allocate is their own sums, which none keeps.
+        // Later rounds allocate only temporary sums.
         Assert.InRange(first - second, 1, 551 * kilobytesPerSeries * 1024);
         Assert.InRange(day, 1, second * rounds * 1.01);
         Assert.Equal(rounds, _usages.History.GetHistory(services[^1].Id, TimeSpan.FromHours(24)).Points.Count);

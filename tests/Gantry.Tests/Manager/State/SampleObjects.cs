@@ -19,7 +19,7 @@ internal sealed class SampleObjects(int seed = 1)
 
     public IdGenerator Ids { get; } = IdGenerator.CreateSeeded(seed);
 
-    /// <summary>A transaction on nothing, for code that reads and writes one; nobody commits it.</summary>
+    /// <summary>A transaction on an empty snapshot that is never committed.</summary>
     public static Transaction Draft(int operations = 1_000) =>
         new(Snapshot.Empty, new CommitSizeLimits(operations, null), static () => { });
 

@@ -11,7 +11,7 @@ using Gantry.Model.Volumes;
 namespace Gantry.Tests.Manager.State;
 
 /// <summary>
-/// The plainest thing that a snapshot must agree with: all objects in one dictionary, every answer worked out anew.
+/// A reference model for snapshots, which keeps all objects in one dictionary and recomputes every query.
 /// </summary>
 internal sealed class SnapshotModel(Dictionary<StoredObjectKey, (object Noun, long ModifiedAt)> rows)
 {

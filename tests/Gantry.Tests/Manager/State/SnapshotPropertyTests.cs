@@ -15,7 +15,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>Random transactions, some on old bases, against the plainest model. A failing seed fails again.</summary>
+/// <summary>
+/// Compares random transactions, some based on stale snapshots, with the reference model. Failures are reproducible by
+/// seed.
+/// </summary>
 public sealed class SnapshotPropertyTests
 {
     private static readonly string[] Stacks = ["a", "B", "shop", "z-1", "ä"];

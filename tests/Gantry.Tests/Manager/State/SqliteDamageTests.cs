@@ -2,9 +2,7 @@ using Gantry.Manager.State;
 
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>
-/// A file that lost or changed some of its bytes: noticed at the start, and never read as something else.
-/// </summary>
+/// <summary>Tests that a truncated or corrupted file is detected at startup and never misread.</summary>
 public sealed class SqliteDamageTests : IDisposable
 {
     private readonly SqliteFileRig _file = new();

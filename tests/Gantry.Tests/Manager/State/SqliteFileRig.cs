@@ -6,9 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>
-/// A store in a file that a test may fill, copy as a crash would leave it, and change behind the store's back.
-/// </summary>
+/// <summary>A file-based store that a test can fill, copy in a crashed state, and modify directly.</summary>
 internal sealed class SqliteFileRig : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -69,7 +67,7 @@ internal sealed class SqliteFileRig : IDisposable
             change(database);
     }
 
-    /// <summary>Changes the file and dies before its log is folded in.</summary>
+    /// <summary>Changes the database and simulates a crash before the write-ahead log is checkpointed.</summary>
     public async Task CrashAsync(Action<DatabaseConnection> change)
     {
         await using (var store = await OpenAsync())

@@ -3,7 +3,7 @@ using Gantry.Manager.State.Sqlite;
 
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>What only a store in a file can meet: other versions, other programs, crashes.</summary>
+/// <summary>Tests cases specific to a file-based store: other versions, other programs and crashes.</summary>
 public sealed class SqliteFileTests : IDisposable
 {
     private readonly SqliteFileRig _file = new();

@@ -15,8 +15,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.Tests.Manager.State;
 
 /// <summary>
-/// Stores of released versions, frozen: this version must read each of them. Never write one anew; a change of what is
-/// stored adds a folder of its own, made by the explicit test below.
+/// Tests that this version reads the frozen stores of released versions. Never regenerate a fixture. When the stored
+/// format changes, add a new folder with the test below.
 /// </summary>
 public sealed class StoreFixtureTests : IDisposable
 {

@@ -191,7 +191,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
         await WriteAsync(tx => tx.Put(task));
         List<Task<Snapshot>> commits = [];
 
-        // So many that some become durable together: where a task's row lies changes within one batch.
+        // Submit enough updates that some are committed together, so that a task's row moves within one batch.
         HandIn(tx =>
             tx.Put(GetStored(tx) with { NodeId = node, Observed = task.Observed with { State = TaskState.Assigned } })
         );

@@ -6,9 +6,7 @@ namespace Gantry.Tests.Manager.State;
 
 public sealed class TaskTableTests
 {
-    /// <summary>
-    /// Far more tasks come and go than there ever are at once, so that the table is made anew many times.
-    /// </summary>
+    /// <summary>Adds and removes far more tasks than exist at once, so that the table is rebuilt many times.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

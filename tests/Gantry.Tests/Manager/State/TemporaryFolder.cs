@@ -1,6 +1,6 @@
 namespace Gantry.Tests.Manager.State;
 
-/// <summary>A folder for one test, gone with it.</summary>
+/// <summary>A temporary folder that is deleted after the test.</summary>
 internal sealed class TemporaryFolder : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("gantry-state-").FullName;

@@ -102,7 +102,7 @@ public sealed class ApiFuzzTests
             await RunAsync(new Random(seed), Math.Min(500, Count - seed), seed);
     }
 
-    // A new cluster now and then: the requests remove what there is to ask about.
+    // Each batch uses a new cluster, because the requests delete the objects under test.
     private static async Task RunAsync(Random random, int count, int seed)
     {
         await using var rig = await DryRunTests.PrepareRigAsync();

@@ -31,7 +31,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.Tests.Manager.Transport;
 
 /// <summary>
-/// The control API on a real socket, with the real reconcile duty, a store in memory and workers that obey.
+/// The control API on a real socket, with the real reconcile loop, an in-memory store and simulated workers.
 /// </summary>
 internal sealed class ApiRig : IAsyncDisposable
 {
@@ -52,13 +52,13 @@ internal sealed class ApiRig : IAsyncDisposable
 
     public HttpClient Http { get; private set; } = null!;
 
-    /// <summary>Whom a request without the header <c>X-Caller: nobody</c> comes from.</summary>
+    /// <summary>The access level of requests without the header <c>X-Caller: nobody</c>.</summary>
     public AccessLevel Rights { get; set; } = AccessLevel.Admin;
 
     /// <summary>Which node the caller is; null: none.</summary>
     public NodeId? Node { get; set; }
 
-    /// <summary>What a worker answers on a stream; the default knows none.</summary>
+    /// <summary>Returns a worker's response to a stream request. The default throws.</summary>
     public Func<WorkerStreamRequest, Stream> Worker { get; set; } =
         request => throw new WorkerConnectionException($"No worker for {request.Kind}.");
 
@@ -131,7 +131,7 @@ internal sealed class ApiRig : IAsyncDisposable
         return await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Ct);
     }
 
-    /// <summary>Sends a request as it is written, which no client would.</summary>
+    /// <summary>Sends raw request text, including requests that an HTTP client would not send.</summary>
     /// <returns>All answers, until the server closes the connection.</returns>
     public async Task<string> SendRawAsync(string text)
     {
@@ -159,7 +159,7 @@ internal sealed class ApiRig : IAsyncDisposable
         return JsonSerializer.Deserialize(text, type)!;
     }
 
-    /// <summary>Waits until the store looks so.</summary>
+    /// <summary>Waits until the stored state meets the condition.</summary>
     public async Task WhenAsync(Func<Snapshot, bool> isSo, int seconds = 30)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
@@ -173,7 +173,7 @@ internal sealed class ApiRig : IAsyncDisposable
             state.GetServices(stack).SelectMany(s => state.GetTasks(s.Id)).Count(t => t.IsInService) == tasks
         );
 
-    /// <summary>Stack shop with its one service web, at rest.</summary>
+    /// <summary>Deploys the stack shop with one service, web, and waits for the deployment to succeed.</summary>
     public async Task DeployShopAsync()
     {
         (await DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
@@ -181,7 +181,7 @@ internal sealed class ApiRig : IAsyncDisposable
         await WhenThroughAsync();
     }
 
-    /// <summary>Every deployment has succeeded.</summary>
+    /// <summary>Waits until every deployment has succeeded.</summary>
     public Task WhenThroughAsync() =>
         WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
 

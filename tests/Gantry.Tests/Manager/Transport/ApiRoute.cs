@@ -8,11 +8,11 @@ namespace Gantry.Tests.Manager.Transport;
 /// <summary>A route of the control API, for tests that ask all of them.</summary>
 internal sealed record ApiRoute(HttpMethod Method, string Pattern, RouteMetadata Rule)
 {
-    /// <summary>Null: none.</summary>
+    /// <summary>A sample request body, or null if there is none.</summary>
     public string? Body =>
         DryRunTests.Bodies.GetValueOrDefault($"{Method} {Pattern}") is { Length: > 0 } body ? body : null;
 
-    /// <summary>Names what <see cref="DryRunTests.PrepareRigAsync"/> has made.</summary>
+    /// <summary>A path that refers to the objects created by <see cref="DryRunTests.PrepareRigAsync"/>.</summary>
     public string Path =>
         DryRunTests
             .FillPattern(Pattern)

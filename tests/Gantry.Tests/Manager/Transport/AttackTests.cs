@@ -28,7 +28,7 @@ public sealed class AttackTests
         "DELETE /v1/users/ann HTTP/1.1\r\nHost: localhost\r\nX-Caller: nobody\r\nConnection: close\r\n\r\n";
 
     /// <summary>
-    /// Changes for which <see cref="DryRunTests.PrepareRigAsync"/> may leave nothing to do, and one that only asks.
+    /// Changes for which <see cref="DryRunTests.PrepareRigAsync"/> may leave nothing to do, and one read-only request.
     /// </summary>
     private static readonly string[] NothingToDo =
     [
@@ -49,7 +49,7 @@ public sealed class AttackTests
         "POST /v1/volumes/{volume}/reset",
     ];
 
-    /// <summary>What a browser says of the page that asks, and whether it is ours.</summary>
+    /// <summary>The origin headers that a browser sends, and whether they identify Gantry's own page.</summary>
     private static readonly ((string Name, string Value)[] Headers, bool IsOwn)[] Pages =
     [
         ([("Origin", "http://localhost")], true),
@@ -91,7 +91,7 @@ public sealed class AttackTests
             table.Append(CultureInfo.InvariantCulture, $"| `{route}` |");
             foreach (var caller in callers)
             {
-                // The parameter is refused once the caller is admitted: so nothing is changed, and no stream is opened.
+                // The unknown parameter is rejected after authorization, so nothing is changed and no stream is opened.
                 using var response = await rig.SendAsync(route.Method, $"{route.Path}?unknown=1", route.Body, caller);
                 Assert.True(
                     response.StatusCode
@@ -137,7 +137,7 @@ public sealed class AttackTests
             );
         }
 
-        // Only that eve tried is on record.
+        // Only eve's attempts are recorded.
         Assert.Empty(rig.Store.GetChangesAfter(revision).SelectMany(s => s.Changes));
     }
 
@@ -171,7 +171,7 @@ public sealed class AttackTests
         Assert.Single(rig.Store.Current.Stacks);
     }
 
-    /// <summary>S03: what is of their own stack comes last, so everything before it has had its turn.</summary>
+    /// <summary>S03: the caller's own stack changes last, so any leaked item would arrive before it.</summary>
     [Theory]
     [InlineData("events")]
     [InlineData("stacks")]
@@ -203,7 +203,7 @@ public sealed class AttackTests
     }
 
     /// <summary>
-    /// S06, S09, S13: what is no token. There are no signed tokens whose algorithm a caller could choose.
+    /// S06, S09, S13: invalid tokens are rejected. There are no signed tokens whose algorithm a caller could choose.
     /// </summary>
     [Fact]
     public async Task Nothing_but_the_token_itself_is_accepted()
@@ -268,7 +268,7 @@ public sealed class AttackTests
                 $"{string.Join(", ", headers)}: {(int)change.StatusCode}"
             );
 
-            // Refused before it becomes a web socket: "no worker" is what comes after that.
+            // The check happens before the WebSocket upgrade. The "no worker" error comes only after it.
             var upgrade = string.Concat(headers.Prepend(cookie).Select(h => $"{h.Name}: {h.Value}\r\n"));
             var answer = await rig.SendRawAsync(
                 $"GET /v1/tasks/web.1/exec HTTP/1.1\r\nHost: localhost\r\n{upgrade}{Upgrade}\r\n{Last}"
@@ -285,7 +285,7 @@ public sealed class AttackTests
         Assert.Equal(HttpStatusCode.UnsupportedMediaType, rejected.StatusCode);
     }
 
-    /// <summary>S18: each request on a connection is judged alone, whatever became of the one before.</summary>
+    /// <summary>S18: each request on a connection is authorized independently.</summary>
     [Fact]
     public async Task After_a_refused_upgrade_the_connection_is_nobodys()
     {
@@ -298,7 +298,7 @@ public sealed class AttackTests
         Assert.Equal(["404", "401"], answers.Split("HTTP/1.1 ").Skip(1).Select(a => a[..3]));
     }
 
-    /// <summary>S19 and S20: a body has one length, and is what it says that it is.</summary>
+    /// <summary>S19 and S20: a body must have one unambiguous length and match its headers.</summary>
     [Theory]
     [InlineData("Content-Length: 2\r\nContent-Length: 3\r\n\r\n{}", "400")]
     [InlineData("Content-Length: two\r\n\r\n{}", "400")]
@@ -317,7 +317,9 @@ public sealed class AttackTests
         Assert.Equal([status], answers.Split("HTTP/1.1 ").Skip(1).Select(a => a[..3]));
     }
 
-    /// <summary>S16: a page whose name was pointed at this server is nobody, whatever address it comes from.</summary>
+    /// <summary>
+    /// S16: a page whose host name was pointed at this server is not trusted, whatever its source address.
+    /// </summary>
     [Fact]
     public async Task A_request_under_another_name_is_not_trusted()
     {
@@ -343,7 +345,7 @@ public sealed class AttackTests
         Assert.Equal((HttpStatusCode.Unauthorized, HttpStatusCode.Forbidden), (own.StatusCode, across.StatusCode));
     }
 
-    /// <summary>S20: headers without end, and a body that does not come.</summary>
+    /// <summary>S20: endless headers, and a body that never arrives.</summary>
     [Theory]
     [InlineData(1000, 0, "431")]
     [InlineData(0, 1000, "408")]
@@ -359,7 +361,7 @@ public sealed class AttackTests
         Assert.StartsWith($"HTTP/1.1 {status}", answer, StringComparison.Ordinal);
     }
 
-    /// <summary>S20: a small body cannot become a large one.</summary>
+    /// <summary>S20: a small compressed body cannot expand into a large one.</summary>
     [Fact]
     public async Task A_compressed_body_is_not_unpacked()
     {
@@ -410,14 +412,14 @@ public sealed class AttackTests
         }
     }
 
-    /// <summary>S50: who changed something is on record, whatever it was.</summary>
+    /// <summary>S50: every change is recorded with its author.</summary>
     [Fact]
     public async Task Every_change_leaves_an_event_with_the_name_of_who_made_it()
     {
         await using var rig = await DryRunTests.PrepareRigAsync();
         List<string> silent = [];
 
-        // What others need is removed after them.
+        // Remove objects after those that depend on them.
         foreach (
             var route in ApiRoute
                 .ListAll(rig)
@@ -440,7 +442,7 @@ public sealed class AttackTests
         Assert.Empty(silent.Except(NothingToDo));
     }
 
-    /// <summary>S50: what somebody tried is on record, too.</summary>
+    /// <summary>S50: denied requests are recorded too.</summary>
     [Fact]
     public async Task A_refused_request_leaves_an_event_with_the_name_of_who_sent_it()
     {
@@ -463,7 +465,7 @@ public sealed class AttackTests
         Assert.Contains("DELETE /v1/nodes/n1", clusterEvent.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>S12: what is open ends with the right to it.</summary>
+    /// <summary>S12: open streams close when the permission is revoked.</summary>
     [Theory]
     [InlineData("PUT", "/v1/users/vera", """{"roles":["viewer:other"]}""")]
     [InlineData("PUT", "/v1/users/vera", """{"allowRemove":["pid=host"]}""")]

@@ -140,7 +140,7 @@ public sealed class DriftTests
         return rig;
     }
 
-    /// <summary>As a heartbeat does it.</summary>
+    /// <summary>Stores the node's objects as a heartbeat would.</summary>
     private static async Task ReportAsync(
         ApiRig rig,
         NetworkSpec network,

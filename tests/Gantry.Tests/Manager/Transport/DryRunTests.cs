@@ -21,7 +21,7 @@ public sealed partial class DryRunTests
 {
     private const string Token = "aaaaaaaaaaaaaaaa";
 
-    /// <summary>What each is asked. A new route stands here too, or the test says that it is missing.</summary>
+    /// <summary>The request body for each route. The test fails if a new route is missing here.</summary>
     internal static readonly IReadOnlyDictionary<string, string> Bodies = new Dictionary<string, string>
     {
         ["PUT /v1/stacks/{name}"] = JsonSerializer.Serialize(
@@ -299,7 +299,7 @@ public sealed partial class DryRunTests
         let rule = endpoint.Metadata.GetRequiredMetadata<RouteMetadata>()
         where !rule.IsLink
 
-        // A login cannot be tried without being made.
+        // Logins have no dry run.
         where !endpoint.RoutePattern.RawText!.StartsWith("/v1/log", StringComparison.Ordinal)
         select (
             endpoint.RoutePattern.RawText!,

@@ -5,7 +5,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Tests.Manager.Transport;
 
-/// <summary>One key, one change: for ten minutes, within bounds, and also for two that come at once.</summary>
+/// <summary>
+/// Tests that an idempotency key applies a change only once, for ten minutes, within the cache limits and under
+/// concurrency.
+/// </summary>
 public sealed class IdempotencyCacheTests
 {
     private const int MaxKept = 1_000;

@@ -4,7 +4,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Tests.Manager.Transport;
 
-/// <summary>Names as compose and hosts have them: with dots and capitals.</summary>
+/// <summary>Tests service and host names with dots and capital letters.</summary>
 public sealed class NameTests
 {
     [Fact]

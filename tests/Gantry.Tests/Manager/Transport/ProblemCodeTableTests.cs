@@ -32,7 +32,7 @@ public sealed partial class ProblemCodeTableTests
         );
     }
 
-    /// <summary>One of each that the source can make.</summary>
+    /// <summary>Returns one instance of each problem that the factory can create.</summary>
     internal static IEnumerable<ApiProblem> Known() =>
         from maker in typeof(ApiProblemFactory).GetMethods(BindingFlags.Public | BindingFlags.Static)
         where maker.ReturnType == typeof(ApiProblemException) && maker.Name != nameof(ApiProblemFactory.Create)

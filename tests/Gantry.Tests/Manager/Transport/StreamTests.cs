@@ -249,7 +249,7 @@ public sealed class StreamTests
         var started = await command;
         Assert.Equal(["cat"], started.Command);
 
-        // S51: who had a shell, and where.
+        // S51: an event records who opened a shell, and in which service.
         var events = await rig.GetAsync("/v1/events?type=task.exec", ApiJsonContext.Default.ListResponseEventItem);
         Assert.Equal(
             ("ann", "shop", "web"),

@@ -9,7 +9,7 @@ internal static class ContainerBodyRows
     private const string Published =
         """{"HostConfig":{"PortBindings":{"80/tcp":[{"HostIp":"","HostPort":"8080"}]}},"ExposedPorts":{"80/tcp":{}}}""";
 
-    // The member; a spec that has it; how the body then differs from that of a spec which says nothing.
+    // Each row has the member, a spec that sets it, and how the body differs from that of an empty spec.
     public static readonly (string Member, string Spec, string Body)[] All =
     [
         ("command", """{"command":["a","b c"]}""", """{"Cmd":["a","b c"]}"""),
@@ -448,8 +448,9 @@ internal static class ContainerBodyRows
             """{"networks":[{"network":"n","aliases":[],"gatewayPriority":0}]}""",
             """{"HostConfig":{"NetworkMode":"n"},"NetworkingConfig":{"EndpointsConfig":{"n":{"GwPriority":0}}}}"""
         ),
-        // Not the engine's: it is told what to run beside, pinned; the worker pulls and probes; our DNS answers aliases
-        // and asks the servers; the scheduler holds what is reserved, and the manager decides on a change.
+        // These do not affect the create body. The pinned image is passed separately, the worker pulls and probes,
+        // Gantry's DNS handles aliases and upstream servers, the scheduler tracks reservations, and the manager handles
+        // changes.
         ("image", """{"image":"other:2"}""", "{}"),
         ("imageDigest", """{"imageDigest":"sha256:1"}""", "{}"),
         ("pullAfter", """{"pullAfter":"1.00:00:00"}""", "{}"),

@@ -12,12 +12,12 @@ using Gantry.Worker.Docker.Mapping;
 namespace Gantry.Tests.Worker.Docker;
 
 /// <summary>
-/// Nothing is dropped in silence on the way to the engine, as <c>ComposeKeyTests</c> holds for the way to the model:
-/// each member of the spec has a row which says what of the create body it changes, and nothing else changes.
+/// Tests that no spec member is silently dropped on the way to the engine, as <c>ComposeKeyTests</c> does for the
+/// model. Each member has a row with its exact effect on the create body.
 /// </summary>
 public sealed class ContainerCreateRequestBuilderTests
 {
-    // As text: a body in which an address or a quote is an escape cannot be read.
+    // Relaxed escaping keeps addresses and quotes readable.
     private static readonly JsonSerializerOptions Plain = new()
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
@@ -101,7 +101,7 @@ public sealed class ContainerCreateRequestBuilderTests
         return JsonSerializer.SerializeToNode(body, DockerJsonContext.Default.CreateContainerRequest)!.AsObject();
     }
 
-    /// <summary>What of the second is not in the first, and as null what of the first is not in the second.</summary>
+    /// <summary>Returns the added and changed members, and the removed members as null.</summary>
     private static JsonObject Diff(JsonObject before, JsonObject after)
     {
         var changed = new JsonObject();

@@ -77,9 +77,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         );
     }
 
-    /// <summary>
-    /// The engine finishes a call whose caller has gone, as the last worker process has after a restart.
-    /// </summary>
+    /// <summary>The engine completes a call even if the caller has exited, as happens when a worker restarts.</summary>
     [Fact]
     public async Task A_task_does_not_fail_for_a_network_that_an_earlier_request_has_just_created()
     {
@@ -164,7 +162,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         Wording.Check(await AdvanceUntilToldAsync(task, "10.128.0.0/25"));
         Assert.Equal([new SubnetConflict("shop_default", "10.128.0.0/25")], _worker.Node.Networks.Refused);
 
-        // The manager may be giving another at this moment: what is refused stays so.
+        // A rejected subnet stays rejected, because the manager may already be assigning another.
         _worker.Interfaces.Clear();
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(5));
         Assert.Equal(TaskState.Preparing, _worker.FindStatus(task.Id)?.State);
@@ -294,7 +292,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         await _worker.AdvanceUntilAsync(() => all.IsCompleted);
         await all;
 
-        // Once whether it is there, and once to make it.
+        // One call checks whether it exists, and one creates it.
         Assert.Equal(2, requested);
     }
 

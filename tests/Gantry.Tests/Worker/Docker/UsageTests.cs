@@ -156,7 +156,7 @@ public sealed class UsageTests : IDisposable
 
         Assert.Equal(new IoRates(ReceivedBytesPerSecond: 1_000, SentBytesPerSecond: 600, 0, 0), sampler.NodeUsage.Io);
 
-        // A device that was plugged in has counted for long elsewhere, and the disk wrote 20 sectors in ten seconds.
+        // A device that was plugged in already has high counters, and the disk wrote 20 sectors in ten seconds.
         time.Advance(TimeSpan.FromSeconds(5));
         Directory.CreateDirectory(Path.Combine(_root, "sys/class/net/usb0/device"));
         WriteIo(("eth0", 6_000, 1_500), ("eth1", 40, 2_007), ("usb0", 1L << 50, 1L << 50));

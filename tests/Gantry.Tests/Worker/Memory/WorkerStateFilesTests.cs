@@ -121,7 +121,7 @@ public sealed class WorkerStateFilesTests : IDisposable
 
     private WorkerStateFiles Open() => new(_folder, TimeProvider.System, NullLogger<WorkerStateFiles>.Instance);
 
-    // Stopping writes what is still to be written.
+    // Stopping flushes the pending writes.
     private async Task RememberAsync(Action<WorkerStateFiles> remember)
     {
         using var stateFiles = Open();

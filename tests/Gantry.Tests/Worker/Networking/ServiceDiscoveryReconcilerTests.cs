@@ -69,7 +69,7 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
         await _discovery.StopAsync(Ct);
     }
 
-    // Tasks elsewhere stop only once this node has acknowledged that it leads nobody there.
+    // Tasks elsewhere stop only once this node has acknowledged that it no longer routes to them.
     [Fact]
     public async Task A_message_that_changes_nothing_is_acknowledged_whenever_it_comes()
     {

@@ -20,7 +20,7 @@ internal sealed class ScriptedLink : IManagerClient
 
     public int Heartbeats => Volatile.Read(ref _heartbeats);
 
-    /// <summary>Refuses every call with this.</summary>
+    /// <summary>If set, every call fails with this message.</summary>
     public string? Problem
     {
         get => Volatile.Read(ref field);
@@ -32,13 +32,13 @@ internal sealed class ScriptedLink : IManagerClient
 
     public long Term { get; set; } = 1;
 
-    /// <summary>Said with each answer to a heartbeat.</summary>
+    /// <summary>The interval returned in each heartbeat response.</summary>
     public TimeSpan? HeartbeatEvery { get; set; }
 
-    /// <summary>The first word of the newest session.</summary>
+    /// <summary>The hello message of the latest session.</summary>
     public WorkerHello? Hello { get; private set; }
 
-    /// <summary>What was told last of the node.</summary>
+    /// <summary>The latest node report.</summary>
     public NodeReport? Node { get; private set; }
 
     public List<TaskStatusReport> Reports
@@ -52,9 +52,7 @@ internal sealed class ScriptedLink : IManagerClient
 
     public void Send(ManagerToWorkerMessage message) => _down.Writer.TryWrite(message);
 
-    /// <summary>
-    /// The line breaks: what is received ends with a fault, and the next session has a line of its own.
-    /// </summary>
+    /// <summary>Breaks the connection: receiving fails, and the next session gets a new channel.</summary>
     public void Break(string reason)
     {
         var broken = _down;

@@ -175,7 +175,8 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         var isStoring = false;
         _link.Storing = _ =>
         {
-            // Only this call: for another one the end of the test would wait, on a clock that stands still.
+            // Block only this call. Another blocked call would hang the test's cleanup, because the clock is not
+            // advancing.
             _link.Storing = _ => Task.CompletedTask;
             isStoring = true;
             return new TaskCompletionSource().Task;
@@ -320,7 +321,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _worker.Engine.GoDown(withContainers: true);
         await _worker.AdvanceUntilAsync(() => _watch.Problem is not null);
 
-        // The clock stands still.
+        // Wait without advancing the clock.
         await WorkerNode.UntilAsync(() => _link.Node is { EngineProblem: not null });
     }
 
@@ -353,7 +354,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
 
         await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.55.77.2")));
 
-        // Said again by a manager that knows no range of it.
+        // The manager sends the network again, without knowing its range.
         _link.Send(
             new ManagerToWorkerMessage(
                 Assignments: new Assignments(Term: 1, Version: 2, IsFull: false, [], []) { Networks = [network, Front] }

@@ -4,7 +4,7 @@ using Gantry.Worker.Tasks;
 
 namespace Gantry.Tests.Worker.Tasks;
 
-/// <summary>A task that is replaced finishes what clients have asked of it.</summary>
+/// <summary>Tests that a task completes in-flight requests before it is replaced.</summary>
 public sealed class ConnectionDrainerTests : IAsyncDisposable
 {
     private readonly WorkerNode _worker = new() { Connections = 1 };

@@ -108,7 +108,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
 
         var report = await statusCollector.ReportAsync(IdGenerator.CreateSeeded(1).CreateNodeId(), Ct);
 
-        // What the manager knew of the node before still holds for it.
+        // The manager keeps the node properties that it already has.
         Assert.Equal(ReportedNodeProperties.Unknown, report.Facts);
     }
 

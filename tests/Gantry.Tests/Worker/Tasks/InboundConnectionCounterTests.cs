@@ -13,7 +13,7 @@ public sealed class InboundConnectionCounterTests
     [InlineData("   1: 0200A8C0:1F90 0100A8C0:D431 01 00000000:00000000", 1)] // a client of the port
     [InlineData("   1: 0200A8C0:1F90 0100A8C0:D431 03 00000000:00000000", 1)] // a client that is connecting
     [InlineData("   1: 0200A8C0:1F90 0100A8C0:D431 04 00000400:00000000", 1)] // closed, but not all of the answer has arrived
-    [InlineData("   1: 0200A8C0:1F90 0100A8C0:D431 08 00000000:00000000", 1)] // has asked all that it will, and waits for the answer
+    [InlineData("   1: 0200A8C0:1F90 0100A8C0:D431 08 00000000:00000000", 1)] // half-closed, awaits the response
     [InlineData("   1: 0200A8C0:1F90 0100A8C0:D431 05 00000000:00000000", 0)] // has its answer, but has not closed
     [InlineData("   1: 0200A8C0:1F90 0100A8C0:D431 06 00000000:00000000", 0)] // closed already
     [InlineData("   1: 0200A8C0:D431 0100A8C0:1F90 01 00000000:00000000", 0)] // its own call to another service

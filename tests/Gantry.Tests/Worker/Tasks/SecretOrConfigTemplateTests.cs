@@ -3,7 +3,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Tests.Worker.Tasks;
 
-/// <summary>Which placeholders a templated secret or config has, and what stands around them.</summary>
+/// <summary>Tests the placeholders of a templated secret or config, and the text around them.</summary>
 public sealed class SecretOrConfigTemplateTests
 {
     [Theory]

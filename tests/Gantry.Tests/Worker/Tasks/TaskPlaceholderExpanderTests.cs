@@ -4,7 +4,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Worker.Tasks;
 
-/// <summary>A container is made from what its task's templates mean on this node.</summary>
+/// <summary>Tests that a task's templates are expanded for this node when its container is created.</summary>
 public sealed class TaskPlaceholderExpanderTests : IAsyncDisposable
 {
     private readonly WorkerNode _worker = new();

@@ -84,7 +84,7 @@ public sealed class TaskRunnerStepTests
         return table.ToString().TrimEnd();
     }
 
-    // States in a row that ask for the same are one entry.
+    // Merges consecutive states with the same step into one entry.
     private static string Row(DesiredTaskState desired, ObservedTaskContainer? container)
     {
         var states = Enum.GetValues<TaskState>().Where(s => s != TaskState.Unrecognized).Order().ToList();

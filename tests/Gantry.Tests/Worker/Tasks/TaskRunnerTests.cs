@@ -68,7 +68,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         Assert.False(runner.TryRelease());
     }
 
-    /// <summary>S24, S25 and S55: the worker asks again.</summary>
+    /// <summary>S24, S25 and S55: the worker repeats the check.</summary>
     [Theory]
     [InlineData(null, true)]
     [InlineData("privileged: true; volumes: /etc of the node", true)]

@@ -3,7 +3,7 @@ using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Tests.Worker.Volumes;
 
-/// <summary>The copy that a move makes of a volume that changes between its passes.</summary>
+/// <summary>Tests copying a volume that changes between the passes of a move.</summary>
 public sealed class FolderSyncTests : IDisposable
 {
     private readonly SampleFolder _source = new();
@@ -110,7 +110,8 @@ public sealed class FolderSyncTests : IDisposable
         var length = stream.Length;
         Assert.Equal(isFinal, Receive(stream));
 
-        // File times advance with the kernel's tick. A real move trusts none of the last seconds; LaterTime does.
+        // File times advance with the kernel's tick. A real move distrusts times from the last few seconds, but
+        // LaterTime bypasses that.
         _target.Run(
             "a=$(mktemp); b=$(mktemp); until touch $b && [ -n \"$(find $b -newer $a)\" ]; do :; done; rm $a $b"
         );

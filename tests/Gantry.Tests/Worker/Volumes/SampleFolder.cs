@@ -25,7 +25,7 @@ internal sealed class SampleFolder : IDisposable
 
     public string Path { get; } = Directory.CreateTempSubdirectory("gt-volume-").FullName;
 
-    /// <summary>Returns everything that a copy must have too.</summary>
+    /// <summary>Lists the content and metadata that a copy must preserve.</summary>
     public string Describe() => Run(Listing);
 
     public string Run(string script)

@@ -8,7 +8,9 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Cluster;
 
-/// <summary>The cluster's CA over HTTP. Nothing makes keys here: what is asked for stays as it was asked for.</summary>
+/// <summary>
+/// Tests the CA routes over HTTP. Nothing generates keys here, so a requested rotation stays pending.
+/// </summary>
 public sealed class CaTests
 {
     private const string Rotate = "/v1/ca/rotate";

@@ -47,7 +47,7 @@ public sealed class ClusterTests
         );
 
         response.EnsureSuccessStatusCode();
-        // At once, not when the reconcile duty looks at everything, as it does every 30 s.
+        // This must happen immediately, before the full reconciliation that runs every 30 s.
         await rig.WhenAsync(
             state =>
                 state.Networks.All(n => n.Problems.Count == 0 && n.Subnets.Values.SequenceEqual(["172.20.0.0/25"])),

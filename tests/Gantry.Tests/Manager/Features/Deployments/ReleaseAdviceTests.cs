@@ -6,7 +6,7 @@ using Gantry.Tests.Manager.Transport;
 namespace Gantry.Tests.Manager.Features.Deployments;
 
 /// <summary>
-/// What users are told beforehand about updates that interrupt a service, and about schedules when the clocks change.
+/// Tests the warnings about updates that interrupt a service, and about schedules when the clocks change.
 /// </summary>
 public sealed class ReleaseAdviceTests
 {

@@ -13,9 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Features.Events;
 
-/// <summary>
-/// A server's store and keys, with events that are sealed, and that a test changes behind the server's back.
-/// </summary>
+/// <summary>A server's store and keys, with sealed events that a test can tamper with.</summary>
 internal sealed class EventRig : IDisposable
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
@@ -50,13 +48,13 @@ internal sealed class EventRig : IDisposable
         await sealing.WaitAsync(WaitTimeout, TimeProvider.System, Ct);
     }
 
-    /// <summary>What somebody with access to the file does while no server runs.</summary>
+    /// <summary>Edits the database file directly while no server runs.</summary>
     public void Change(Action<DatabaseConnection> change)
     {
         using var database = DatabaseConnection.Open(Path);
         change(database);
 
-        // Whoever does this can also count and write checksums.
+        // An attacker can also update the counts and checksums.
         var revision = new ClusterRevision(
             database.ReadNumber("SELECT epoch FROM meta"),
             database.ReadNumber("SELECT revision FROM meta")
@@ -156,9 +154,7 @@ internal sealed class EventRig : IDisposable
             update.Bind(1, RowChecksum.Compute(kind, modified, name.Whole, value)).Bind(2, value).Run();
         });
 
-    /// <summary>
-    /// Lets time pass until it is so: the sealing goes on in a thread of its own after each step of the clock.
-    /// </summary>
+    /// <summary>Advances the clock until the condition holds. Sealing runs on another thread after each step.</summary>
     public async Task AdvanceUntilAsync(Func<Task<bool>> isSo)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);

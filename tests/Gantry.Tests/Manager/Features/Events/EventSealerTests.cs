@@ -89,7 +89,7 @@ public sealed class EventSealerTests : IDisposable
         _rig.CopyTo("earlier");
         await _rig.HappenAsync("3", "4");
 
-        // The store of the earlier copy, with its seals, beside the keys of now.
+        // Combine the earlier store and its seals with the current keys.
         _rig.RestoreStore("earlier");
         Assert.Equal("Missing 2..", await _rig.ProblemsAsync());
 

@@ -11,7 +11,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Features.Images;
 
-/// <summary>Registries that take their time, and workers that are away.</summary>
+/// <summary>Tests digest lookups with slow registries and unreachable workers.</summary>
 public sealed class ImageDigestLookupTests
 {
     private readonly ManualTime _time = new();
@@ -25,7 +25,7 @@ public sealed class ImageDigestLookupTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(new SampleObjects().Node("n1")), Ct);
 
-        // More than are asked at once: the last have not had their turn.
+        // More images than the concurrency limit, so the last ones are still queued.
         var finding = Silent(rig).FindAsync(["a", "b", "c", "d", "e", "f"], [], Ct);
         for (var requested = 0; requested < 4; requested++)
             await _requested.Reader.ReadAsync(Ct);
@@ -77,7 +77,7 @@ public sealed class ImageDigestLookupTests
         await finding;
     }
 
-    // A worker that opens the stream and says nothing.
+    // A worker that opens the stream and never responds.
     private ImageDigestLookup Silent(ChangeRig rig) =>
         new(
             rig.Store,

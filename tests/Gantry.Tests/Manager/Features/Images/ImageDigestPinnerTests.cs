@@ -10,7 +10,7 @@ using Gantry.Tests.Manager.Operations;
 
 namespace Gantry.Tests.Manager.Features.Images;
 
-/// <summary>Which image a deploy makes a service run, by when its name was to be resolved.</summary>
+/// <summary>Tests which image a deploy pins for each tag resolution mode.</summary>
 public sealed class ImageDigestPinnerTests
 {
     private const string One = "sha256:1111";

@@ -9,7 +9,7 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Images;
 
-/// <summary>Deploys that ask registries, through a worker, what their images' tags mean.</summary>
+/// <summary>Tests deploys that resolve image tags at a registry through a worker.</summary>
 public sealed class ResolveImageTests
 {
     private const string Compose = "services: {web: {image: 'r.example/web:1'}, job: {image: 'web:1'}}";
@@ -130,7 +130,7 @@ public sealed class ResolveImageTests
     {
         var warning = await WarningAsync("{\"dig");
 
-        // After the colon come the words of the JSON reader, which change with .NET.
+        // The text after the colon comes from the JSON reader and varies by .NET version.
         var ours = warning.Split(": ")[0];
         Assert.Contains(" n1 ", ours, StringComparison.Ordinal);
         Assert.NotEqual(ours, warning);

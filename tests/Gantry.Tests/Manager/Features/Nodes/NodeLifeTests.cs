@@ -10,7 +10,7 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Nodes;
 
-/// <summary>Nodes that are given up and removed.</summary>
+/// <summary>Tests the loss and removal of nodes.</summary>
 public sealed class NodeLifeTests
 {
     private static readonly NodeId Other = NodeId.Parse("bbbbbbbbbbbbbbbb");

@@ -117,7 +117,7 @@ public sealed class RotateDataKeyOperationTests : IDisposable
         Assert.Null(check.FindProblem(store.Current));
     }
 
-    // A new member that holds bytes fails here until a rotation replaces it, or it is known to need none.
+    // A new byte member fails this test until key rotation covers it or it is listed as exempt.
     [Fact]
     public void Bytes_in_stored_objects_are_hashes_or_take_part_in_a_rotation()
     {
@@ -152,7 +152,7 @@ public sealed class RotateDataKeyOperationTests : IDisposable
         EncryptionKeyStore.FromDataDirectory(_folder.FullName).FindCipher()
         ?? throw new InvalidOperationException("There is no key.");
 
-    // Its transactions are too small for all values.
+    // Creates a store whose transactions are too small to hold all values.
     private static async Task<StateStore> CreateFilledStoreAsync(DataKeyCipher cipher)
     {
         var now = TimeProvider.System.GetUtcNow();

@@ -168,7 +168,7 @@ public sealed class SecretTests
         await rig.WhenThroughAsync();
         Assert.Equal(2, (await ReadAsync(rig, "configs")).Version);
 
-        // The file itself is what its author wants.
+        // An explicit deploy of the file does apply the file's value.
         (await rig.DeployAsync("shop", Compose.Replace("%", "one", StringComparison.Ordinal)))
             .EnsureSuccessStatusCode()
             .Dispose();

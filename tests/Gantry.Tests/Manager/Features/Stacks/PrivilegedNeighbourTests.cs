@@ -39,7 +39,7 @@ public sealed class PrivilegedNeighbourTests
         Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, response.StatusCode);
     }
 
-    // These requests are no web sockets: 400 says that the policy has let them pass.
+    // These are not WebSocket requests, so 400 means that the policy allowed them.
     [Theory]
     [InlineData("/v1/tasks/shop_app.1/exec", HttpStatusCode.Forbidden)]
     [InlineData("/v1/tasks/shop_plain.1/exec", HttpStatusCode.BadRequest)]

@@ -59,7 +59,7 @@ public sealed class SimultaneousDeployTests
             await rig.Store.CommitAsync(second, TestContext.Current.CancellationToken)
         );
 
-        // Its caller tries again on what is stored now.
+        // The caller retries on the current state.
         var rejected = Assert.IsType<StackChangeOutcome.Rejected>(
             Apply(rig.Store.Begin(), spec with { Name = "blog" })
         );

@@ -7,7 +7,7 @@ using Gantry.Tests.Manager.Operations;
 
 namespace Gantry.Tests.Manager.Features.Stacks;
 
-/// <summary>What engines are too old for is refused when it is deployed.</summary>
+/// <summary>Tests that a deploy rejects features that the engines are too old to support.</summary>
 public sealed class StackEngineCompatibilityCheckTests
 {
     [Theory]

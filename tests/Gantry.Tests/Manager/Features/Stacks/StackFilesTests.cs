@@ -116,7 +116,7 @@ public sealed class StackFilesTests
         await using var rig = await WithSentImageAsync();
         var request = ApiRig.Compose($"services: {{{service}}}");
 
-        // The editor, and then a command on a machine without the image.
+        // Deploy as the web editor does, then as the CLI does on a machine without the image.
         foreach (
             var next in new[]
             {

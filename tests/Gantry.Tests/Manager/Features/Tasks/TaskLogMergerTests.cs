@@ -14,7 +14,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Features.Tasks;
 
-/// <summary>Following the output of a task whose worker is away for longer than a restart takes.</summary>
+/// <summary>Tests following a task's logs while its worker is unreachable for longer than a restart takes.</summary>
 public sealed class TaskLogMergerTests
 {
     private readonly ManualTime _time = new();
@@ -54,7 +54,7 @@ public sealed class TaskLogMergerTests
         Assert.InRange(problem.At - first.At, TimeSpan.FromSeconds(10), TimeSpan.MaxValue);
     }
 
-    /// <param name="answers">One line for each stream that is opened; an empty one: the worker is away.</param>
+    /// <param name="answers">One line per opened stream. An empty line means that the worker is unreachable.</param>
     private Stream Answer(Queue<string> answers)
     {
         if (!answers.TryDequeue(out var text))

@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Tests.Manager.Features.Telemetry;
 
-/// <summary>What is on the telemetry port, over a real socket.</summary>
+/// <summary>Tests the telemetry port over a real socket.</summary>
 public sealed partial class TelemetryTests : IAsyncLifetime
 {
     private readonly List<ServerSelfCheckResult> _checks = [new ServerSelfCheckResult("engine", null)];
@@ -146,9 +146,9 @@ public sealed partial class TelemetryTests : IAsyncLifetime
                 .Endpoints.OfType<RouteEndpoint>()
             where
                 endpoint.RoutePattern.RawText?.StartsWith("/v1/", StringComparison.Ordinal) is true
-                && endpoint.Metadata.GetMetadata<RouteMetadata>() is { IsLink: false } // between workers and managers of a release and the next
+                && endpoint.Metadata.GetMetadata<RouteMetadata>() is { IsLink: false } // internal worker link
             from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? []
-            where method != "CONNECT" // HTTP/2's way to begin a web socket; the document tells of the GET
+            where method != "CONNECT" // starts a WebSocket in HTTP/2; documented as GET
             select $"{method} {endpoint.RoutePattern.RawText}";
         Assert.NotEmpty(served);
         Assert.Equal(served.Order(StringComparer.Ordinal), described.Order(StringComparer.Ordinal));

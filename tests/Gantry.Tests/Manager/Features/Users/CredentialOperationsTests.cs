@@ -40,7 +40,9 @@ public sealed class CredentialOperationsTests
         static UserGroup CreateGroup(string name) => new(name, [new RoleGrant(Role.Viewer)], DateTimeOffset.UnixEpoch);
     }
 
-    /// <summary>S07. By rank, so that a pause of the machine counts no more than any other slow answer.</summary>
+    /// <summary>
+    /// S07. Compares ranks, so that a pause of the machine counts no more than any other slow answer.
+    /// </summary>
     [Fact]
     public async Task The_time_to_refuse_a_token_does_not_tell_how_much_of_it_was_right()
     {

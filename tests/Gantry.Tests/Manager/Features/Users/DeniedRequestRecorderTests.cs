@@ -34,7 +34,7 @@ public sealed class DeniedRequestRecorderTests
             await AdvanceAsync(TimeSpan.FromHours(1));
         }
 
-        // What follows the last event is counted in the next one.
+        // Denials after the last event are counted in the next event.
         await AdvanceAsync(TimeSpan.FromDays(1));
         var events = await EventsAsync(store);
         Assert.InRange(events.Count, 2, 20);

@@ -187,7 +187,7 @@ public sealed class UserTests
         );
         Assert.Equal(HttpStatusCode.Accepted, own.StatusCode);
 
-        // What there is and what there is not are told apart by nothing but the name.
+        // Responses for existing and nonexistent objects differ only in the name.
         var theirs = rig.Store.Current.GetServices("blog").First().Id.ToString();
         var nobodys = new string('a', theirs.Length);
         foreach (
@@ -477,7 +477,7 @@ public sealed class UserTests
             )
         );
 
-        // Whoever has seen a request cannot make another one of it.
+        // A captured signature cannot be reused for a different request.
         var seen = RequestSignature.Sign(
             key,
             "POST",

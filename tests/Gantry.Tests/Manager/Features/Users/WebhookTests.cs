@@ -10,7 +10,7 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Users;
 
-/// <summary>S32: what code hosts send when there is a new image.</summary>
+/// <summary>S32: tests the webhooks that code hosts send for a new image.</summary>
 public sealed class WebhookTests
 {
     private const string Old = "sha256:1111111111111111111111111111111111111111111111111111111111111111";
@@ -65,7 +65,7 @@ public sealed class WebhookTests
         var viewer = await KeyAsync(rig, "viewer:shop");
         Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(viewer, Delivery, ComputeSignature(viewer, Delivery)));
 
-        // Signed like this, a request can do nothing else.
+        // A webhook signature authorizes no other route.
         using var other = await rig.SendAsync(
             HttpMethod.Post,
             $"/v1/stacks/shop/stop?key={key.Id}",
@@ -121,7 +121,7 @@ public sealed class WebhookTests
         return key;
     }
 
-    /// <summary>With stack shop, whose registry has one image at first.</summary>
+    /// <summary>Starts a rig with the stack shop, whose registry has one image at first.</summary>
     private async Task<ApiRig> StartAsync()
     {
         var rig = await ApiRig.StartAsync();

@@ -4,7 +4,7 @@ using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Volumes;
 
-/// <summary>What a removed stack left on its nodes is listed, for whoever looks for the data.</summary>
+/// <summary>Tests that the volumes of a removed stack are still listed.</summary>
 public sealed class KeptVolumeTests
 {
     private const string Web = "services: {web: {image: web:1, volumes: [data:/data]}}\nvolumes: {data: {}}";

@@ -10,7 +10,7 @@ using Gantry.Tests.Manager.Operations;
 
 namespace Gantry.Tests.Manager.Orchestration.Allocate;
 
-/// <summary>A subnet that a file sets is one on all nodes, and no two containers get the same address.</summary>
+/// <summary>A subnet that a file sets is shared by all nodes, and no two containers get the same address.</summary>
 public sealed class NodeAddressBlockAllocatorTests
 {
     private const string Network = "shop_default";
@@ -54,7 +54,7 @@ public sealed class NodeAddressBlockAllocatorTests
             LeadingTo(rig)
         );
 
-        // As each replica of a global service with a fixed address has it: every node reaches its own.
+        // Replicas of a global service with a fixed address share it, and each node reaches its local replica.
         await ReportAddressAsync(rig, "n1", "172.29.0.5");
         Assert.Equal("172.29.0.0/30 172.29.0.4/32 172.29.0.6/31 172.29.0.8/29; 172.29.0.16/28", LeadingTo(rig));
     }

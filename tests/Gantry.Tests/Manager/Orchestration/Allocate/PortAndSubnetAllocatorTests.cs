@@ -58,7 +58,7 @@ public sealed class PortAndSubnetAllocatorTests
         );
         Assert.Equal("10.128.1.0/25", Subnet());
 
-        // Who refused the first has said nothing of the second.
+        // The rejection of the first subnet does not apply to the second.
         await ChangeAsync(rig, id, n => n with { ForeignRanges = [] });
         Assert.Equal("10.128.1.0/25", Subnet());
 
@@ -141,7 +141,7 @@ public sealed class PortAndSubnetAllocatorTests
         await using var rig = await ChangeRig.OpenAsync();
         await AddNodeAsync(rig, index: 0);
 
-        // Accepted while a port was free, and somebody else has it by the time that the service is made.
+        // The deploy is accepted while the port is free, but the port is taken before the service is created.
         await rig.ApplyAsync(context =>
         {
             var request = new PreparedStackDeployment(

@@ -6,7 +6,7 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 
-/// <summary>Rounds that look only at what changed.</summary>
+/// <summary>Tests affinity in incremental reconcile rounds.</summary>
 public sealed class AffinityRoundTests
 {
     [Fact]

@@ -49,7 +49,7 @@ internal sealed class ConvergedCluster(StateStore store, IdGenerator ids, Random
             ct
         );
 
-    /// <summary>Writes the revision down as a deploy does.</summary>
+    /// <summary>Stores the revision as a deploy does.</summary>
     public static string Deploy(Transaction tx, StackSpec spec)
     {
         var stack = tx.State.FindStack(spec.Name);
@@ -59,7 +59,7 @@ internal sealed class ConvergedCluster(StateStore store, IdGenerator ids, Random
         return spec.Name;
     }
 
-    /// <summary>Decides and obeys until nothing moves.</summary>
+    /// <summary>Runs reconcile rounds and simulated workers until the state stops changing.</summary>
     /// <param name="late">Workers are late and out of order.</param>
     public async Task SettleAsync(CancellationToken ct, bool late = false)
     {

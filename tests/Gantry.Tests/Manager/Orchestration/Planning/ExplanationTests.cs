@@ -329,7 +329,7 @@ public sealed class ExplanationTests
             ct
         );
 
-        // What still runs is looked at before the cluster answers to it.
+        // Do not settle for a running task, so that it is explained before the cluster reacts.
         if (mode.State.IsTerminal())
             await cluster.SettleAsync(ct);
     }

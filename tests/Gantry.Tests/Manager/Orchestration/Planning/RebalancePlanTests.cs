@@ -10,9 +10,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 
-/// <summary>
-/// Nodes that were drained come back empty, and the cluster is rebalanced until nothing gains any more.
-/// </summary>
+/// <summary>Nodes that were drained come back empty, and the cluster is rebalanced until no move improves it.</summary>
 public sealed class RebalancePlanTests
 {
     private const int MaxPlans = 60;
@@ -62,7 +60,7 @@ public sealed class RebalancePlanTests
         var after = cluster.Store.Current;
         Assert.Empty(GetUnmovedTasks(before).Except(GetUnmovedTasks(after)));
 
-        // What waited for room may have got some.
+        // Tasks that were waiting for capacity may now be running.
         Assert.True(Live(after).Count() >= Live(before).Count());
     }
 

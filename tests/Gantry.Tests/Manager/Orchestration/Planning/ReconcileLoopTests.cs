@@ -54,7 +54,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
         Assert.InRange(rounds, 2_000, 2_010);
         Assert.InRange(_rounds, rounds + 2_000, rounds + 2_010);
 
-        // Without anything else it looks again by itself, as it always does.
+        // Without any change, the loop still runs periodically.
         while (_rounds < rounds + 4_000)
         {
             _time.Advance(TimeSpan.FromSeconds(1));
@@ -153,7 +153,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
         Assert.Equal([looks[0] + TimeSpan.FromSeconds(10)], looks.Skip(rounds));
     }
 
-    // It decides in a thread of its own; when there is nothing more to decide it waits for a time.
+    // Waits until the loop, which runs on its own thread, is idle and waiting on a timer.
     private async Task RestAsync()
     {
         for (var since = TimeProvider.System.GetTimestamp(); _time.Waiting == 0; await Task.Yield())
@@ -184,7 +184,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
             await store.WaitForChangeAsync(state.Revision, Ct);
     }
 
-    /// <returns>What the event of this number says; waits for it.</returns>
+    /// <returns>Waits for the event with this number and returns its message.</returns>
     private static async Task<string> EventAsync(StateStore store, int number)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);

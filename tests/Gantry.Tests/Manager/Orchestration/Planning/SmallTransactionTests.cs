@@ -13,7 +13,7 @@ using Gantry.Tests.Manager.Operations;
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 
 /// <summary>
-/// A store may take as few operations at once as etcd does: whatever is larger is done in steps, and comes to the same.
+/// Tests that with transaction limits as small as etcd's, large changes are split and give the same result.
 /// </summary>
 public sealed class SmallTransactionTests : IAsyncLifetime
 {

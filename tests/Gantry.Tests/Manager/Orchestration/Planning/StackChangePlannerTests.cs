@@ -31,8 +31,8 @@ public sealed class StackChangePlannerTests
         Assert.Equal([], invalid);
     }
 
-    // Two updates that run side by side take room from each other in the order in which their workers come along:
-    // where room is short, the last slot can end up elsewhere. That must stay rare.
+    // Concurrent updates compete for capacity in the order in which workers report. When capacity is tight, the last
+    // slot may land on a different node than planned. That must stay rare.
     [Fact]
     public async Task Late_workers_seldom_prove_a_plan_wrong()
     {
@@ -94,7 +94,7 @@ public sealed class StackChangePlannerTests
         Assert.Equal((10_000, true), (tasks.Count, tasks.All(t => t.Kind == PlannedChangeType.Replace)));
     }
 
-    // Counted in bytes, which a busy machine does not change; `./dev bench plan` takes the time.
+    // Measures allocated bytes, which do not depend on machine load. `./dev bench plan` measures time.
     [Fact]
     public async Task A_plan_of_twice_the_replicas_costs_twice_as_much()
     {
@@ -481,7 +481,7 @@ public sealed class StackChangePlannerTests
         Assert.Empty(cluster.Store.Current.Stacks);
     }
 
-    /// <summary>What runs where before, with the plan's changes on top.</summary>
+    /// <summary>Returns the current placements with the plan's changes applied.</summary>
     private static SortedDictionary<string, string> Predict(Snapshot before, StackChangePlan plan)
     {
         var nodes = ConvergedCluster.GetPlacements(before, plan.Stack);
@@ -503,7 +503,7 @@ public sealed class StackChangePlannerTests
         return nodes;
     }
 
-    // A global task that waits on its node has no room there: neither side says where it is.
+    // Ignores global tasks that wait for capacity on their node, because neither side has a placement for them.
     private static bool Same(SortedDictionary<string, string> predicted, SortedDictionary<string, string> actual) =>
         predicted.Where(IsPlaced).SequenceEqual(actual.Where(IsPlaced));
 

@@ -281,7 +281,7 @@ public sealed class RestartDecisionTests
     private static TimeSpan Wait(RestartDecision decision) =>
         Assert.IsType<RestartDecision.Restart>(decision).NotBefore is { } due ? due - Now : TimeSpan.Zero;
 
-    /// <summary>Ended at this moment.</summary>
+    /// <summary>Creates a task that has just ended.</summary>
     private ServiceTask Ended(int restarts, int served = 0, TaskState state = TaskState.Failed) =>
         _samples.Task(_service, 1, state: state) with
         {

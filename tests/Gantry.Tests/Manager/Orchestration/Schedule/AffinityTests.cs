@@ -10,9 +10,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
-/// <summary>
-/// Services that go where another is, or is not: from the store to the node that is written on the task.
-/// </summary>
+/// <summary>Tests service affinity and anti-affinity, from the stored spec to the task's assigned node.</summary>
 public sealed class AffinityTests
 {
     private readonly SampleObjects _samples = new();

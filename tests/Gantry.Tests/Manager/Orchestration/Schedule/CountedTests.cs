@@ -7,7 +7,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
-/// <summary>GPUs and generic resources: what a node has of them is given once.</summary>
+/// <summary>Tests that each GPU and generic resource of a node is allocated only once.</summary>
 public sealed class CountedTests
 {
     private static readonly SchedulerNode TwoGpus = With(PlacementFixture.Node("n1"), gpus: 2);

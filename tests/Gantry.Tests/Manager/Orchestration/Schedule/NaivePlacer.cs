@@ -6,8 +6,8 @@ using Gantry.Model.Services;
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
 /// <summary>
-/// The scheduler as one would explain it: for every slot look at every node, drop those that do not fit, sort the rest.
-/// Slow and plain on purpose; it knows only constraints of the form <c>node.labels.x == y</c>.
+/// A reference scheduler: for every slot look at every node, drop those that do not fit, sort the rest. Slow and plain
+/// on purpose; it knows only constraints of the form <c>node.labels.x == y</c>.
 /// </summary>
 internal sealed class NaivePlacer(RandomCluster cluster)
 {
@@ -47,7 +47,9 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         return names;
     }
 
-    /// <summary>What really runs at once at the worst: a replacement never beside its predecessor.</summary>
+    /// <summary>
+    /// The peak concurrent reservation. A replacement is never counted together with its predecessor.
+    /// </summary>
     public ResourceAmount HeldOn(Node node) => HeldOn(node, []);
 
     public void Take(Node node, PlacementRequest request, PendingTask slot)
@@ -70,7 +72,7 @@ internal sealed class NaivePlacer(RandomCluster cluster)
             (_homes.TryGetValue(volume, out var homes) ? homes : _homes[volume] = []).Add(node.Name);
     }
 
-    /// <summary>As <see cref="HeldOn(Node)"/>, of what is counted.</summary>
+    /// <summary>Like <see cref="HeldOn(Node)"/>, for discrete resources.</summary>
     public long CountedOn(Node node, DiscreteResource kind) => CountedOn(node, kind, []);
 
     private long CountedOn(Node node, DiscreteResource kind, List<PlacedTask> without)
@@ -191,7 +193,7 @@ internal sealed class NaivePlacer(RandomCluster cluster)
             )
         );
 
-    /// <summary>What is compared, most important first; less is better.</summary>
+    /// <summary>The ranking criteria, most important first. Lower is better.</summary>
     private IEnumerable<ulong> GetRank(Node node, PlacementRequest request, PendingTask slot, string? cursor)
     {
         var failures = RandomCluster.GetFailures(request.Service, node);
@@ -249,7 +251,7 @@ internal sealed class NaivePlacer(RandomCluster cluster)
         return (ulong)after.Concat(names.Except(after)).ToList().IndexOf(node.Name);
     }
 
-    // Beyond about twice what there is, one share is like the other.
+    // Shares are capped at about twice the node's capacity.
     private static ulong GetShare(Node node, ResourceAmount reserved) =>
         Math.Min(
             2_097_151,

@@ -4,13 +4,13 @@ using Gantry.Model.Services;
 
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
-/// <summary>Nodes of tests that have tasks and no store.</summary>
+/// <summary>Builds scheduler nodes from task lists, without a store.</summary>
 internal static class NodeViewing
 {
     extension(SchedulerNode)
     {
         /// <summary>
-        /// Adds up what <paramref name="tasks"/> hold. The store's indexes know the same of what is stored.
+        /// Sums the reservations of <paramref name="tasks"/>, as the store's indexes do for stored tasks.
         /// </summary>
         public static SchedulerNode Create(Node node, IReadOnlyList<PlacedTask> tasks) =>
             new(node)
@@ -34,7 +34,7 @@ internal static class NodeViewing
 
     extension(PlacementRequest request)
     {
-        /// <summary>So many tasks of the service, and so many failures, are on these nodes already.</summary>
+        /// <summary>Sets the service's existing task and failure counts on these nodes.</summary>
         public PlacementRequest Having(params (SchedulerNode On, int Tasks, int Failures)[] present) =>
             request with
             {

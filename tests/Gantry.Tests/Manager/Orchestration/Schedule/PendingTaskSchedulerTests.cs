@@ -8,7 +8,7 @@ using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
-/// <summary>Placing what waits in the store, through to what is written on the task.</summary>
+/// <summary>Tests scheduling pending tasks from the store, including the resulting task records.</summary>
 public sealed class PendingTaskSchedulerTests
 {
     private readonly SampleObjects _samples = new();

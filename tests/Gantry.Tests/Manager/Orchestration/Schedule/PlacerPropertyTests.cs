@@ -3,7 +3,7 @@ using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Manager.Orchestration.Schedule;
 
-/// <summary>Clusters made at random, one a seed: what must hold in all of them.</summary>
+/// <summary>Tests placement invariants on random clusters, one per seed.</summary>
 public sealed class PlacerPropertyTests
 {
     private static readonly int Clusters = LongRun.IsAsked ? 1_200 : 400;

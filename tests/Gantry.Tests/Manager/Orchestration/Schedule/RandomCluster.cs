@@ -50,7 +50,7 @@ internal sealed class RandomCluster
 
     public IReadOnlyList<PlacementRequest> Requests { get; }
 
-    /// <summary>Of the node: <see cref="Gpus"/> are not told by some.</summary>
+    /// <summary>A discrete node resource. Some nodes do not report <see cref="Gpus"/>.</summary>
     public static readonly DiscreteResource Gpus = new("gpu", 1, IsGpu: true);
 
     public static readonly DiscreteResource Disks = new("SSD", 1);
@@ -58,7 +58,7 @@ internal sealed class RandomCluster
     public static int GetFailures(string service, Node node) =>
         Math.Max(0, (int)(StableHash.Compute(service, node.Name, 1) % 24) - 17);
 
-    /// <summary>In an order that differs from seed to seed and from <see cref="Nodes"/>.</summary>
+    /// <summary>Returns the nodes in an order that differs from seed to seed and from <see cref="Nodes"/>.</summary>
     public IReadOnlyList<SchedulerNode> Views(int shuffle)
     {
         var random = new Random(shuffle);
@@ -73,7 +73,7 @@ internal sealed class RandomCluster
             Volumes = [.. Volumes.Where(volume => volume.Nodes.Contains(node.Name)).Select(volume => volume.Name)],
         };
 
-    // As of a real cluster: a node where the service neither runs nor failed is not named.
+    // As in a real cluster, omits nodes on which the service has neither tasks nor failures.
     private IReadOnlyList<TaskCountOnNode> Present(string service) =>
         [
             .. from node in Nodes

@@ -16,7 +16,7 @@ public sealed class TaskPlacerCacheTests
     private const int MemoryOfNode = 20_000;
 
     /// <summary>
-    /// Over rounds in which tasks come, end and are not committed after all, and nodes and volumes change.
+    /// Runs rounds in which tasks are added, end or are not committed, and in which nodes and volumes change.
     /// </summary>
     [Theory]
     [InlineData(1)]

@@ -6,7 +6,7 @@ using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Manager.Transport.OpenApi;
 
-/// <summary>What the OpenAPI document says of each route is what the route does.</summary>
+/// <summary>Tests that the OpenAPI document matches the behaviour of each route.</summary>
 public sealed class OpenApiDocumentTests
 {
     private static readonly string[] Conditions = ["Idempotency-Key", "If-Match", "If-None-Match", "Last-Event-ID"];
@@ -29,7 +29,7 @@ public sealed class OpenApiDocumentTests
     {
         await using var rig = await DryRunTests.PrepareRigAsync();
 
-        // Prefer refuses nothing: it only shortens an answer.
+        // The Prefer header never causes an error. It only shortens the response.
         var operations = (await OperationsAsync(rig))
             .Select(o => o with { Headers = [.. o.Headers.Where(h => h != "Prefer")] })
             .ToList();
@@ -89,8 +89,8 @@ public sealed class OpenApiDocumentTests
         );
         Assert.All(operations.Where(o => o.Headers.Contains("Last-Event-ID")), o => Assert.Contains(410, o.Statuses));
 
-        // What no route answers with is what comes before any of them, the method and the type of the body, and the
-        // worker link's.
+        // The only undocumented statuses are those of the method and content type checks, which precede routing, and of
+        // the worker link.
         var documented = operations.SelectMany(o => o.Statuses).ToHashSet();
         Assert.Equal(
             [405, 415],
@@ -152,9 +152,7 @@ public sealed class OpenApiDocumentTests
         );
     }
 
-    /// <summary>
-    /// Whether a value that no route can do what it says with is answered with the problem that it makes.
-    /// </summary>
+    /// <summary>Whether the route reads the header, shown by the expected error for an unusable value.</summary>
     private static async Task<bool> ReadsAsync(ApiRig rig, Operation operation, string header)
     {
         var (value, status) = header switch

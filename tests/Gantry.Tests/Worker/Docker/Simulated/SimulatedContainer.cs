@@ -41,7 +41,7 @@ internal sealed class SimulatedContainer(
 
     public bool IsRunning => Status == "running";
 
-    /// <summary>Only shown: what is planned happens all the same.</summary>
+    /// <summary>Affects only the reported state. Planned steps still run.</summary>
     public bool IsPaused { get; private set; }
 
     public int ExitCode { get; private set; }
@@ -109,7 +109,8 @@ internal sealed class SimulatedContainer(
     {
         IsPaused = true;
 
-        // As at its end, the engine calls it unhealthy without a failed check. That lasts until the next check passes.
+        // As on exit, the engine marks the container unhealthy without a failed check. That lasts until the next check
+        // passes.
         if (_health is not null)
             _health = "unhealthy";
     }
@@ -125,7 +126,7 @@ internal sealed class SimulatedContainer(
         IsPaused = false;
         (ExitCode, OomKilled) = (exitCode, isOutOfMemory);
         _finishedAt = state.Time.GetUtcNow();
-        // Its checks end with it, which the engine calls unhealthy although none has failed.
+        // The engine marks an exited container unhealthy, although no check has failed.
         if (_health is not null)
             _health = "unhealthy";
         _plan.Clear();
