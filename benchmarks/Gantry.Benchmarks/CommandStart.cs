@@ -35,7 +35,7 @@ internal static class CommandStart
         await StartAsync(run.Binary, version, ct);
         await StartAsync(run.Binary, list, ct);
 
-        // In turns: a server that has just begun to answer is busy with itself for a while.
+        // Alternate the commands, because a server that has just started stays busy for a while.
         var (versions, lists, dockerLists) = (new List<TimeSpan>(), new List<TimeSpan>(), new List<TimeSpan>());
         for (var i = 0; i < Rounds; i++)
         {
@@ -49,13 +49,19 @@ internal static class CommandStart
         return
         [
             new Figure("gantry version", GetMedian(versions), Bound.AtMost, 80, "ms"),
-            new Figure($"gantry stack ls ({GetMedian(lists):0} ms), over docker ps", GetMedian(lists) / GetMedian(dockerLists), Bound.AtMost, 1.5, "×"),
+            new Figure(
+                $"gantry stack ls ({GetMedian(lists):0} ms), over docker ps",
+                GetMedian(lists) / GetMedian(dockerLists),
+                Bound.AtMost,
+                1.5,
+                "×"
+            ),
             new Figure("gantry stack config, 6,000 lines", GetMedian(configs), Bound.AtMost, 400, "ms"),
             new Figure("gantry server, until it answers", Samples.Median(starts), Bound.AtMost, 1_000, "ms"),
         ];
     }
 
-    // Without a server: what a person waits for who looks at a large file.
+    // Measures how long the CLI takes to read a large compose file, without a server.
     private static async Task<IReadOnlyList<TimeSpan>> ReadLargeFileAsync(BenchmarkRun run, CancellationToken ct)
     {
         var folder = Directory.CreateTempSubdirectory("gantry-bench-").FullName;

@@ -5,7 +5,7 @@ using Gantry.Benchmarks.Schedule;
 using Gantry.Benchmarks.Servers;
 using Gantry.Benchmarks.State;
 
-// One after the other, in this order: each has the machine to itself.
+// The benchmarks run sequentially in this order, so that each has the machine to itself.
 Benchmark[] all =
 [
     PackageSize.Benchmark,

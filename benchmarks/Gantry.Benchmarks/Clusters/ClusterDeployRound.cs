@@ -4,7 +4,9 @@ using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Benchmarks.Clusters;
 
-/// <summary>The same replicas started once by each of the three, on the same engines.</summary>
+/// <summary>
+/// Starts the same replicas on the same engines with Gantry, with Swarm and with direct engine calls.
+/// </summary>
 internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -14,7 +16,7 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
         .. cluster.Lab.Machines.Select(m => new EngineFloor(m.Engine.Engine, time, MachineRegistries.Image)),
     ];
 
-    /// <param name="turn">Who is first: whoever comes next finds engines that are still tidying up.</param>
+    /// <param name="turn">Selects which runs first. Later runs find engines that are still cleaning up.</param>
     public async Task<ClusterDeployTimes> RunAsync(int turn, int replicas, CancellationToken ct)
     {
         var name = $"bench-{Path.GetRandomFileName()[..6]}";
@@ -58,10 +60,10 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
         return elapsed;
     }
 
-    /// <param name="label">Of the containers.</param>
+    /// <param name="label">The label of the containers.</param>
     private async Task<TimeSpan> TimeAsync(string label, int replicas, Func<Task> ask, CancellationToken ct)
     {
-        // Both spread evenly, and so does the floor.
+        // Gantry, Swarm and the direct calls all spread the replicas evenly.
         var events = cluster
             .Lab.Machines.Select(m =>
                 StartEvents.Listen(m.Engine.Engine, label, replicas / cluster.Lab.Machines.Count, time)

@@ -27,7 +27,7 @@ internal static class ClusterDeploySpeed
         using var swarm = await Swarm.FormAsync(machines, run.Time, ct);
         var round = new ClusterDeployRound(cluster, swarm, run.Time);
 
-        // The first of each warms up all: code that was never run, and files that were never read.
+        // Run once without measuring, to warm up code and file caches.
         await round.RunAsync(turn: 0, replicas: Engines * 2, ct);
         List<ClusterDeployTimes> times = [];
         for (var turn = 0; turn < Rounds; turn++)

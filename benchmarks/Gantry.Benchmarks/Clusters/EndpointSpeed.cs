@@ -7,8 +7,8 @@ using Gantry.Worker.Docker.Mapping;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// A second replica comes and goes on three nodes: how soon names, the virtual address and the ingress follow on each
-/// of them.
+/// Measures how soon DNS, the virtual IP and the ingress on three nodes reflect that a second replica was added or
+/// removed.
 /// </summary>
 internal static class EndpointSpeed
 {
@@ -18,7 +18,7 @@ internal static class EndpointSpeed
     private const string Stack = "bench-endpoints";
     private const string Host = "web.test";
 
-    /// <summary>Two replicas take turns.</summary>
+    /// <summary>Enough consecutive responses to be conclusive, because two replicas alternate.</summary>
     private const int Proof = 4;
 
     private static readonly string[] Ways = ["names", "virtual address", "ingress"];
@@ -54,7 +54,7 @@ internal static class EndpointSpeed
         var watches = await WatchAsync(cluster, run.Time, ct);
         try
         {
-            // The first of each warms up all: code that was never run, and files that were never read.
+            // Run once without measuring, to warm up code and file caches.
             await AddAsync(cluster, watches, run.Time, ct);
             await RemoveAsync(cluster, watches, run.Time, ct);
             List<double> added = [],

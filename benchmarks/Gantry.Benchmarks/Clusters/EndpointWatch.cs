@@ -6,8 +6,8 @@ using System.Text;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// Asks a service again and again, for example whether one way to it leads to its second replica, in the network of a
-/// container or machine: a thread can enter that alone.
+/// Polls a service, for example to see whether a route reaches its second replica. Runs on a thread that enters the
+/// network namespace of a container or machine.
 /// </summary>
 internal sealed class EndpointWatch : IDisposable
 {
@@ -39,7 +39,8 @@ internal sealed class EndpointWatch : IDisposable
     public long Last => Volatile.Read(ref _last);
 
     /// <summary>
-    /// Answers in a row that did not lead there. New connections take turns, so that a few of them are proof.
+    /// The number of consecutive responses that did not reach the second replica. Connections are balanced round-robin,
+    /// so a few are conclusive.
     /// </summary>
     public int Without => Volatile.Read(ref _without);
 
@@ -57,7 +58,7 @@ internal sealed class EndpointWatch : IDisposable
         _endedCts.Dispose();
     }
 
-    /// <returns>The addresses of a name, in the order of the answer. Asked as a container asks.</returns>
+    /// <returns>Resolves a name as a container would, and returns the addresses in response order.</returns>
     public static IReadOnlyList<IPAddress> GetAddresses(string name)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp)
@@ -138,7 +139,7 @@ internal sealed class EndpointWatch : IDisposable
             }
             catch (Exception ex) when (ex is SocketException or IOException)
             {
-                // Neither proves anything.
+                // Both errors are inconclusive.
             }
         } while (!_endedCts.Token.WaitHandle.WaitOne(Pause));
     }

@@ -5,8 +5,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// The same registry on the loopback of every machine, where an engine needs neither TLS nor login. Whoever asks what
-/// an image's tag means gets its answer at once, and every machine has the image.
+/// The same registry on the loopback of every machine, where an engine needs neither TLS nor login. Tags resolve
+/// immediately, and every machine has the image.
 /// </summary>
 internal sealed class MachineRegistries : IAsyncDisposable
 {
@@ -80,7 +80,7 @@ internal sealed class MachineRegistries : IAsyncDisposable
             }
         ) ?? throw new InvalidOperationException("docker-registry did not start.");
 
-        // Unread pipes fill up and stop it.
+        // Drain the pipes, or the registry blocks when they fill up.
         process.ErrorDataReceived += (_, _) => { };
         process.OutputDataReceived += (_, _) => { };
         process.BeginErrorReadLine();

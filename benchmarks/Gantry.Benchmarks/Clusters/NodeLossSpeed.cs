@@ -5,8 +5,8 @@ using Gantry.Model.Nodes;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// One of four machines loses its power, ten times: how soon others run what it ran, and how soon after the suspicion
-/// another node's worker gives its addresses out no more.
+/// Powers off one of four machines ten times. Measures how soon its tasks run elsewhere, and how soon after it becomes
+/// suspect another worker stops returning its addresses.
 /// </summary>
 internal static class NodeLossSpeed
 {
@@ -14,7 +14,7 @@ internal static class NodeLossSpeed
     private const int Times = 10;
     private const int Replicas = 8;
 
-    /// <summary>A node has an engine of its own to start, beside the others.</summary>
+    /// <summary>Allows for a node starting its engine while the others run.</summary>
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
@@ -32,7 +32,7 @@ internal static class NodeLossSpeed
     {
         await using var cluster = await LabCluster.StartAsync(Workers, ct);
 
-        // As where each machine built or imported its images by itself: equal, but with another id on each.
+        // Simulate images built or imported on each machine: the same content with different IDs.
         foreach (var machine in cluster.Lab.Machines)
         {
             var container = (await machine.Engine.DockerAsync(ct, "create", "busybox:1.36", "sh")).Trim();
@@ -152,7 +152,7 @@ internal static class NodeLossSpeed
         }
     }
 
-    /// <summary>Whether the worker answers for them. It writes down what it answers by.</summary>
+    /// <summary>Whether the worker serves these addresses, according to its routes file.</summary>
     private static bool Knows(WorkerProcess worker, List<string> addresses, bool all)
     {
         var file = Path.Combine(worker.DataDirectory, "routes.json");

@@ -9,7 +9,7 @@ internal static class PageSpeed
 {
     private const int Visits = 5;
 
-    /// <summary>After more, its restarts would wait for longer and longer.</summary>
+    /// <summary>More changes would trigger a growing restart delay.</summary>
     private const int Changes = 3;
     private const string Stack = "bench-page";
 
@@ -18,9 +18,7 @@ internal static class PageSpeed
     private const int Scrolls = 20;
     private const int ScrolledPixels = 3_000;
 
-    /// <summary>
-    /// Notes when the browser has painted the overview. Asking it again and again would keep it from that.
-    /// </summary>
+    /// <summary>Records when the browser has painted the overview. Polling would delay the painting.</summary>
     private const string NoteShown = """
         new MutationObserver((_, observer) => {
             if (![...document.querySelectorAll('h2')].some(heading => heading.textContent === 'Latest')) return;
@@ -99,14 +97,14 @@ internal static class PageSpeed
     /// <returns>Milliseconds until the overview is painted.</returns>
     private static async Task<double> VisitAsync(IPage page, string address, TimeProvider time, CancellationToken ct)
     {
-        // A new window is busy with its own start, and a page with what it keeps for the next visit.
+        // Wait for a new window to finish starting, and for the previous page to finish caching.
         await Task.Delay(2 * Settle, time, ct);
         await page.GotoAsync(address, new() { WaitUntil = WaitUntilState.Commit });
         await page.WaitForFunctionAsync("() => window.shownAt");
         return await page.EvaluateAsync<double>("window.shownAt");
     }
 
-    /// <returns>Milliseconds for which the page was busy without a break, at most.</returns>
+    /// <returns>The longest time that the page was continuously busy, in milliseconds.</returns>
     private static async Task<double> LongestFrameAsync(
         LabCluster cluster,
         PageBrowser browser,

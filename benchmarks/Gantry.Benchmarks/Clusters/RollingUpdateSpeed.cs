@@ -92,7 +92,7 @@ internal static class RollingUpdateSpeed
             return elapsed;
         }
 
-        // Both spread evenly, and keep to it.
+        // Gantry and Swarm both keep the replicas spread evenly.
         async Task<TimeSpan> TimeAsync(string label, Func<Task> ask)
         {
             var events = cluster

@@ -7,9 +7,8 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// Docker's own orchestrator on the same engines, asked by its API: its command line would take part of the time. Its
-/// services have a network of their own as a stack has, a bridge on each machine: on docker0 a container starts in
-/// less, without a name server.
+/// Drives Docker Swarm on the same engines through its API, to exclude CLI overhead. Like a stack, each service gets
+/// its own bridge network on each machine, because containers on docker0 have no DNS server and start faster.
 /// </summary>
 internal sealed class Swarm : IDisposable
 {

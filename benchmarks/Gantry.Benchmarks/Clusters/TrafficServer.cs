@@ -25,7 +25,7 @@ internal sealed partial class TrafficServer : IDisposable
         return server;
     }
 
-    /// <returns>The argument with which nsenter enters it.</returns>
+    /// <returns>Returns the nsenter argument for the container's network namespace.</returns>
     public static async Task<string> GetNetworkAsync(LabMachine machine, string container, CancellationToken ct) =>
         $"--net=/proc/{await machine.Engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", container)}/ns/net";
 

@@ -4,11 +4,12 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// What Gantry's packet rules and mesh cost the traffic between containers, beside the same way without them, in turns.
+/// Measures the overhead of Gantry's packet rules and mesh on container traffic, alternating with the same path without
+/// them.
 /// </summary>
 internal static class TrafficSpeed
 {
-    /// <summary>Many short ones: whatever else the machine does meanwhile lasts longer than one.</summary>
+    /// <summary>Use many short rounds, so that background load lasts longer than a round.</summary>
     private const int Rounds = 25;
     private const string Stack = "bench-traffic";
 
@@ -118,7 +119,7 @@ internal static class TrafficSpeed
             return (await MeasureAsync(measure, ours, time, ct), before);
         }
 
-        // Pair by pair: a machine whose speed drifts drifts for both.
+        // Compare pairwise, so that drift in the machine's speed affects both sides equally.
         Figure CreateFigure(string description, string unit, List<(double Ours, double Theirs)> pairs)
         {
             var (one, two) = (Samples.Median(pairs.Select(p => p.Ours)), Samples.Median(pairs.Select(p => p.Theirs)));
@@ -133,8 +134,8 @@ internal static class TrafficSpeed
         }
     }
 
-    // Again if it fails: at first the servers are only starting, and iperf3 refuses a client while it ends with the
-    // last one.
+    // Retries on failure: the servers may still be starting, and iperf3 refuses a client while it finishes the previous
+    // one.
     private static async Task<double> MeasureAsync(
         Func<TrafficPath, CancellationToken, Task<double>> measure,
         TrafficPath path,

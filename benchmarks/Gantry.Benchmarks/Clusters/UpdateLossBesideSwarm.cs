@@ -4,16 +4,16 @@ using Gantry.ClusterTests.Hosts;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// What clients lose while the service that they call by its name is updated ten times: by Gantry and by Docker Swarm,
-/// with the same file on the same engine. By name and not by a published port, because Swarm's ports need IPVS in the
-/// kernel.
+/// Counts the requests that clients lose while the service that they call by its name is updated ten times: by Gantry
+/// and by Docker Swarm, with the same file on the same engine. By name and not by a published port, because Swarm's
+/// ports need IPVS in the kernel.
 /// </summary>
 internal static class UpdateLossBesideSwarm
 {
     private const int Replicas = 4;
     private const int Updates = 10;
 
-    /// <summary>Each asks up to a hundred times a second.</summary>
+    /// <summary>Each client sends up to 100 requests per second.</summary>
     private const int Clients = 5;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);

@@ -5,9 +5,7 @@ using Gantry.Tests.Compose;
 
 namespace Gantry.Benchmarks.Compose;
 
-/// <summary>
-/// What reading compose files costs: a large one, and those that are made to do harm (S21 to S23, S27).
-/// </summary>
+/// <summary>Measures the cost of reading a large compose file and malicious ones (S21 to S23, S27).</summary>
 internal static class ComposeReading
 {
     private const string Service = """
@@ -74,7 +72,7 @@ internal static class ComposeReading
 
     private static (double Milliseconds, double Mebibytes) Measure(Bundle bundle, TimeProvider time)
     {
-        // The first reading compiles its code, which the native binary does not have to.
+        // Warm up the JIT compiler, which the native binary does not need.
         Read(bundle);
         var (start, allocated) = (time.GetTimestamp(), GC.GetAllocatedBytesForCurrentThread());
         Read(bundle);

@@ -5,7 +5,8 @@ using Gantry.Model.Services;
 namespace Gantry.Benchmarks.Schedule;
 
 /// <summary>
-/// Nodes of three sizes, two thirds of which meet the one constraint, and services that all reserve something else.
+/// Nodes of three sizes, two thirds of which meet the one constraint, and services that each have a different
+/// reservation.
 /// </summary>
 internal static class BenchCluster
 {

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.Benchmarks.Schedule;
 
 /// <summary>
-/// How fast tasks that wait in the store get their nodes, as the leader gives them: decided, recorded, and seen by a
+/// Measures how fast the leader assigns pending tasks to nodes, until the assignments are stored and visible to a
 /// reader.
 /// </summary>
 internal sealed class ScheduleBench(TimeProvider time)
@@ -93,7 +93,7 @@ internal sealed class ScheduleBench(TimeProvider time)
         var count = services * replicas;
         await FillAsync(store, ids, nodes, services, replicas, ct);
 
-        // What filling left behind is not this measure's.
+        // Exclude the garbage of the setup from the measurement.
         GC.Collect();
         var start = time.GetTimestamp();
         var placer = new TaskPlacerCache();

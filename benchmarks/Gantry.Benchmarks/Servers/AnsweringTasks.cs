@@ -33,7 +33,7 @@ internal sealed class AnsweringTasks : IDisposable
 
     public int Port { get; }
 
-    /// <summary>The address that answers for a host: they take turns.</summary>
+    /// <summary>Returns the backend address for a host. Addresses are assigned round-robin.</summary>
     public string GetAddress(int host) => GetAddress(host, _listeners.Count);
 
     public void Dispose() => _listeners.ForEach(l => l.Dispose());

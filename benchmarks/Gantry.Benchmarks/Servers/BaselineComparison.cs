@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Gantry.Benchmarks.Servers;
 
 /// <summary>
-/// The published binary beside the last one that was not native code, commit 033fa92, in turns. Each is used through
-/// its own command line, so that nothing here depends on what their APIs have in common.
+/// Compares the published binary with the last one that was not native code, commit 033fa92, in turns. Each is used
+/// through its own command line, so that nothing here depends on what their APIs have in common.
 /// </summary>
 internal static class BaselineComparison
 {
@@ -93,7 +93,7 @@ internal static class BaselineComparison
             CommandStart.GetMedian(await Samples.TimeAsync(Commands, run.Time, () => RunAsync(arguments)));
     }
 
-    // With its children: the baseline starts nft for what the server now does by a library.
+    // Includes child processes, because the baseline runs nft where the current server uses a library.
     private static async Task<double> CpuSecondsAsync(int process, CancellationToken ct)
     {
         const double TicksPerSecond = 100;

@@ -88,7 +88,7 @@ internal sealed class BenchServer : IAsyncDisposable
     /// <summary>From the start of the process to its first answer.</summary>
     public TimeSpan AnsweredAfter { get; private set; }
 
-    /// <summary>As the engine knows what is this server's.</summary>
+    /// <summary>The cluster ID, which identifies this server's objects on the engine.</summary>
     public string ClusterId { get; private set; } = "";
 
     /// <returns>A server that answers and whose node is ready.</returns>
@@ -126,7 +126,7 @@ internal sealed class BenchServer : IAsyncDisposable
         response.EnsureSuccessStatusCode();
     }
 
-    /// <summary>Returns when nothing of it is left.</summary>
+    /// <summary>Removes the stack and waits until it is gone.</summary>
     public async Task RemoveAsync(string stack, CancellationToken ct)
     {
         using (var response = await Http.DeleteAsync($"/v1/stacks/{stack}", ct))

@@ -7,7 +7,7 @@ internal sealed class Countdown
     private TaskCompletionSource? _enough;
     private int _left;
 
-    /// <summary>Completes when so many more were told of.</summary>
+    /// <summary>Completes after the given number of additional signals.</summary>
     public Task WhenAsync(int count)
     {
         lock (_lock)

@@ -4,7 +4,8 @@ using Gantry.Worker.Docker.Mapping;
 namespace Gantry.Benchmarks.Servers;
 
 /// <summary>
-/// From the request to the engine's last start event, beside the same calls without an orchestrator, in turns.
+/// Measures the time from a deploy request to the engine's last start event, alternating with the same calls without an
+/// orchestrator.
 /// </summary>
 internal static class DeploySpeed
 {
@@ -17,7 +18,7 @@ internal static class DeploySpeed
         await using var server = await BenchServer.StartAsync(run, ct);
         var floor = new EngineFloor(engine, run.Time);
 
-        // The first of each warms up both: code that was never run, and files that were never read.
+        // Run once without measuring, to warm up code and file caches.
         await OnceAsync(server, engine, floor, replicas: 4, isFloorFirst: true, run.Time, ct);
         var twenty = await PairsAsync(rounds: 10, replicas: 20);
         var sixty = await PairsAsync(rounds: 10, replicas: 60);
@@ -44,11 +45,11 @@ internal static class DeploySpeed
         }
     }
 
-    // Pair by pair: a machine whose speed drifts drifts for both.
+    // Compare pairwise, so that drift in the machine's speed affects both sides equally.
     private static double Ratio(IReadOnlyList<(TimeSpan Ours, TimeSpan Floor)> pairs) =>
         Samples.Median(pairs.Select(p => p.Ours / p.Floor));
 
-    // In turns: whoever comes second finds an engine that is still tidying up after the first.
+    // The order alternates, because the second run finds an engine that is still cleaning up.
     private static async Task<(TimeSpan Ours, TimeSpan Floor)> OnceAsync(
         BenchServer server,
         DockerEngine engine,

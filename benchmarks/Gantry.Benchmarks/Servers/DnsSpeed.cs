@@ -16,8 +16,7 @@ internal static partial class DnsSpeed
     private const int Names = 5_000;
     private const int Rounds = 9;
 
-    // What both can do with ease, even while the machine does something else: the latency of a queue would measure the
-    // queue.
+    // A rate that both servers sustain even under background load, so that queueing does not distort the latency.
     private const int SteadyPerSecond = 5_000;
 
     public static Benchmark Benchmark { get; } =
@@ -135,7 +134,7 @@ internal static partial class DnsSpeed
         return latencies[latencies.Count * 99 / 100];
     }
 
-    // Every question must get its address: a fast refusal is no answer.
+    // Every query must return its address, so that fast errors do not count as answers.
     private static async Task<string> QueryAsync(
         int port,
         string questions,

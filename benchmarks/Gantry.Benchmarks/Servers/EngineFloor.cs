@@ -17,7 +17,7 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
 {
     public const int AtOnce = 4;
 
-    // Beside the ranges that a server gives its networks.
+    // Outside the ranges that a server assigns to its networks.
     private const string Subnet = "10.197.3.0/24";
     private const string Gateway = "10.197.3.1";
 

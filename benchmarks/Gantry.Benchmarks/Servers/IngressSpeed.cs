@@ -17,7 +17,7 @@ internal static partial class IngressSpeed
     private const int Tasks = 10;
     private const int Rounds = 5;
 
-    /// <summary>Stands in the certificate too: wrk asks for the name that it connects to.</summary>
+    /// <summary>Also listed in the certificate, because wrk requests the name that it connects to.</summary>
     private const string Target = "localhost";
 
     public static Benchmark Benchmark { get; } =
@@ -119,7 +119,7 @@ internal static partial class IngressSpeed
         return new() { ["HTTP"] = plain, ["HTTPS"] = secure };
     }
 
-    // Pair by pair: a machine whose speed drifts drifts for both.
+    // Compare pairwise, so that drift in the machine's speed affects both sides equally.
     private static IEnumerable<Figure> Figures(string scheme, List<Pair> pairs) =>
         [
             new(
@@ -195,7 +195,7 @@ internal static partial class IngressSpeed
         );
     }
 
-    /// <summary>Each request to the next host.</summary>
+    /// <summary>A wrk script that sends each request to the next host.</summary>
     private static string Script =>
         $$"""
             local requests, i = {}, 0

@@ -19,7 +19,7 @@ internal static class OpenPages
     private const string Stack = "bench-pages";
     private const int Scalings = 20;
 
-    /// <summary>Eight tenths of what the server took with 20 tasks before it had a web UI: 105 MB.</summary>
+    /// <summary>80% of the 105 MB that the server used with 20 tasks before it had a web UI.</summary>
     private const double MaxIdle = 84;
 
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(30);
@@ -57,7 +57,7 @@ internal static class OpenPages
             for (var i = 0; i < Pages; i++)
                 pages.Add(await OpenAsync(server, token, ct));
 
-            // Changes, too, must not leave anything behind for each page.
+            // Changes must not leak memory per page either.
             for (var i = 0; i < Scalings; i++)
                 await server.DeployAsync(
                     Stack,
@@ -131,7 +131,7 @@ internal static class OpenPages
         return page;
     }
 
-    /// <summary>Asks for what a page asks for, and reads what comes.</summary>
+    /// <summary>Sends the requests of an open page and reads the responses.</summary>
     private sealed class Page : IDisposable
     {
         private readonly HttpClient _http;

@@ -74,7 +74,7 @@ internal static partial class ReadSpeed
         return text.ToString();
     }
 
-    // Every answer must be a 200 of the same length: a fast refusal is no read.
+    // Every response must be a 200 of the same length, so that fast errors do not count as reads.
     private static async Task<double> LoadAsync(Uri url, string token, int bodyBytes, CancellationToken ct)
     {
         var script = Path.GetTempFileName();
@@ -114,7 +114,8 @@ internal static partial class ReadSpeed
     }
 
     /// <summary>
-    /// wrk knows no unix sockets, and h2load looks at no body: all bodies together must be as long as they should be.
+    /// Uses h2load, because wrk does not support unix sockets. h2load does not inspect bodies, so their total length is
+    /// checked.
     /// </summary>
     private static async Task<double> LoadSocketAsync(string socket, string path, int bodyBytes, CancellationToken ct)
     {

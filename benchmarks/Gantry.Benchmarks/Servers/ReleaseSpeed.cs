@@ -18,7 +18,7 @@ internal static class ReleaseSpeed
     private const int Failures = 5;
     private const int Clients = 10;
 
-    /// <summary>Of each client: together they ask 500 times a second.</summary>
+    /// <summary>The request interval of each client. Together they send 500 requests per second.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
     public static Benchmark Benchmark { get; } =
@@ -102,7 +102,7 @@ internal static class ReleaseSpeed
         return TimeProvider.System.GetElapsedTime(begin);
     }
 
-    /// <summary>Each request over a connection of its own.</summary>
+    /// <summary>Each request uses a new connection.</summary>
     private static async Task<(int Asked, int Lost)> SendRequestsAsync(
         int port,
         TimeProvider time,

@@ -12,8 +12,8 @@ namespace Gantry.Benchmarks.Servers;
 
 /// <summary>
 /// A node without an engine: the worker's own connection, with a key, a certificate and a TLS session of its own. What
-/// is assigned to it runs at once, what should stop stops at once, and both are reported as a worker does. Names are
-/// received and not read: a thousand workers on the manager's machine would take it all for that.
+/// is assigned to it runs at once, what should stop stops at once, and both are reported as a worker does. DNS records
+/// are not parsed, because a thousand workers doing so would saturate the manager's machine.
 /// </summary>
 internal sealed class SimulatedWorker : IAsyncDisposable
 {
@@ -53,7 +53,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
         _time = time;
     }
 
-    /// <param name="assigned">Told how many tasks came that it did not have before.</param>
+    /// <param name="assigned">Receives the number of newly assigned tasks.</param>
     public static async Task<SimulatedWorker> JoinAsync(
         Uri manager,
         EncodedJoinToken token,
@@ -80,7 +80,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
         _endedCts.Dispose();
     }
 
-    // As a worker: what breaks is dialled anew.
+    // Reconnects after a failure, like a real worker.
     private async Task RunAsync()
     {
         while (!_endedCts.IsCancellationRequested)
@@ -219,7 +219,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
 
     private async Task BeatAsync(ManagerConnection manager, CancellationToken ct)
     {
-        // Not all at the same moment: a thousand machines are not in step either.
+        // Stagger the heartbeats, because real machines are not synchronized.
         var random = new Random(_name.GetHashCode(StringComparison.Ordinal));
         await Task.Delay(Beat * random.NextDouble(), _time, ct);
         using var heartbeats = await HeartbeatStream.OpenAsync(manager, _credentials.Id, _time, ct);

@@ -5,7 +5,7 @@ internal static class Sleeper
 {
     public const string Image = "busybox:1.36";
 
-    // Process 1 ignores TERM unless it says otherwise, and each removal would take its whole grace.
+    // PID 1 ignores SIGTERM by default, so each stop would take the full grace period.
     public static string Compose(int replicas, string image = Image) =>
         $"""
             services:

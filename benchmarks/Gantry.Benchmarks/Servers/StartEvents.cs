@@ -19,7 +19,7 @@ internal sealed class StartEvents : IAsyncDisposable
         _listening = ListenAsync(engine, filter);
     }
 
-    /// <summary>Begins to listen, before anything is asked for.</summary>
+    /// <summary>Starts listening. Call it before the containers are requested.</summary>
     /// <param name="label"><c>key=value</c>.</param>
     public static StartEvents Listen(DockerEngine engine, string label, int count, TimeProvider time) =>
         new(engine, label, count, time);

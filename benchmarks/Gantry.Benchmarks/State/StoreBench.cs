@@ -56,9 +56,7 @@ internal sealed class StoreBench(TimeProvider time)
         ];
     }
 
-    /// <summary>
-    /// 100,000 tasks get their nodes; the scheduler's own deciding is not in it, the records of the tasks are.
-    /// </summary>
+    /// <summary>Measures storing the node assignments of 100,000 tasks, excluding the scheduling decisions.</summary>
     private async Task<double> PlacementsAsync(CancellationToken ct)
     {
         await using var store = await OpenAsync(new MemoryBackend(), ct);
