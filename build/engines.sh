@@ -37,7 +37,7 @@ make_root() {
   say "unpacking Debian $release with its Docker Engine into $root"
   rm -rf --one-file-system "$root"
   mkdir -p "$root"
-  # This machine's proxy, and whether its mirror may be an old one.
+  # Reuse this machine's apt settings for the proxy and for accepting an outdated mirror.
   apt-config dump | grep -E '^Acquire::(http|Check-)' >"$root.conf" || true
   mmdebstrap --variant=minbase --include="$list" --aptopt="$root.conf" --dpkgopt=force-unsafe-io "$release" "$root" 2>"$root.log" ||
     die "mmdebstrap failed, see $root.log"

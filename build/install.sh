@@ -50,7 +50,7 @@ publish_packages=(
   xz-utils=xz             # packs the .deb
 )
 
-# Native code for the other processor.
+# For cross-compiling to the other architecture.
 cross_packages=(
   lld
   gcc-aarch64-linux-gnu

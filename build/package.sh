@@ -56,7 +56,8 @@ make_package() {
   rm -rf "$root"
 }
 
-# No distribution in it: the binary, the tools for published ports, the mesh and secrets, the libraries that these load, and time zones.
+# The image has no base distribution, only the binary, the tools for published ports, the mesh and secrets, the
+# libraries that these load, and time zones.
 make_gantry_image() {
   local folder="$1" version="$2" root tool xtables
   root="$(mktemp -d)"
@@ -68,7 +69,7 @@ make_gantry_image() {
   # dash and tr run the health check.
   for tool in iptables ip wg chown chroot dash tr; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done
   ln "$root/usr/sbin/iptables" "$root/usr/sbin/ip6tables"
-  # All of the list is read: a reader that leaves early would make dpkg fail now and then.
+  # Read the whole list: closing the pipe early would sometimes make dpkg fail.
   xtables="$(dpkg -L iptables | grep '/xtables$')"
   copy_libraries "$root" "$root/usr/bin/gantry" "$root"/usr/sbin/* "$(library libnftables.so.1)" "$(library libssl.so.3)" "$(library libsqlite3.so.0)"
   mkdir -p "$root$xtables"
@@ -92,7 +93,8 @@ make_gantry_image() {
 
 library() { ldconfig -p | awk -v name="$1" '$1 == name { print $NF; exit }'; }
 
-# copy_libraries ROOT FILE...: all that the loader needs for these files, and those among them that are libraries.
+# copy_libraries ROOT FILE...: copies the shared libraries that the files need, and the files that are libraries
+# themselves.
 copy_libraries() {
   local root="$1" file
   shift

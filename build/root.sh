@@ -1,8 +1,8 @@
 # Sourced by ./dev before anything else: sets up a root file system in which an engine can run.
 
-# Container engines remount "/", and the kernel refuses where "/" is an ordinary folder, as in a plain chroot. There
-# the whole script moves into a mount namespace whose root is a bind mount of "/", joins the one that its engine already
-# lives in, and makes up for the kernel's file systems that nobody mounted. Leaves no mount behind.
+# Container engines remount "/", which the kernel refuses if "/" is an ordinary folder, as in a plain chroot. In that
+# case the script moves into a mount namespace whose root is a bind mount of "/", or joins that of its running engine,
+# and mounts any missing kernel file systems. It leaves no mounts behind.
 #
 # It must be the root of the namespace, not of the process alone: `docker exec` joins a container by its namespace, and
 # with a chroot it lands in the root of the machine outside.
@@ -23,7 +23,8 @@ enter_usable_root() {
     exec perl -e "$0" "$@"' "$pivot" "$here/dev" "$@"
 }
 
-# In perl, which every Debian has: between the first call and the last, programs would be looked up in the other root.
+# Uses perl, which every Debian system has. Between these system calls, separate programs would be looked up in the
+# wrong root.
 pivot='
   use POSIX qw(uname);
   use Fcntl;

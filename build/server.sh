@@ -41,7 +41,7 @@ down() {
   rm -rf "$state/data" "$state/bin" "$socket" "$state/server.pid" "$state/server.log"
 }
 
-# Containers, networks, port rules: what a cluster has on this machine besides its data.
+# Lists a cluster's containers, networks and port rules on this machine.
 traces() {
   docker ps -aq --filter "label=dev.gantry.cluster=$1"
   docker network ls -q --filter "label=dev.gantry.cluster=$1"

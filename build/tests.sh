@@ -67,7 +67,7 @@ check_workflows() {
   fi
 }
 
-# The cluster tests run what users install, not what was built beside them.
+# The cluster tests run the published packages instead of the development build.
 packages=artifacts/gantry
 use_packages() { export GANTRY_BINARY="$PWD/$packages/gantry" GANTRY_PACKAGES="$PWD/$packages"; }
 
@@ -117,7 +117,7 @@ run_tier() {
   count_tier "$1" $code
 }
 
-# finish_tier PROJECT: as run_tier, of one that was started in the background
+# finish_tier PROJECT: like run_tier, for a tier that was started in the background
 finish_tier() {
   local code=0
   echo "== $1"

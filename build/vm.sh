@@ -1,5 +1,6 @@
-# Sourced by ./dev: Gantry on two emulated machines that boot Debian as users have it, with what the other tests do without: systemd,
-# cgroup v2, AppArmor, swap, WireGuard in the kernel, NFS and CIFS. The system stays in $state/vm; remove it to get its newest packages.
+# Sourced by ./dev: tests Gantry on two emulated Debian machines, with features that the other tests lack: systemd,
+# cgroup v2, AppArmor, swap, WireGuard in the kernel, NFS and CIFS. The system stays in $state/vm; remove it to get its
+# newest packages.
 
 vm_release=trixie
 vm_packages=(
@@ -15,7 +16,7 @@ test_vm() {
   [ -n "${GANTRY_PACKAGES:-}" ] || { publish "$packages"; use_packages; }
   make_root "$state/vm/root" "$vm_release" "${vm_packages[@]}"
   [ "$state/vm/disk" -nt "$state/vm/root/packages" ] || make_vm_disk "$state/vm"
-  # A network and processes of their own: the ports are free, and the machines end with the test.
+  # Use separate network and PID namespaces, so that the ports are free and the machines stop with the test.
   unshare --net --pid --fork --kill-child --mount-proc tests/virtual-machines.sh "$state/vm" "$GANTRY_PACKAGES"
 }
 

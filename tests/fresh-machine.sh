@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# A bare Debian root with only git and the SDK, in namespaces of its own: `./dev up` and `./dev test` must work there
-# without a question asked. Tests what is committed. Needs root, debootstrap, iproute2, iptables and a way to packages.
+# Checks that `./dev up` and `./dev test` work without prompts in a bare Debian root with only git and the SDK, in
+# separate namespaces. Tests the committed tree. Needs root, debootstrap, iproute2, iptables and access to package
+# mirrors.
 #
 #   tests/fresh-machine.sh             up, then test
 #   tests/fresh-machine.sh COMMAND...  something else in that root, e.g. ./dev install test, or bash
@@ -25,7 +26,7 @@ cleanup() {
   [ -n "${FRESH_KEEP:-}" ] || rm -rf --one-file-system "$dir"
 }
 
-# A way out for packages: one veth pair behind this machine's address, in a /30 that several runs can share out.
+# Network access for package downloads: a veth pair behind NAT, in a random /30 so that runs can coexist.
 subnet="10.97.$((RANDOM % 256))"
 trap cleanup EXIT
 trap 'exit 130' INT

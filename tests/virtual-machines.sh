@@ -100,7 +100,8 @@ usage_is_read_from_cgroup_v2() {
   eventually 1 'gantry stats --no-stream | grep -E "^shop_web +2 .* [0-9.]*[1-9][0-9.]*[KM]iB "'
 }
 
-# The kernel swaps whatever it can. The secret is read only afterwards: on its way here it passes the memory of other programs.
+# The kernel swaps out all that it can. Read the secret only afterwards, because reading it copies it into the memory of
+# other programs.
 the_secret_is_neither_on_disk_nor_in_swap() {
   local number secret
   for number in 1 2; do
@@ -113,7 +114,7 @@ the_secret_is_neither_on_disk_nor_in_swap() {
   if is_on_disk "$secret"; then return 1; fi
 }
 
-# In UTF-8 or in UTF-16.
+# Searches for the text in UTF-8 and UTF-16.
 is_on_disk() { LC_ALL=C grep -l -a -P "$(sed 's/./\\Q&\\E\\x00?/g' <<<"$1")" "$work"/copy?; }
 
 an_upgrade_restarts_no_container() {
@@ -132,7 +133,7 @@ a_node_comes_back_after_a_reboot() {
   both_replicas_answer_on_both_nodes
 }
 
-# With the command of docs/install.md.
+# Uses the command from docs/install.md.
 the_container_image_takes_over_the_server() {
   on 1 'dpkg -r gantry; docker load -q' <"$packages/gantry-image.tar.gz"
   on 1 "$(sed -n '/^docker run -d --name gantry/,/^```/p' docs/install.md | grep -v '```')"
