@@ -1,0 +1,22 @@
+using Gantry.Model.Api;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Tests.Cli.Commands.Tasks;
+
+public sealed class TaskAgeTests
+{
+    [Fact]
+    public async Task A_running_task_is_as_old_as_its_container_also_when_a_new_worker_has_just_reported_it()
+    {
+        await using var server = new ScriptedServer();
+        var run = new CliRun(server);
+        var now = run.Time.GetUtcNow();
+        var task = Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.Zero);
+        task = task with { Observed = task.Observed with { At = now.AddSeconds(-2), StartedAt = now.AddMinutes(-7) } };
+        server.Json("GET /v1/tasks", Canned.List(task), ApiJsonContext.Default.ListResponseTaskItem);
+
+        var result = await run.RunAsync("ps");
+
+        Assert.Contains("Running 7 minutes ago", result.Out + result.Error, StringComparison.Ordinal);
+    }
+}

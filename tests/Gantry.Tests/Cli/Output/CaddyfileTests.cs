@@ -1,0 +1,47 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Ingress;
+
+namespace Gantry.Tests.Cli.Output;
+
+public sealed class CaddyfileTests
+{
+    [Fact]
+    public void Routes_of_a_host_are_one_site_and_the_longest_path_is_first() =>
+        Assert.Equal(
+            """
+            app.test {
+            	tls internal
+            	# shop_api
+            	@_api path /api /api/*
+            	handle @_api {
+            		# Not exported: rate_limit
+            		uri strip_prefix /api
+            		reverse_proxy 10.0.0.2:80 10.0.0.3:80
+            	}
+            	# shop_web
+            	handle {
+            		respond "Service shop_web has no ready task." 503
+            	}
+            }
+
+
+            """.ReplaceLineEndings("\n"),
+            CaddyfileWriter.Write([
+                new IngressRouteItem(
+                    "app.test/",
+                    "shop_web",
+                    false,
+                    new IngressRoute(80) { Tls = IngressTlsKeywords.Internal },
+                    []
+                ),
+                new IngressRouteItem(
+                    "app.test/api",
+                    "shop_api",
+                    false,
+                    new IngressRoute(80) { StripsPrefix = true, RateLimit = new RateLimit(1, TimeSpan.FromSeconds(1)) },
+                    ["10.0.0.2:80", "10.0.0.3:80"]
+                ),
+            ])
+        );
+}
