@@ -79,7 +79,7 @@ internal static class CliContextCommands
     private static Command CreateUpdate(SharedArguments shared) =>
         CreateSaveCommand(
             shared,
-            new Command("update", "Change the addresses, token or CA of a context. What you leave out is kept"),
+            new Command("update", "Change the addresses, token or CA of a context. Omitted settings are unchanged"),
             shared.CreateContextArgument(),
             (contexts, name) => contexts.Find(name) ?? throw CreateNotFoundError(name)
         );

@@ -126,7 +126,7 @@ internal static class CertificateCommands
     private static Command CreateRm(SharedArguments shared)
     {
         var names = SharedArguments.ToVariadic(CreateCertificateArgument(shared));
-        return new Command("rm", "Remove one or more certificates. They must not be used by any route")
+        return new Command("rm", "Remove one or more unused certificates")
             .With(names, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
                 PerObjectCommandRunner.DeleteAsync(
