@@ -44,7 +44,7 @@ internal sealed class HttpExchange(HttpClient client, HttpResponseMessage respon
         {
             client.Dispose();
             if (ex is HttpRequestException)
-                throw new IOException(ex.GetBaseException().Message.TrimEnd('.'), ex);
+                throw new IOException(ex.GetBaseException().Message, ex);
             throw;
         }
     }
