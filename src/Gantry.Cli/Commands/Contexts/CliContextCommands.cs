@@ -113,8 +113,12 @@ internal static class CliContextCommands
             .With(name, addresses, tokenFile, authority, use)
             .WithAction(shared, async (commandContext, ct) =>
             {
+                // Standard input comes first: another command may change the context file while this one waits.
+                var token = await ReadAsync(commandContext, commandContext.Get(tokenFile), ct);
+                var certificate = await ReadAsync(commandContext, commandContext.Get(authority), ct);
                 var file = GetContextFile(commandContext);
-                var before = getBase(file.Load(), commandContext.Get(name));
+                var saved = file.Load();
+                var before = getBase(saved, commandContext.Get(name));
                 List<string> all = [.. commandContext.GetAll(addresses)];
                 if (commandContext.Get(commandContext.Common.Host) is { } host)
                     all.Insert(0, host);
@@ -128,12 +132,10 @@ internal static class CliContextCommands
                 var context = new CliContextFileEntry(
                     commandContext.Get(name),
                     [.. all.Select(a => ApiAddress.Parse(a).ToString()!)],
-                    await ReadAsync(commandContext, commandContext.Get(tokenFile), ct) is { } token
-                        ? token.Trim()
-                        : before.Token,
-                    await ReadAsync(commandContext, commandContext.Get(authority), ct) ?? before.CertificateAuthority
+                    token?.Trim() ?? before.Token,
+                    certificate ?? before.CertificateAuthority
                 );
-                var contexts = file.Load().With(context);
+                var contexts = saved.With(context);
                 file.Save(
                     commandContext.Get(use) || contexts.Contexts.Count == 1
                         ? contexts with
