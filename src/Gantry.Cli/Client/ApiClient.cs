@@ -1,7 +1,6 @@
 using System.Net.ServerSentEvents;
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -105,36 +104,20 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     public async Task<WebSocket> ConnectWebSocketAsync(string path, string protocol, CancellationToken ct)
     {
-        var key = Convert.ToBase64String(RandomNumberGenerator.GetBytes(16));
-        var answer = await OpenAsync(
-            ApiRequest.Get(path) with
-            {
-                Headers =
-                [
-                    ("Connection", "Upgrade"),
-                    ("Upgrade", "websocket"),
-                    ("Sec-WebSocket-Version", "13"),
-                    ("Sec-WebSocket-Key", key),
-                    ("Sec-WebSocket-Protocol", protocol),
-                ],
-            },
-            ct
-        );
-        if (answer.Status != 101 || !answer.Response.Headers.Contains("Sec-WebSocket-Accept"))
+        using var invoker = new HttpMessageInvoker(new WebSocketUpgradeHandler(this, path));
+        var socket = new ClientWebSocket { Options = { KeepAliveInterval = TimeSpan.FromSeconds(20) } };
+        socket.Options.AddSubProtocol(protocol);
+        try
         {
-            await answer.DisposeAsync();
-            throw CliException.CreateIncompatibleServerError($"{target} did not open {path} as a WebSocket.");
+            // The handler chooses the server and the path. A socket that fails to connect disposes itself.
+            await socket.ConnectAsync(new Uri("ws://localhost"), invoker, ct);
+            return socket;
         }
-
-        return WebSocket.CreateFromStream(
-            answer.Body,
-            new WebSocketCreationOptions
-            {
-                IsServer = false,
-                SubProtocol = protocol,
-                KeepAliveInterval = TimeSpan.FromSeconds(20),
-            }
-        );
+        catch (WebSocketException ex)
+        {
+            throw ex.InnerException as CliException
+                ?? CliException.CreateIncompatibleServerError($"{target} did not open {path} as a WebSocket.", ex);
+        }
     }
 
     private async Task<T> SendWithTimeoutAsync<T>(

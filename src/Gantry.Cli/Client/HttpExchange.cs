@@ -1,12 +1,12 @@
 namespace Gantry.Cli.Client;
 
 /// <summary>One HTTP request and its response, on a connection that is already open. Owns the connection.</summary>
-internal sealed class HttpExchange(HttpClient client, HttpResponseMessage response, Stream body) : IAsyncDisposable
+internal sealed class HttpExchange(HttpClient client, HttpResponseMessage response) : IAsyncDisposable
 {
     public HttpResponseMessage Response => response;
 
     /// <summary>The response body. After a 101 response, the connection itself, in both directions.</summary>
-    public Stream Body => body;
+    public Stream Body { get; } = response.Content.ReadAsStream();
 
     public int Status => (int)response.StatusCode;
 
@@ -38,7 +38,7 @@ internal sealed class HttpExchange(HttpClient client, HttpResponseMessage respon
         try
         {
             var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
-            return new HttpExchange(client, response, await response.Content.ReadAsStreamAsync(ct));
+            return new HttpExchange(client, response);
         }
         catch (Exception ex)
         {
@@ -51,7 +51,7 @@ internal sealed class HttpExchange(HttpClient client, HttpResponseMessage respon
 
     public async ValueTask DisposeAsync()
     {
-        await body.DisposeAsync();
+        await Body.DisposeAsync();
         response.Dispose();
         client.Dispose();
     }

@@ -11,6 +11,21 @@ public sealed class ExecTests
     private const string Call = "GET /v1/tasks/shop_web.1/exec";
 
     [Fact]
+    public async Task An_upgrade_that_answers_another_key_is_refused()
+    {
+        await using var server = new ScriptedServer();
+        server.Raw(
+            Call,
+            "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+                + "Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n"
+        );
+
+        var result = await new CliRun(server).RunAsync("exec", "shop_web.1", "ls");
+
+        Assert.Contains("did not open", result.Error);
+    }
+
+    [Fact]
     public async Task Streams_and_exit_code_are_passed_on()
     {
         await using var server = new ScriptedServer();
