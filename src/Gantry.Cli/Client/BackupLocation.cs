@@ -26,18 +26,20 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
                     "A backup cannot be written to a terminal.",
                     "Specify a file, or redirect the output."
                 );
-            await write(environment.OutBytes);
+            await WriteToAsync(environment.OutBytes);
             return;
         }
 
         if (IsS3)
         {
             using var storage = new S3BackupClient(place, endpoint, environment.Variable);
-            await storage.WriteAsync(write, ct);
+            await storage.WriteAsync(WriteToAsync, ct);
             return;
         }
 
-        await WriteFileAsync(write, ct);
+        await WriteFileAsync(WriteToAsync, ct);
+
+        Task WriteToAsync(Stream stream) => write(new BackupOutputStream(stream, ToString()));
     }
 
     /// <summary>

@@ -10,6 +10,8 @@ namespace Gantry.Cli.Client;
 /// </summary>
 internal sealed class VolumeBackupClient(ApiClient api)
 {
+    private const int BlockBytes = 128 * 1024;
+
     /// <param name="node">Null: the only one that has the volume.</param>
     /// <param name="isPaused">Pauses the containers that use the volume meanwhile.</param>
     /// <exception cref="CliException">The copy is incomplete, or there is none.</exception>
@@ -25,7 +27,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
         {
             await VolumeArchiveChecksum.VerifyAsync(answer.Body, to, ct);
         }
-        catch (Exception ex) when (ex is InvalidDataException || IsConnection(ex))
+        catch (Exception ex) when (ex is InvalidDataException or IOException)
         {
             throw new CliException(
                 ExitCode.Error,
@@ -67,7 +69,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
                     result.Warning
                 );
         }
-        catch (Exception ex) when (ex is WorkerConnectionException or WebSocketException || IsConnection(ex))
+        catch (Exception ex) when (ex is WorkerConnectionException or WebSocketException or IOException)
         {
             throw new CliException(
                 ExitCode.Unreachable,
@@ -92,11 +94,21 @@ internal sealed class VolumeBackupClient(ApiClient api)
     private static async Task SendAsync(Stream from, Stream to, CancellationToken ct)
     {
         var blocks = new ChunkedStreamWriter(to);
-        await from.CopyToAsync(blocks, ct);
+        var buffer = new byte[BlockBytes];
+        while (await ReadAsync(from, buffer, ct) is > 0 and var count)
+            await blocks.WriteAsync(buffer.AsMemory(0, count), ct);
         await blocks.EndAsync(ct);
     }
 
-    // The HResult of a file error, such as a full disk, is its positive errno.
-    private static bool IsConnection(Exception failure) =>
-        failure is IOException { HResult: < 0 } and not FileNotFoundException;
+    private static async Task<int> ReadAsync(Stream backup, Memory<byte> buffer, CancellationToken ct)
+    {
+        try
+        {
+            return await backup.ReadAsync(buffer, ct);
+        }
+        catch (IOException ex)
+        {
+            throw new CliException(ExitCode.Error, $"Cannot read the backup: {ex.Message}", cause: ex);
+        }
+    }
 }
