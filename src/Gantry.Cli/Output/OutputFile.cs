@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using Gantry.Model.Files;
 
 namespace Gantry.Cli.Output;
 
@@ -11,8 +12,6 @@ internal static class OutputFile
 {
     private const int AtWorkingDirectory = -100;
     private const uint TypeField = 1;
-    private const int TypeMask = 0xf000;
-    private const int RegularFile = 0x8000;
 
     /// <param name="mode">Null: that of the file that is replaced, or the default.</param>
     /// <exception cref="IOException">It cannot be written. An earlier regular file is unchanged.</exception>
@@ -57,7 +56,7 @@ internal static class OutputFile
 
         // /dev/stdout and its like stand for an open file, which a new file of the same name is not.
         var isDescriptor = link is not null && Path.GetFullPath(path).Split('/') is [_, "dev" or "proc", ..];
-        return (status.TypeAndMode & TypeMask) == RegularFile && !isDescriptor ? GetRealPath(path, buffer: 0) : null;
+        return status.Type == FileEntryType.File && !isDescriptor ? GetRealPath(path, buffer: 0) : null;
     }
 
     /// <summary>Opens a file for writing, without a lock that would keep out the reader of a pipe.</summary>
@@ -86,12 +85,4 @@ internal static class OutputFile
     [DllImport("libc", EntryPoint = "realpath")]
     [return: MarshalAs(UnmanagedType.LPUTF8Str)]
     private static extern string? GetRealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, nint buffer);
-
-    /// <summary>Linux's <c>struct statx</c>.</summary>
-    [StructLayout(LayoutKind.Explicit, Size = 256)]
-    private readonly struct FileStatus
-    {
-        [field: FieldOffset(28)]
-        public ushort TypeAndMode { get; }
-    }
 }

@@ -1,3 +1,5 @@
+using Gantry.Model.Files;
+
 namespace Gantry.Worker.Volumes.Files;
 
 /// <summary>A file, folder or link in a volume, with everything that a copy must preserve except its content.</summary>

@@ -1,3 +1,4 @@
+using Gantry.Model.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Gantry.Model.Files;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Worker.Volumes.Files;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Text;
+using Gantry.Model.Files;
 using Gantry.Model.Volumes;
 using Microsoft.Win32.SafeHandles;
 

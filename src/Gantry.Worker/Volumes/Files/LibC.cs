@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Gantry.Model.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;
@@ -76,14 +77,9 @@ internal static partial class LibC
     [LibraryImport(Library, EntryPoint = "getdents64", SetLastError = true)]
     public static partial nint ReadDirectory(SafeFileHandle folder, Span<byte> buffer, nuint size);
 
-    [LibraryImport(Library, EntryPoint = "statx", SetLastError = true)]
-    public static partial int GetStatus(
-        SafeFileHandle folder,
-        byte[] name,
-        int flags,
-        uint mask,
-        out FileStatus status
-    );
+    // LibraryImport does not accept a struct of another assembly.
+    [DllImport(Library, EntryPoint = "statx", SetLastError = true)]
+    public static extern int GetStatus(SafeFileHandle folder, byte[] name, int flags, uint mask, out FileStatus status);
 
     [LibraryImport(Library, EntryPoint = "fstatfs", SetLastError = true)]
     public static partial int GetFileSystemStatus(SafeFileHandle file, Span<long> status);

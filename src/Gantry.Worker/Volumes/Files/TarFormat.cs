@@ -1,3 +1,5 @@
+using Gantry.Model.Files;
+
 namespace Gantry.Worker.Volumes.Files;
 
 /// <summary>The parts of the pax format (POSIX.1-2001) and of GNU tar's extensions that volume backups use.</summary>

@@ -1,10 +1,10 @@
 using System.Runtime.InteropServices;
 
-namespace Gantry.Worker.Volumes.Files;
+namespace Gantry.Model.Files;
 
 /// <summary>The kernel's <c>struct statx</c>, whose layout is the same on every architecture.</summary>
 [StructLayout(LayoutKind.Explicit, Size = 256)]
-internal readonly struct FileStatus
+public readonly struct FileStatus
 {
     private const int TypeMask = 0xf000;
 
@@ -54,4 +54,4 @@ internal readonly struct FileStatus
 
 /// <summary>A file timestamp with nanosecond precision.</summary>
 /// <param name="Seconds">Since 1970.</param>
-internal readonly record struct FileTime(long Seconds, uint Nanoseconds);
+public readonly record struct FileTime(long Seconds, uint Nanoseconds);

@@ -1,7 +1,7 @@
-namespace Gantry.Worker.Volumes.Files;
+namespace Gantry.Model.Files;
 
 /// <summary>The values are the kernel's <c>S_IF…</c>, which has none for a hard link.</summary>
-internal enum FileEntryType
+public enum FileEntryType
 {
     HardLink = 0,
     Fifo = 0x1000,
