@@ -10,8 +10,6 @@ namespace Gantry.Cli.Client;
 /// </summary>
 internal sealed class CliContextFile(string path)
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-
     public string Path => path;
 
     public static CliContextFile FromEnvironment(Func<string, string?> getVariable)
@@ -52,7 +50,7 @@ internal sealed class CliContextFile(string path)
         try
         {
             if (System.IO.Path.GetDirectoryName(path) is { Length: > 0 } folder && !Directory.Exists(folder))
-                Directory.CreateDirectory(folder, OwnerOnly);
+                PrivateFolder.Create(folder);
 
             var content = Encoding.UTF8.GetBytes(CliContextFileSerializer.Write(contexts));
             if (OutputFile.FindReplaceable(path) is { } target)

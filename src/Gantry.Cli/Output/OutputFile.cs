@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Gantry.Model.Files;
 
@@ -10,10 +9,7 @@ namespace Gantry.Cli.Output;
 /// </summary>
 internal static class OutputFile
 {
-    private const int AtWorkingDirectory = -100;
-    private const uint TypeField = 1;
-
-    /// <param name="mode">Null: that of the file that is replaced, or the default.</param>
+    /// <param name="mode">Null: that of the file that is replaced, or the default. Ignored on Windows.</param>
     /// <exception cref="IOException">It cannot be written. An earlier regular file is unchanged.</exception>
     /// <exception cref="UnauthorizedAccessException">As above, or the path is a directory.</exception>
     public static async Task WriteAsync(string path, UnixFileMode? mode, Func<Stream, Task> write, CancellationToken ct)
@@ -27,11 +23,9 @@ internal static class OutputFile
         }
 
         var partial = $"{target}.{RandomNumberGenerator.GetHexString(8, lowercase: true)}.partial";
-        await using var file = Open(
-            partial,
-            FileMode.CreateNew,
-            mode ?? (File.Exists(target) ? File.GetUnixFileMode(target) : null)
-        );
+        if (!OperatingSystem.IsWindows() && File.Exists(target))
+            mode ??= File.GetUnixFileMode(target);
+        await using var file = Open(partial, FileMode.CreateNew, mode);
         try
         {
             await write(file);
@@ -50,39 +44,44 @@ internal static class OutputFile
     /// </returns>
     public static string? FindReplaceable(string path)
     {
+        if (OperatingSystem.IsWindows())
+            return FindReplaceableOnWindows(path);
         var link = new FileInfo(path).LinkTarget;
-        if (GetStatus(AtWorkingDirectory, path, flags: 0, TypeField, out var status) < 0)
+        if (UnixFileSystem.FindType(path) is not { } type)
             return link is null ? path : null;
 
-        // /dev/stdout and its like stand for an open file, which a new file of the same name is not.
-        var isDescriptor = link is not null && Path.GetFullPath(path).Split('/') is [_, "dev" or "proc", ..];
-        return status.Type == FileEntryType.File && !isDescriptor ? GetRealPath(path, buffer: 0) : null;
+        // /dev/stdout and its like stand for an open file, which a new file of the same name is not. On macOS, the
+        // entries of /dev/fd are not links.
+        var isDescriptor =
+            (link is not null || OperatingSystem.IsMacOS())
+            && Path.GetFullPath(path).Split('/') is [_, "dev" or "proc", ..];
+        return type == FileEntryType.File && !isDescriptor ? UnixFileSystem.GetRealPath(path) : null;
     }
 
     /// <summary>Opens a file for writing, without a lock that would keep out the reader of a pipe.</summary>
-    public static FileStream Open(string path, FileMode how, UnixFileMode? mode) =>
-        new(
-            path,
-            new FileStreamOptions
-            {
-                Mode = how,
-                Access = FileAccess.Write,
-                Share = FileShare.ReadWrite,
-                UnixCreateMode = mode,
-            }
-        );
+    public static FileStream Open(string path, FileMode how, UnixFileMode? mode)
+    {
+        var options = new FileStreamOptions
+        {
+            Mode = how,
+            Access = FileAccess.Write,
+            Share = FileShare.ReadWrite,
+        };
 
-    // .NET does not tell a regular file from a pipe or a device.
-    [DllImport("libc", EntryPoint = "statx")]
-    private static extern int GetStatus(
-        int folder,
-        [MarshalAs(UnmanagedType.LPUTF8Str)] string path,
-        int flags,
-        uint mask,
-        out FileStatus status
-    );
+        // Windows renames an open file only if it is shared for deletion.
+        if (OperatingSystem.IsWindows())
+            options.Share |= FileShare.Delete;
+        else
+            options.UnixCreateMode = mode;
+        return new FileStream(path, options);
+    }
 
-    [DllImport("libc", EntryPoint = "realpath")]
-    [return: MarshalAs(UnmanagedType.LPUTF8Str)]
-    private static extern string? GetRealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, nint buffer);
+    private static string? FindReplaceableOnWindows(string path)
+    {
+        // The full names of pipes and of devices such as NUL have this prefix.
+        var file = new FileInfo(path);
+        if (file.FullName.StartsWith(@"\\.\", StringComparison.Ordinal) || Directory.Exists(path))
+            return null;
+        return file.LinkTarget is null ? path : file.ResolveLinkTarget(returnFinalTarget: true)?.FullName;
+    }
 }

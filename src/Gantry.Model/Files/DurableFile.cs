@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Gantry.Model.Files;
 
@@ -10,8 +11,9 @@ public static class DurableFile
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>
-    /// Replaces the file atomically, so that it has either the old or the new content after a crash. Only its owner can
-    /// read it. The new content is on disk when this method returns.
+    /// Replaces the file: whenever the machine stops, it has the old content or the new one, never a part. Only its
+    /// owner can read it; on Windows, it inherits the permissions of its folder. The new content is on the disk when
+    /// this returns.
     /// </summary>
     /// <exception cref="IOException">It could not be written; the old file is unchanged.</exception>
     /// <exception cref="UnauthorizedAccessException">As above.</exception>
@@ -22,17 +24,10 @@ public static class DurableFile
         File.Delete(draft);
         try
         {
-            using (
-                var file = new FileStream(
-                    draft,
-                    new FileStreamOptions
-                    {
-                        Mode = FileMode.CreateNew,
-                        Access = FileAccess.Write,
-                        UnixCreateMode = OwnerOnly,
-                    }
-                )
-            )
+            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+            if (!OperatingSystem.IsWindows())
+                options.UnixCreateMode = OwnerOnly;
+            using (var file = new FileStream(draft, options))
             {
                 file.Write(content);
                 file.Flush(flushToDisk: true);
@@ -47,11 +42,13 @@ public static class DurableFile
             throw;
         }
 
-        FlushFolder(Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/");
+        if (!OperatingSystem.IsWindows())
+            FlushFolder(Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/");
     }
 
     // Without this, a power loss can undo the rename. .NET cannot open folders. Some file systems cannot flush them,
     // and then there is nothing else to do.
+    [UnsupportedOSPlatform("windows")]
     private static void FlushFolder(string folder)
     {
         var descriptor = Open(folder, flags: 0);

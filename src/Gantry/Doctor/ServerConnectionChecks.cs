@@ -74,7 +74,8 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
         {
             var contexts = file.Load();
             var open =
-                File.Exists(file.Path)
+                !OperatingSystem.IsWindows()
+                && File.Exists(file.Path)
                 && (File.GetUnixFileMode(file.Path) & ~(UnixFileMode.UserRead | UnixFileMode.UserWrite)) != 0;
             if (open)
                 Fail(
@@ -116,7 +117,10 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
                 $"{path} does not exist.",
                 "Start the server with gantry server, or select another with --host."
             );
-        else if ((File.GetUnixFileMode(path) & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) == 0)
+        else if (
+            OperatingSystem.IsWindows()
+            || (File.GetUnixFileMode(path) & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) == 0
+        )
             AddPassed("socket", path);
         else
             Fail("socket", $"{path} is accessible to every user of this machine.", $"chmod o-rw {path}");

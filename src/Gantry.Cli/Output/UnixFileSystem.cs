@@ -1,0 +1,56 @@
+using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
+using Gantry.Model.Files;
+
+namespace Gantry.Cli.Output;
+
+/// <summary>Finds the file behind a path. .NET does not tell a regular file from a pipe or a device.</summary>
+[UnsupportedOSPlatform("windows")]
+internal static class UnixFileSystem
+{
+    private const int AtWorkingDirectory = -100;
+    private const uint TypeField = 1;
+    private const int TypeMask = 0xf000;
+
+    /// <summary>Follows symbolic links.</summary>
+    /// <returns>Null if the file does not exist or cannot be reached.</returns>
+    public static FileEntryType? FindType(string path)
+    {
+        if (OperatingSystem.IsMacOS())
+            return FindTypeOnMacOS(path);
+        return GetStatus(AtWorkingDirectory, path, flags: 0, TypeField, out var status) < 0 ? null : status.Type;
+    }
+
+    public static string? GetRealPath(string path) => GetRealPath(path, buffer: 0);
+
+    private static FileEntryType? FindTypeOnMacOS(string path)
+    {
+        // struct stat has 144 bytes. It starts with st_dev (32 bits) and st_mode (16 bits).
+        var status = new ushort[72];
+        var isIntel = RuntimeInformation.ProcessArchitecture == Architecture.X64;
+        var result = isIntel ? GetIntelMacStatus(path, status) : GetArmMacStatus(path, status);
+        return result < 0 ? null : (FileEntryType)(status[2] & TypeMask);
+    }
+
+    [DllImport("libc", EntryPoint = "statx")]
+    private static extern int GetStatus(
+        int folder,
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string path,
+        int flags,
+        uint mask,
+        out FileStatus status
+    );
+
+    [DllImport("libc", EntryPoint = "stat")]
+    private static extern int GetArmMacStatus([MarshalAs(UnmanagedType.LPUTF8Str)] string path, [Out] ushort[] status);
+
+    [DllImport("libc", EntryPoint = "stat$INODE64")]
+    private static extern int GetIntelMacStatus(
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string path,
+        [Out] ushort[] status
+    );
+
+    [DllImport("libc", EntryPoint = "realpath")]
+    [return: MarshalAs(UnmanagedType.LPUTF8Str)]
+    private static extern string? GetRealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, nint buffer);
+}
