@@ -30,9 +30,9 @@ internal sealed record CliEnvironment(
         new(
             Environment.GetEnvironmentVariable,
             () => Environment.CurrentDirectory,
-            new FileDescriptorStream(Terminal.StandardInput),
-            new FileDescriptorStream(Terminal.StandardOutput),
-            new FileDescriptorStream(Terminal.StandardError),
+            Terminal.Open(Terminal.StandardInput),
+            Terminal.Open(Terminal.StandardOutput),
+            Terminal.Open(Terminal.StandardError),
             Terminal.Is(Terminal.StandardInput),
             Terminal.Is(Terminal.StandardOutput),
             () => Terminal.GetSize(Terminal.StandardOutput)?.Columns ?? 80,

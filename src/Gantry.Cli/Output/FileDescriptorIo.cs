@@ -1,10 +1,12 @@
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace Gantry.Cli.Output;
 
 /// <summary>
 /// System calls on file descriptors, for the few places where the runtime's wrappers cost more than the work itself.
 /// </summary>
+[UnsupportedOSPlatform("windows")]
 internal static partial class FileDescriptorIo
 {
     private const short Readable = 1;

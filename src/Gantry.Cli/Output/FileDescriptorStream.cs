@@ -5,11 +5,12 @@ namespace Gantry.Cli.Output;
 /// <summary>
 /// Reads or writes one of the three standard descriptors, unchanged. The console's own streams initialize the terminal,
 /// which takes longer than a short command's work, and edit lines themselves, so that single keys would never reach a
-/// remote raw terminal. A FileStream keeps its own position in a file that is shared.
+/// remote raw terminal. A FileStream keeps its own position in a file that is shared. On Windows, this only writes.
 /// </summary>
 internal sealed class FileDescriptorStream(int descriptor) : UnseekableStream
 {
-    public override int Read(Span<byte> buffer) => FileDescriptorIo.Read(descriptor, buffer);
+    public override int Read(Span<byte> buffer) =>
+        OperatingSystem.IsWindows() ? throw new NotSupportedException() : FileDescriptorIo.Read(descriptor, buffer);
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
@@ -20,13 +21,16 @@ internal sealed class FileDescriptorStream(int descriptor) : UnseekableStream
     {
         try
         {
-            FileDescriptorIo.Write(descriptor, buffer);
+            if (OperatingSystem.IsWindows())
+                WindowsConsole.Write(descriptor, buffer);
+            else
+                FileDescriptorIo.Write(descriptor, buffer);
         }
         catch (FileDescriptorException ex)
         {
             throw ex.IsClosed
                 ? new OutputClosedException()
-                : new CliException(ExitCode.Error, $"Cannot write the output: {ex.Message}.");
+                : new CliException(ExitCode.Error, $"Cannot write the output: {ex.Message.TrimEnd('.')}.");
         }
     }
 

@@ -3,101 +3,59 @@ using System.Runtime.InteropServices;
 namespace Gantry.Cli.Output;
 
 /// <summary>Reads the size of the terminal behind a file descriptor, and switches it to raw mode.</summary>
-internal static partial class Terminal
+internal static class Terminal
 {
     public const int StandardInput = 0;
     public const int StandardOutput = 1;
     public const int StandardError = 2;
 
-    private const int ApplyNow = 0;
+    private static readonly TimeSpan SizePollInterval = TimeSpan.FromMilliseconds(250);
 
-    // struct termios is 60 bytes with glibc on Linux and 72 on macOS. We restore it unchanged and only look at the echo
-    // flag.
-    private const int TermiosBytes = 256;
+    public static bool Is(int descriptor) =>
+        OperatingSystem.IsWindows() ? WindowsConsole.Is(descriptor) : UnixTerminal.Is(descriptor);
 
-    private static nuint WindowSizeRequest => OperatingSystem.IsMacOS() ? 0x40087468u : 0x5413u;
-
-    public static bool Is(int descriptor) => IsTerminal(descriptor) == 1;
+    /// <summary>Opens a standard stream. Text from and to a terminal is UTF-8; other bytes are unchanged.</summary>
+    public static Stream Open(int descriptor) =>
+        OperatingSystem.IsWindows() ? WindowsConsole.Open(descriptor) : new FileDescriptorStream(descriptor);
 
     /// <returns>Null if the descriptor is not a terminal.</returns>
-    public static unsafe TerminalSize? GetSize(int descriptor)
+    public static TerminalSize? GetSize(int descriptor)
     {
-        var size = stackalloc ushort[4];
-        return GetWindowSize(descriptor, WindowSizeRequest, size) == 0 && size[1] > 0
-            ? new TerminalSize(size[1], size[0])
+        if (OperatingSystem.IsLinux())
+            return UnixTerminal.GetSize(descriptor);
+        return Is(descriptor) && Console.WindowWidth is > 0 and var columns
+            ? new TerminalSize(columns, Console.WindowHeight)
             : null;
+    }
+
+    /// <summary>Reports changes of the terminal's size until the result is disposed.</summary>
+    public static IDisposable WatchSize(Action onResize, TimeProvider time)
+    {
+        if (!OperatingSystem.IsWindows())
+            return PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => onResize());
+
+        // Windows has no signal for this.
+        var size = GetSize(StandardOutput);
+        return time.CreateTimer(_ => Poll(), state: null, SizePollInterval, SizePollInterval);
+
+        void Poll()
+        {
+            var before = size;
+            size = GetSize(StandardOutput);
+            if (size != before)
+                onResize();
+        }
     }
 
     /// <summary>Sends every key to the other side, including Ctrl-C, until the result is disposed.</summary>
     /// <returns>Null if the descriptor is not a terminal.</returns>
-    public static unsafe IDisposable? EnterRawMode(int descriptor)
-    {
-        var before = new byte[TermiosBytes];
-        fixed (byte* saved = before)
-        {
-            if (GetAttributes(descriptor, saved) != 0)
-                return null;
-        }
-
-        var raw = before.ToArray();
-        fixed (byte* changed = raw)
-        {
-            MakeRaw(changed);
-            if (SetAttributes(descriptor, ApplyNow, changed) != 0)
-                return null;
-        }
-
-        return new TerminalModeRestorer(descriptor, before);
-    }
+    public static IDisposable? EnterRawMode(int descriptor) =>
+        OperatingSystem.IsWindows() ? WindowsConsole.EnterRawMode(descriptor) : UnixTerminal.EnterRawMode(descriptor);
 
     /// <summary>Hides typed text until the result is disposed.</summary>
     /// <returns>Null if the descriptor is not a terminal.</returns>
-    public static unsafe IDisposable? HideTyping(int descriptor)
-    {
-        var before = new byte[TermiosBytes];
-        fixed (byte* saved = before)
-        {
-            if (GetAttributes(descriptor, saved) != 0)
-                return null;
-        }
-
-        // The fourth of the flag words, c_lflag: 32 bits each with glibc, 64 on macOS. ECHO is 8 in both.
-        var hidden = before.ToArray();
-        hidden[OperatingSystem.IsMacOS() ? 24 : 12] &= 0xff ^ 8;
-        fixed (byte* changed = hidden)
-        {
-            return SetAttributes(descriptor, ApplyNow, changed) == 0
-                ? new TerminalModeRestorer(descriptor, before)
-                : null;
-        }
-    }
-
-    [LibraryImport("libc", EntryPoint = "isatty")]
-    private static partial int IsTerminal(int descriptor);
-
-    [LibraryImport("libc", EntryPoint = "ioctl")]
-    private static unsafe partial int GetWindowSize(int descriptor, nuint request, ushort* size);
-
-    [LibraryImport("libc", EntryPoint = "tcgetattr")]
-    private static unsafe partial int GetAttributes(int descriptor, byte* termios);
-
-    [LibraryImport("libc", EntryPoint = "tcsetattr")]
-    private static unsafe partial int SetAttributes(int descriptor, int when, byte* termios);
-
-    [LibraryImport("libc", EntryPoint = "cfmakeraw")]
-    private static unsafe partial void MakeRaw(byte* termios);
-
-    private sealed class TerminalModeRestorer(int descriptor, byte[] before) : IDisposable
-    {
-        public unsafe void Dispose()
-        {
-            fixed (byte* saved = before)
-            {
-                // There is nothing else to do if the terminal is gone.
-                _ = SetAttributes(descriptor, ApplyNow, saved);
-            }
-        }
-    }
+    public static IDisposable? HideTyping(int descriptor) =>
+        OperatingSystem.IsWindows() ? WindowsConsole.HideTyping(descriptor) : UnixTerminal.HideTyping(descriptor);
 }
 
 /// <summary>The size of a terminal in characters.</summary>

@@ -1,5 +1,4 @@
 using System.Net.WebSockets;
-using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Threading.Channels;
 using Gantry.Cli.Client;
@@ -49,9 +48,7 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
         // A WebSocket accepts one message at a time, so one writer sends keys, terminal sizes and the end of input.
         var outgoing = Channel.CreateBounded<Message>(new BoundedChannelOptions(16) { SingleReader = true });
         await outgoing.Writer.WriteAsync(Message.FromControl(new ExecControlMessage(Start: request)), ct);
-        using var resized = request.Tty
-            ? PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => SendSize(outgoing.Writer))
-            : null;
+        using var resized = request.Tty ? Terminal.WatchSize(() => SendSize(outgoing.Writer), environment.Time) : null;
 
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var sending = SendAsync(socket, outgoing.Reader, stopCts.Token);
