@@ -39,8 +39,8 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
     }
 
     private static string? Find(string path, string program) =>
-        path.Split(':', StringSplitOptions.RemoveEmptyEntries)
-            .Select(folder => Path.Combine(folder, program))
+        path.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+            .Select(folder => Path.Combine(folder, OperatingSystem.IsWindows() ? $"{program}.exe" : program))
             .FirstOrDefault(File.Exists);
 
     private static async Task WriteRequestAsync(StreamWriter input, string server, CancellationToken ct)

@@ -6,24 +6,32 @@ internal static class SymbolicLinkResolver
     // The kernel's limit.
     private const int MaxLinks = 40;
 
+    private static readonly char[] Separators = [Path.DirectorySeparatorChar, Path.AltDirectorySeparatorChar];
+
     public static bool IsInside(string folder, string path)
     {
-        var root = Resolve(folder).TrimEnd('/') + "/";
-        return Resolve(path).StartsWith(root, StringComparison.Ordinal);
+        // On Windows, a colon after the drive names an alternate data stream, which the comparison cannot judge.
+        var real = Resolve(path);
+        if (OperatingSystem.IsWindows() && real.LastIndexOf(':') > 1)
+            return false;
+
+        // The default file systems of macOS and Windows ignore case.
+        return real.StartsWith(
+            Resolve(folder).TrimEnd(Separators) + Path.DirectorySeparatorChar,
+            OperatingSystem.IsLinux() ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase
+        );
     }
 
     /// <summary>Returns the absolute path without links; parts that do not exist are unchanged.</summary>
     public static string Resolve(string path)
     {
-        var pending = new Stack<string>(
-            Path.GetFullPath(path).Split('/', StringSplitOptions.RemoveEmptyEntries).Reverse()
-        );
-        var real = "/";
+        var pending = new Stack<string>();
+        var real = PushParts(pending, Path.GetFullPath(path));
         for (var links = 0; pending.TryPop(out var part); )
         {
             if (part == "..")
             {
-                real = Path.GetDirectoryName(real) ?? "/";
+                real = Path.GetDirectoryName(real) ?? real;
                 continue;
             }
 
@@ -34,14 +42,20 @@ internal static class SymbolicLinkResolver
                 continue;
             }
 
-            if (target.StartsWith('/'))
-                real = "/";
-            foreach (
-                var step in target.Split('/', StringSplitOptions.RemoveEmptyEntries).Reverse().Where(s => s != ".")
-            )
-                pending.Push(step);
+            if (PushParts(pending, target) is { Length: > 0 } root)
+                real = Path.GetFullPath(root, real);
         }
 
         return real;
+    }
+
+    /// <returns>The root of the path, which is not pushed; empty if the path is relative.</returns>
+    private static string PushParts(Stack<string> pending, string path)
+    {
+        var root = Path.GetPathRoot(path) ?? "";
+        var parts = path[root.Length..].Split(Separators, StringSplitOptions.RemoveEmptyEntries);
+        foreach (var part in parts.Where(p => p != ".").Reverse())
+            pending.Push(part);
+        return root;
     }
 }

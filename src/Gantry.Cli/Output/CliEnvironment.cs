@@ -28,7 +28,7 @@ internal sealed record CliEnvironment(
 
     public static CliEnvironment FromProcess() =>
         new(
-            Environment.GetEnvironmentVariable,
+            GetProcessVariable,
             () => Environment.CurrentDirectory,
             Terminal.Open(Terminal.StandardInput),
             Terminal.Open(Terminal.StandardOutput),
@@ -38,4 +38,8 @@ internal sealed record CliEnvironment(
             () => Terminal.GetSize(Terminal.StandardOutput)?.Columns ?? 80,
             TimeProvider.System
         );
+
+    // Windows calls the home folder USERPROFILE. Like Docker, ignore the HOME that only some of its shells set.
+    private static string? GetProcessVariable(string name) =>
+        Environment.GetEnvironmentVariable(name == "HOME" && OperatingSystem.IsWindows() ? "USERPROFILE" : name);
 }

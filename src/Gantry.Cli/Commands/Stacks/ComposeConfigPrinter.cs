@@ -33,7 +33,8 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
         return ExitCode.Ok;
     }
 
-    private static bool IsFile(string? output) => output is not null && output.AsSpan().ContainsAny('.', '/');
+    private static bool IsFile(string? output) =>
+        output is not null && output.AsSpan().ContainsAny('.', '/', Path.DirectorySeparatorChar);
 
     private ComposeOutputFormat GetOutputFormat()
     {
