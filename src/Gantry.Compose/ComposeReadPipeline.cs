@@ -89,7 +89,7 @@ internal sealed class ComposeReadPipeline(
             (name, position) = (((YamlNode.Scalar)expanded).Text, scalar.Position);
         }
 
-        name ??= ResourceNameValidator.FromFolder(bundle.ProjectDirectory?.TrimEnd('/').Split('/')[^1] ?? "");
+        name ??= ResourceNameValidator.FromFolder(PathNormalizer.GetName(bundle.ProjectDirectory ?? ""));
         if (name.Length == 0)
             problems.AddError(
                 position,

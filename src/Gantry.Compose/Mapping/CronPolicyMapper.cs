@@ -81,7 +81,12 @@ internal static class CronPolicyMapper
 
     public static string? ReadZone(YamlValue value)
     {
-        if (value.ReadNonEmptyString() is { } name && CronSchedule.FindZone(name) is null)
+        // Windows has other names for time zones, so a client there leaves this check to the server.
+        if (
+            value.ReadNonEmptyString() is { } name
+            && !OperatingSystem.IsWindows()
+            && CronSchedule.FindZone(name) is null
+        )
             value.ReportError(
                 "bad_schedule",
                 $"{value.Path}: unknown time zone {value.Shown}.",

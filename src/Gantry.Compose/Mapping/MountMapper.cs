@@ -352,6 +352,7 @@ internal static class MountMapper
 
         var reason =
             source.Contains('\\') ? "it is a Windows path"
+            : PathNormalizer.IsWindowsPath(scope.Bundle.ProjectDirectory) ? "nodes cannot mount a folder on Windows"
             : source.StartsWith('~') ? "HOME is not set"
             : "the project directory is unknown";
         item.ReportError(

@@ -43,9 +43,12 @@ internal static class VolumeSpecMapper
                     ["device"] = path,
                 },
             };
+        var reason = PathNormalizer.IsWindowsPath(bundle.ProjectDirectory)
+            ? "nodes cannot mount a folder on Windows"
+            : "the project directory or HOME is unknown";
         value.ReportError(
             "bad_volume",
-            $"{value.Path}: cannot resolve the path {ComposeProblemCollector.Quote(device)}, because the project directory or HOME is unknown.",
+            $"{value.Path}: cannot resolve the path {ComposeProblemCollector.Quote(device)}, because {reason}.",
             "Use an absolute path."
         );
         return volume;

@@ -123,6 +123,7 @@ internal static class RelativePathRewriter
         if (
             node is not YamlNode.Scalar { Text: { Length: > 0 } path } scalar
             || path.StartsWith('/')
+            || PathNormalizer.IsWindowsPath(path)
             || path.StartsWith('$')
             || path.StartsWith('~')
             || path.Contains('\\')

@@ -1,0 +1,27 @@
+using Gantry.Compose;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Tests.Compose;
+
+/// <summary>Bundles that a client on Windows sends.</summary>
+public sealed class WindowsProjectTests
+{
+    [Theory]
+    [InlineData(@"C:\work\shop")]
+    [InlineData(@"\\files\work\shop\")]
+    public void The_stack_is_named_after_the_folder(string folder) =>
+        Assert.Equal("shop", Assert.IsType<ComposeReadResult.ValidStack>(Read(folder, "/srv/data")).Stack.Name);
+
+    [Theory]
+    [InlineData("./data")]
+    [InlineData("~/data")]
+    public void A_folder_of_the_client_cannot_be_mounted(string source) =>
+        Assert.IsNotType<ComposeReadResult.ValidStack>(Read(@"C:\work\shop", source));
+
+    private static ComposeReadResult Read(string folder, string source)
+    {
+        var file = new BundleFile("compose.yaml", $"services:\n  web: {{image: nginx, volumes: ['{source}:/data']}}");
+        var variables = new Dictionary<string, string> { ["HOME"] = @"C:\Users\ada" };
+        return ComposeReader.Read(null, new Bundle([file], [], variables, []) { ProjectDirectory = folder });
+    }
+}
