@@ -14,11 +14,32 @@ internal static class MachineCommands
     public static void AddTo(RootCommand root, SharedArguments shared, CliEnvironment environment)
     {
         root.With(
-            RunServerCommand.Create(environment),
-            RunWorkerCommand.Create(environment),
+            RequireLinux(RunServerCommand.Create(environment)),
+            RequireLinux(RunWorkerCommand.Create(environment)),
             DoctorCommand.Create(shared)
         );
         root.Subcommands.Single(command => command.Name == "ingress")
-            .With(IngressProcessCommands.CreateKeep(), IngressProcessCommands.CreateServe());
+            .With(
+                RequireLinux(IngressProcessCommands.CreateKeep()),
+                RequireLinux(IngressProcessCommands.CreateServe())
+            );
+    }
+
+    /// <summary>On other systems, the command and its subcommands keep their help, but refuse to run.</summary>
+    private static Command RequireLinux(Command command)
+    {
+        if (OperatingSystem.IsLinux())
+            return command;
+        command.SetAction(Refuse);
+        foreach (var subcommand in command.Subcommands)
+            RequireLinux(subcommand);
+        return command;
+
+        static int Refuse(ParseResult _) =>
+            throw new CliException(
+                ExitCode.Error,
+                "Gantry servers and workers run only on Linux.",
+                "Run this command on a Linux machine. To manage a cluster from here, use gantry login."
+            );
     }
 }

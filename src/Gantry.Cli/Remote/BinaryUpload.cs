@@ -15,6 +15,11 @@ internal sealed record BinaryUpload(string Path, string? Architecture, string Ha
     /// <exception cref="CliException">There is no binary that can be copied.</exception>
     public static async Task<BinaryUpload> CreateAsync(string? named, CancellationToken ct)
     {
+        if (named is null && !OperatingSystem.IsLinux())
+            throw CliException.CreateUsageError(
+                "Nodes need the Linux build of Gantry.",
+                "Download it and pass it with --binary."
+            );
         if (named is null && File.Exists(System.IO.Path.Combine(AppContext.BaseDirectory, "gantry.dll")))
             throw CliException.CreateUsageError(
                 "This development build consists of several files and cannot be copied to another machine.",
