@@ -52,10 +52,7 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
             return await File.ReadAllLinesAsync(path, ct);
 
         var names = await FetchNamesAsync(new ApiClient(target, environment.Time), source, ct);
-        Directory.CreateDirectory(
-            Path.GetDirectoryName(path)!,
-            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
-        );
+        PrivateFolder.Create(Path.GetDirectoryName(path)!);
         var draft = $"{path}.{Environment.ProcessId}";
         await File.WriteAllLinesAsync(draft, names, ct);
         File.SetLastWriteTimeUtc(draft, environment.Time.GetUtcNow().UtcDateTime);
