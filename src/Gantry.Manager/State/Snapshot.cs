@@ -6,7 +6,6 @@ using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
-using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
@@ -54,8 +53,6 @@ internal sealed class Snapshot
     public IEnumerable<Volume> Volumes => Tables.Volumes.Values;
 
     public IEnumerable<Deployment> Deployments => Tables.Deployments.Values;
-
-    public IEnumerable<StoredRegistryLogin> Registries => GetAll<StoredRegistryLogin>();
 
     public IEnumerable<JoinToken> JoinTokens => Tables.JoinTokens.Values;
 
@@ -155,8 +152,6 @@ internal sealed class Snapshot
     /// <summary>Returns an object of a kind that is identified by its name, or null.</summary>
     public T? FindByName<T>(string name)
         where T : class => GetNameTable<T>().Find(name);
-
-    public StoredRegistryLogin? FindRegistry(string host) => FindByName<StoredRegistryLogin>(host);
 
     public StoredIngressCertificate? FindCertificate(string name) => FindByName<StoredIngressCertificate>(name);
 

@@ -44,13 +44,13 @@ public sealed class FullDiskTests : IAsyncLifetime
 
             File.Delete(ballast);
             await WriteAsync(store, "after");
-            Assert.NotNull(store.Current.FindRegistry("after"));
+            Assert.NotNull(store.Current.FindByName<StoredRegistryLogin>("after"));
         }
 
         await using var again = await OpenAsync(path);
-        Assert.Null(again.Current.FindRegistry("large"));
-        Assert.NotNull(again.Current.FindRegistry("before"));
-        Assert.NotNull(again.Current.FindRegistry("after"));
+        Assert.Null(again.Current.FindByName<StoredRegistryLogin>("large"));
+        Assert.NotNull(again.Current.FindByName<StoredRegistryLogin>("before"));
+        Assert.NotNull(again.Current.FindByName<StoredRegistryLogin>("after"));
     }
 
     private static Task<StateStore> OpenAsync(string path) =>

@@ -1,5 +1,6 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
+using Gantry.Model.Registries;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
 
@@ -10,7 +11,7 @@ internal static class EncryptedRegistryLoginReader
 {
     /// <returns>Null when there is no login for the host.</returns>
     public static RegistryLogin? Find(Snapshot state, string host, DataKeyCipher cipher) =>
-        state.FindRegistry(host) is { } registry
+        state.FindByName<StoredRegistryLogin>(host) is { } registry
             ? JsonWithoutDefaults.Read<RegistryLogin>(cipher.Open(registry.Secret))
             : null;
 }

@@ -22,7 +22,7 @@ internal sealed class EncryptedRegistryLoginWriter(DataKeyCipher cipher, TimePro
     ) =>
         [
             .. logins
-                .Where(l => caller.Stack is null || state.FindRegistry(l.Host) is null)
+                .Where(l => caller.Stack is null || state.FindByName<StoredRegistryLogin>(l.Host) is null)
                 .Select(l => new StoredRegistryLogin(
                     l.Host,
                     l.Username,
@@ -36,7 +36,7 @@ internal sealed class EncryptedRegistryLoginWriter(DataKeyCipher cipher, TimePro
     {
         foreach (var login in logins)
         {
-            var existing = context.Tx.State.FindRegistry(login.Host);
+            var existing = context.Tx.State.FindByName<StoredRegistryLogin>(login.Host);
             if (existing is null || !cipher.Open(existing.Secret).AsSpan().SequenceEqual(cipher.Open(login.Secret)))
                 context.Tx.Put(login);
         }

@@ -1,5 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Registries;
 
 namespace Gantry.Manager.Features.Registries;
 
@@ -7,5 +8,5 @@ namespace Gantry.Manager.Features.Registries;
 internal static class RegistryItemMapper
 {
     public static IEnumerable<RegistryItem> GetAll(Snapshot state) =>
-        state.Registries.Select(r => new RegistryItem(r.Host, r.Username, r.UpdatedAt));
+        state.GetAll<StoredRegistryLogin>().Select(r => new RegistryItem(r.Host, r.Username, r.UpdatedAt));
 }

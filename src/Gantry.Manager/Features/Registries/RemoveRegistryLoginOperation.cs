@@ -25,7 +25,7 @@ internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvide
         DateTimeOffset now
     )
     {
-        if (tx.State.FindRegistry(host) is not { } registry)
+        if (tx.State.FindByName<StoredRegistryLogin>(host) is not { } registry)
             return new ObjectChangeOutcome<StoredRegistryLogin>.NotFound(
                 $"No login for registry '{host}' found. List logins with 'gantry registry ls'."
             );

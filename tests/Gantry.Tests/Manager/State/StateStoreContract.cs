@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Registries;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Manager.State;
@@ -53,7 +54,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
         Assert.Equal("shop_default", Assert.Single(read.GetNetworks("shop")).Name);
         Assert.Equal("shop_data", Assert.Single(read.GetVolumes("shop")).Name);
         Assert.Equal(deployment.Id, Assert.Single(read.GetDeployments("shop")).Id);
-        Assert.Equal("ada", read.FindRegistry("registry.test")?.Username);
+        Assert.Equal("ada", read.FindByName<StoredRegistryLogin>("registry.test")?.Username);
     }
 
     [Fact]

@@ -7,6 +7,7 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
+using Gantry.Model.Registries;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Tests.Testing;
@@ -232,7 +233,7 @@ public sealed class StoreFixtureTests : IDisposable
             .. current.Networks,
             .. current.Volumes,
             .. current.Deployments,
-            .. current.Registries,
+            .. current.GetAll<StoredRegistryLogin>(),
         ];
         var text = new StringBuilder($"revision {current.Revision}\n");
         foreach (var stored in samples)

@@ -1,5 +1,6 @@
 using System.Net;
 using Gantry.Model.Api;
+using Gantry.Model.Registries;
 
 namespace Gantry.Tests.Manager.Transport;
 
@@ -177,7 +178,7 @@ public sealed class SingleItemTests
         Assert.Equal((412, "precondition_failed"), await ProblemAsync(second));
         Assert.Equal((412, "precondition_failed"), await ProblemAsync(fresh));
         Assert.Equal((412, "precondition_failed"), await ProblemAsync(removal));
-        Assert.NotNull(rig.Store.Current.FindRegistry("r.example"));
+        Assert.NotNull(rig.Store.Current.FindByName<StoredRegistryLogin>("r.example"));
     }
 
     [Theory]
@@ -208,7 +209,7 @@ public sealed class SingleItemTests
         var text = await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
         Assert.Contains("\"username\":\"ann\"", text, StringComparison.Ordinal);
         Assert.DoesNotContain("secret-1", text, StringComparison.Ordinal);
-        Assert.Null(rig.Store.Current.FindRegistry("r.example"));
+        Assert.Null(rig.Store.Current.FindByName<StoredRegistryLogin>("r.example"));
     }
 
     private static async Task<(int, string)> ProblemAsync(HttpResponseMessage response)

@@ -140,7 +140,7 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     private static IEnumerable<byte[]> GetCiphertexts(Snapshot state) =>
         [
             .. state.Secrets.Select(s => s.Sealed),
-            .. state.Registries.Select(r => r.Secret),
+            .. state.GetAll<StoredRegistryLogin>().Select(r => r.Secret),
             .. state.GetRevisions("shop").Select(r => r.Bundle),
             [.. state.Credentials.Single().Secret],
         ];

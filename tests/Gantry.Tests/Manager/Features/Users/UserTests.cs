@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Model.Api;
+using Gantry.Model.Registries;
 using Gantry.Model.Stacks;
 using Gantry.Model.Users;
 using Gantry.Tests.Manager.Transport;
@@ -295,8 +296,8 @@ public sealed class UserTests
         Assert.Equal(
             ("ann", "dora"),
             (
-                rig.Store.Current.FindRegistry("r.example")?.Username,
-                rig.Store.Current.FindRegistry("new.example")?.Username
+                rig.Store.Current.FindByName<StoredRegistryLogin>("r.example")?.Username,
+                rig.Store.Current.FindByName<StoredRegistryLogin>("new.example")?.Username
             )
         );
 
