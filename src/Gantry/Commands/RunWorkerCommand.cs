@@ -72,7 +72,7 @@ internal static class RunWorkerCommand
         return EncodedJoinToken.TryParse(text.Trim(), out var token)
             ? token
             : throw CliException.CreateUsageError(
-                "--token is not a valid join token, or is incomplete.",
+                "The join token is invalid or incomplete.",
                 "Join tokens start with gantry-join-1-. Create one on a manager: gantry node token create"
             );
     }
