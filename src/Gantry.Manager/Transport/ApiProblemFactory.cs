@@ -19,7 +19,7 @@ internal static class ApiProblemFactory
     public static ApiProblemException CreateUnauthorized(string detail) =>
         Create(401, "Not authenticated", "unauthorized", detail);
 
-    public static ApiProblemException CreateLoginFailed(string detail) =>
+    public static ApiProblemException CreateRegistryLoginFailed(string detail) =>
         Create(401, "Login failed", "registry_login_failed", detail);
 
     public static ApiProblemException CreateWrongPassword(string detail) =>
@@ -29,7 +29,7 @@ internal static class ApiProblemFactory
 
     /// <param name="rejection">The result of a <see cref="Caller"/> permission check.</param>
     /// <exception cref="ApiProblemException">It is not null.</exception>
-    public static void ThrowIf(StackChangeOutcome.Forbidden? rejection)
+    public static void ThrowIfForbidden(StackChangeOutcome.Forbidden? rejection)
     {
         if (rejection is not null)
             throw CreateForbidden(rejection.Reason);

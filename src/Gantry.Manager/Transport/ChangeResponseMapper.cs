@@ -39,7 +39,7 @@ internal static class ChangeResponseMapper
             ObjectChangeOutcome<T>.PreconditionFailed(var reason) => throw ApiProblemFactory.CreatePreconditionFailed(
                 reason
             ),
-            ObjectChangeOutcome<T>.LoginFailed(var reason) => throw ApiProblemFactory.CreateLoginFailed(reason),
+            ObjectChangeOutcome<T>.LoginFailed(var reason) => throw ApiProblemFactory.CreateRegistryLoginFailed(reason),
             ObjectChangeOutcome<T>.Rejected(var reason) => throw ApiProblemFactory.CreateRefused(reason),
             ObjectChangeOutcome<T>.Forbidden(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
             _ => throw new UnreachableException($"Unexpected result of the change: {outcome}."),

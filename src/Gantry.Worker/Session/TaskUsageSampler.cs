@@ -13,7 +13,7 @@ namespace Gantry.Worker.Session;
 /// Samples the usage of every running task in advance, so that a request does not have to wait for a second sample.
 /// </summary>
 internal sealed class TaskUsageSampler(
-    Func<IReadOnlyList<TaskRunner>> running,
+    Func<IReadOnlyList<TaskRunner>> getRunners,
     ContainerUsageReader reader,
     TimeProvider time
 ) : BackgroundService
@@ -22,7 +22,7 @@ internal sealed class TaskUsageSampler(
 
     // Two intervals are the time between two reports: a peak between them is not lost.
     private volatile ImmutableDictionary<string, TaskUsageReading> _samples = [];
-    private volatile ImmutableDictionary<string, TaskUsageReading> _before = [];
+    private volatile ImmutableDictionary<string, TaskUsageReading> _previousSamples = [];
 
     /// <summary>
     /// One entry per running task. CPU share and traffic are from the last two intervals, the rest is current.
@@ -32,7 +32,7 @@ internal sealed class TaskUsageSampler(
         var samples = _samples;
         return
         [
-            .. from runner in running()
+            .. from runner in getRunners()
             let container = runner.Container
             where container is { Phase: ContainerPhase.Running }
             let usage = reader.Read(container.Pid, container.Id)
@@ -59,7 +59,7 @@ internal sealed class TaskUsageSampler(
         var samples = _samples;
         return
         [
-            .. from runner in running()
+            .. from runner in getRunners()
             let container = runner.Container
             where container is { Phase: ContainerPhase.Running } && samples.ContainsKey(container.Id)
             let sample = samples[container.Id]
@@ -71,13 +71,13 @@ internal sealed class TaskUsageSampler(
     public void Sample()
     {
         var next = ImmutableDictionary.CreateBuilder<string, TaskUsageReading>();
-        foreach (var container in running().Select(r => r.Container))
+        foreach (var container in getRunners().Select(r => r.Container))
         {
             if (container is { Phase: ContainerPhase.Running } && ReadUsage(container) is { } reading)
                 next[container.Id] = reading;
         }
 
-        (_before, _samples) = (_samples, next.ToImmutable());
+        (_previousSamples, _samples) = (_samples, next.ToImmutable());
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -93,22 +93,22 @@ internal sealed class TaskUsageSampler(
         if (reader.ReadCounters(container.Pid, container.Id, !container.SharesNetwork) is not { } counters)
             return null;
         var at = time.GetTimestamp();
-        var earlier = _before.GetValueOrDefault(container.Id) ?? _samples.GetValueOrDefault(container.Id);
+        var earlier = _previousSamples.GetValueOrDefault(container.Id) ?? _samples.GetValueOrDefault(container.Id);
 
         // The first sample reports the average since the container started.
-        var (since, span) = earlier is not null
+        var (baseline, elapsed) = earlier is not null
             ? (earlier.Counters, time.GetElapsedTime(earlier.At, at))
             : (default, container.StartedAt is { } started ? time.GetUtcNow() - started : TimeSpan.Zero);
         return new TaskUsageReading(
             counters,
             at,
-            ToCpuShare(counters.CpuNanos - since.CpuNanos, span),
-            counters.Io.Subtract(since.Io).ToRates(span)
+            ToCpuShare(counters.CpuNanos - baseline.CpuNanos, elapsed),
+            counters.Io.Subtract(baseline.Io).ToRates(elapsed)
         );
     }
 
-    private static double ToCpuShare(long nanos, TimeSpan span) =>
-        span > TimeSpan.Zero ? Math.Max(0, nanos / span.TotalNanoseconds) : 0;
+    private static double ToCpuShare(long nanos, TimeSpan elapsed) =>
+        elapsed > TimeSpan.Zero ? Math.Max(0, nanos / elapsed.TotalNanoseconds) : 0;
 
     private sealed record TaskUsageReading(ContainerUsageCounters Counters, long At, double CpuShare, IoRates Io);
 }

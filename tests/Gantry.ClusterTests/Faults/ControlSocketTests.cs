@@ -5,8 +5,8 @@ namespace Gantry.ClusterTests.Faults;
 /// <summary>Tests the control socket.</summary>
 public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<SharedServer>
 {
-    private const int Error = 1;
-    private const int StoreRefused = 13;
+    private const int ErrorExitCode = 1;
+    private const int StoreRefusedExitCode = 13;
 
     private readonly ServerProcess _server = shared.Process;
 
@@ -35,7 +35,7 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
     {
         var data = Path.Combine(_server.Folder, "other");
 
-        var rejected = (await SecondAsync(data, _server.SocketPath)).Expect(Error);
+        var rejected = (await RunSecondServerAsync(data, _server.SocketPath)).Expect(ErrorExitCode);
 
         Assert.Contains($"listens on {_server.SocketPath}", rejected.Errors, StringComparison.Ordinal);
         Assert.Contains("--socket", rejected.Errors, StringComparison.Ordinal);
@@ -46,8 +46,8 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
     [Fact]
     public async Task A_second_server_on_the_same_data_is_refused_and_the_first_goes_on()
     {
-        var rejected = (await SecondAsync(_server.DataDirectory, Path.Combine(_server.Folder, "another"))).Expect(
-            StoreRefused
+        var rejected = (await RunSecondServerAsync(_server.DataDirectory, Path.Combine(_server.Folder, "another"))).Expect(
+            StoreRefusedExitCode
         );
 
         Assert.Contains("is in use by another process", rejected.Errors, StringComparison.Ordinal);
@@ -61,13 +61,13 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
         var file = Path.Combine(_server.Folder, "notes.txt");
         await File.WriteAllTextAsync(file, "mine", Ct);
 
-        var rejected = (await SecondAsync(Path.Combine(_server.Folder, "third"), file)).Expect(Error);
+        var rejected = (await RunSecondServerAsync(Path.Combine(_server.Folder, "third"), file)).Expect(ErrorExitCode);
 
         Assert.Contains($"{file} exists and is not a socket", rejected.Errors, StringComparison.Ordinal);
         Assert.Equal("mine", await File.ReadAllTextAsync(file, Ct));
     }
 
-    private Task<CommandOutcome> SecondAsync(string data, string socket) =>
+    private Task<CommandOutcome> RunSecondServerAsync(string data, string socket) =>
         new GantryCommand(_server.Folder).RunAsync(
             Ct,
             "server",

@@ -47,7 +47,7 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
             {
                 var image = http.GetQueryText("name")
                     ?? throw ApiProblemFactory.CreateInvalidRequest("name is missing.");
-                ApiProblemFactory.ThrowIf(
+                ApiProblemFactory.ThrowIfForbidden(
                     http.Caller.CheckHostAccess(
                         StackHostPrivilegeDetector.InspectImage(api.Store.Current, $"image {image}", image)
                     )

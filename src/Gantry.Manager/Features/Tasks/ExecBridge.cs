@@ -129,7 +129,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
         var state = api.Store.Current;
         var task = state.ResolveTask(http.GetRouteText("task"));
         if (state.FindRevision(task.ServiceId, task.Revision) is { } revision)
-            ApiProblemFactory.ThrowIf(
+            ApiProblemFactory.ThrowIfForbidden(
                 http.Caller.CheckPrivilegedUse(
                     StackHostPrivilegeDetector.Detect(state, task.Stack, task.Service, revision.Container)
                 )

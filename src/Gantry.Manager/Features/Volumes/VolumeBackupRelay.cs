@@ -14,7 +14,7 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
     public async Task BackUpAsync(HttpContext http, CancellationToken ct)
     {
         var volume = http.GetRouteText("volume");
-        ApiProblemFactory.ThrowIf(
+        ApiProblemFactory.ThrowIfForbidden(
             http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectVolume(api.Store.Current, volume))
         );
         var (node, isPaused) = (
@@ -53,7 +53,7 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
     public async Task RestoreAsync(HttpContext http, CancellationToken ct)
     {
         var (volume, isForced, state) = (http.GetRouteText("volume"), http.GetQueryFlag("force"), api.Store.Current);
-        ApiProblemFactory.ThrowIf(
+        ApiProblemFactory.ThrowIfForbidden(
             http.Caller.CheckPrivilegedUse(
                 StackHostPrivilegeDetector
                     .InspectVolume(state, volume)

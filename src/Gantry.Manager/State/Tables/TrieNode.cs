@@ -10,7 +10,7 @@ namespace Gantry.Manager.State.Tables;
 internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branches)
 {
     private const int BitsPerLevel = 5;
-    private const int LevelsInHigh = 12;
+    private const int LevelsInHighBits = 12;
 
     private uint _used = used;
     private object[] _branches = branches;
@@ -77,10 +77,10 @@ internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branc
         var rest = _branches[position] switch
         {
             // A single remaining leaf moves up: a store that shrank is as flat as one that never grew.
-            TrieNode node when node.Without(id, level + 1, edit) is { } left => left.Count == 1
-            && left[0] is not TrieNode
-                ? left[0]
-                : left,
+            TrieNode node when node.Without(id, level + 1, edit) is { } remaining => remaining.Count == 1
+            && remaining[0] is not TrieNode
+                ? remaining[0]
+                : remaining,
             object[] bucket => TrieCollisionNode.Without(bucket, id),
             TrieLeaf other when other.Id != id => other,
             _ => null,
@@ -98,7 +98,7 @@ internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branc
 
     // Ids are random: their top bits are evenly distributed, and this order of branches is the order of ids.
     private static uint GetBit(RandomId id, int level) =>
-        level < LevelsInHigh
+        level < LevelsInHighBits
             ? 1u << (int)((id.High >> (64 - (BitsPerLevel * (level + 1)))) & 31)
             : 1u << (int)(((((UInt128)id.High << 16) | id.Low) >> (80 - (BitsPerLevel * (level + 1)))) & 31);
 

@@ -3,19 +3,22 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Tests.Compose.Conformance;
 
-/// <summary>
-/// The expected result of a compose-go test case: one paragraph of <c>upstream.txt</c>. The first line: the test's file
-/// and name; then which of its texts are read, by their numbers (<c>0+1</c>: the second is laid over the first); then
-/// <c>NAME=value</c> for variables (<c>%s=value</c> for what the test prints into the text) and <c>path@N</c> for texts
-/// that are other files of the bundle. The lines after it, indented: <c>file PATH TEXT</c> (with <c>\n</c> for line
-/// breaks), <c>over TEXT</c> (a compose file that is laid over, as an output holds only what services use),
-/// <c>PLACE = JSON</c>, <c>PLACE absent</c>, <c>refused CODE</c>, <c>same as N</c>.
-/// </summary>
-internal sealed record UpstreamExpectation(string Test, string Texts, Bundle Bundle, IReadOnlyList<string> Lines)
+/// <summary>The expected result of a compose-go test case: one paragraph of <c>upstream.txt</c>.</summary>
+/// <remarks>
+/// <code>
+/// FILE TEST N[+N] [NAME=value] [%s=value] [path@N]
+///   file PATH TEXT    adds a file (\n is a line break)
+///   over TEXT         adds an override file
+///   PLACE = JSON | PLACE absent | refused CODE | same as N
+/// </code>
+/// <c>N</c> selects a YAML snippet of the test, and <c>0+1</c> merges 1 over 0. <c>NAME=value</c> sets a variable,
+/// <c>%s=value</c> fills the placeholder, and <c>path@N</c> adds snippet N as a file.
+/// </remarks>
+internal sealed record UpstreamExpectation(string Test, string TextIndexes, Bundle Bundle, IReadOnlyList<string> Lines)
 {
     private const string FilePrefix = "file ";
     private const string OverPrefix = "over ";
-    private const string Printed = "%s";
+    private const string Placeholder = "%s";
 
     /// <param name="texts">The texts of each case, by test file and test name.</param>
     public static UpstreamExpectation Parse(string paragraph, IReadOnlyDictionary<string, IReadOnlyList<string>> texts)
@@ -23,13 +26,13 @@ internal sealed record UpstreamExpectation(string Test, string Texts, Bundle Bun
         var lines = paragraph.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         var words = lines[0].Split(' ');
         var test = $"{words[0]} {words[1]}";
-        Assert.True(texts.TryGetValue(test, out var own), $"{test} is no case of compose-go's.");
+        Assert.True(texts.TryGetValue(test, out var caseTexts), $"{test} is not a compose-go test case.");
 
         var options = words.Skip(3).ToList();
-        var others = options
+        var extraFiles = options
             .Where(o => o.Contains('@'))
             .Select(o => o.Split('@'))
-            .Select(o => new BundleFile(o[0], own[Number(o[1])]));
+            .Select(o => new BundleFile(o[0], caseTexts[ParseIndex(o[1])]));
         var inline = FilterByPrefix(lines, FilePrefix)
             .Select(l => l.Split(' ', 2))
             .Select(l => new BundleFile(l[0], l[1].Replace("\\n", "\n", StringComparison.Ordinal)));
@@ -38,17 +41,17 @@ internal sealed record UpstreamExpectation(string Test, string Texts, Bundle Bun
             .Where(o => !o.Contains('@'))
             .Select(o => o.Split('=', 2))
             .ToDictionary(o => o[0], o => o[1]);
-        var written = variables.Remove(Printed, out var printed)
-            ? [.. own.Select(t => t.Replace(Printed, printed, StringComparison.Ordinal))]
-            : own;
-        var bundle = CreateBundle(written, words[2]);
+        var substitutedTexts = variables.Remove(Placeholder, out var placeholderValue)
+            ? [.. caseTexts.Select(t => t.Replace(Placeholder, placeholderValue, StringComparison.Ordinal))]
+            : caseTexts;
+        var bundle = CreateBundle(substitutedTexts, words[2]);
         return new UpstreamExpectation(
             test,
             words[2],
             bundle with
             {
                 ComposeFiles = [.. bundle.ComposeFiles, .. over],
-                Files = [.. others, .. inline],
+                Files = [.. extraFiles, .. inline],
                 Variables = variables,
             },
             [
@@ -66,12 +69,12 @@ internal sealed record UpstreamExpectation(string Test, string Texts, Bundle Bun
     public static Bundle CreateBundle(IReadOnlyList<string> texts, string numbers) =>
         ComposeText.Bundle("") with
         {
-            ComposeFiles = [.. numbers.Split('+').Select(n => new BundleFile($"compose{n}.yaml", texts[Number(n)]))],
+            ComposeFiles = [.. numbers.Split('+').Select(n => new BundleFile($"compose{n}.yaml", texts[ParseIndex(n)]))],
             Profiles = ["*"],
         };
 
     private static IEnumerable<string> FilterByPrefix(IEnumerable<string> lines, string prefix) =>
         lines.Where(l => l.StartsWith(prefix, StringComparison.Ordinal)).Select(l => l[prefix.Length..]);
 
-    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+    private static int ParseIndex(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 }
